@@ -53,7 +53,10 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   await commit()
   const methods: Method[] = []
   try {
-    methods.push(await appMethod(lab, repository, onNode1), await cliMethod(lab, repository))
+    methods.push(
+      await createSwarmdeckMethod(lab, repository, onNode1),
+      await createCliMethod(lab, repository),
+    )
     const samples = methods.map((): number[] => [])
     // The first round transfers the base image and is not counted.
     for (let round = 0; round <= rounds; round += 1) {
@@ -74,7 +77,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
       }
     }
     const version = await onNode1('docker', 'version', '--format', '{{.Server.Version}}')
-    const text = report(methods, samples.map(computeStats), rounds, version.trim())
+    const text = formatReport(methods, samples.map(computeStats), rounds, version.trim())
     console.log(text)
     mkdirSync(join(import.meta.dirname, 'results'), { recursive: true })
     if (baseMegabytes === RECORDED_MEGABYTES)
@@ -126,7 +129,7 @@ async function waitUntilServed({ net }: BenchLab, port: number, page: string): P
 const updateFlags = ['--update-order', 'stop-first', '--update-parallelism', '0', '--stop-grace-period', '0s']
 const toPublishSpec = (port: number): string => `mode=host,published=${port},target=80`
 
-async function appMethod(
+async function createSwarmdeckMethod(
   lab: BenchLab,
   repository: string,
   onNode1: (...args: string[]) => Promise<string>,
@@ -165,13 +168,13 @@ async function appMethod(
     }
   }
   await deploy()
-  const published = ['--publish-rm', '80', '--publish-add', toPublishSpec(port)]
-  await onNode1('docker', 'service', 'update', '-q', ...published, ...updateFlags, app)
+  const publishFlags = ['--publish-rm', '80', '--publish-add', toPublishSpec(port)]
+  await onNode1('docker', 'service', 'update', '-q', ...publishFlags, ...updateFlags, app)
   return { name: 'Swarmdeck', port, deploy, close: () => swarmdeck.close() }
 }
 
 /** Uses only the CLI: builds on node1, then copies the image to the other nodes in parallel. */
-async function cliMethod(lab: BenchLab, repository: string): Promise<Method> {
+async function createCliMethod(lab: BenchLab, repository: string): Promise<Method> {
   const { env, close } = createLabDocker(lab)
   const [first, ...others] = nodes.map((node) => `${lab.net}.${10 + node}`)
   const run = async (script: string): Promise<string> =>
@@ -203,7 +206,7 @@ async function cliMethod(lab: BenchLab, repository: string): Promise<Method> {
   }
 }
 
-function report(
+function formatReport(
   methods: readonly Method[],
   stats: readonly Stats[],
   rounds: number,

@@ -46,17 +46,17 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
       head -c ${bytes / 4} /dev/urandom | od -An -tx1 -v | tr -d ' ' | head -c ${bytes / 2} | split -b 5000000 - text
       sync`)
     const tar = `tar -C ${volumePath} -c .`
-    const baseline = sshMethod("ssh 'tar \\| zstd'", `'${tar} | zstd -q'`, lab, folder)
-    const app = await appMethod('Swarmdeck', connected, join(folder, 'plain'))
+    const baseline = createSshMethod("ssh 'tar \\| zstd'", `'${tar} | zstd -q'`, lab, folder)
+    const app = await createSwarmdeckMethod('Swarmdeck', connected, join(folder, 'plain'))
     const others = [
-      sshMethod("ssh 'tar \\| zstd -1'", `'${tar} | zstd -1 -q'`, lab, folder),
-      await appMethod(
+      createSshMethod("ssh 'tar \\| zstd -1'", `'${tar} | zstd -1 -q'`, lab, folder),
+      await createSwarmdeckMethod(
         'Swarmdeck, encrypted',
         connected,
         join(folder, 'encrypted'),
         'the passphrase of the bench',
       ),
-      sshMethod('ssh tar \\| zstd', `${tar} | zstd -q`, lab, folder),
+      createSshMethod('ssh tar \\| zstd', `${tar} | zstd -q`, lab, folder),
     ]
     const unlimited = await measure([baseline, app, ...others], rounds)
     onNode('tc qdisc add dev eth0 root tbf rate 100mbit burst 128kb latency 50ms')
@@ -127,7 +127,7 @@ const sizeOf = (folder: string): number =>
     .filter((entry) => entry.isFile())
     .reduce((sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size, 0)
 
-async function appMethod(
+async function createSwarmdeckMethod(
   name: string,
   connected: LabApp,
   path: string,
@@ -154,7 +154,7 @@ async function appMethod(
   }
 }
 
-function sshMethod(name: string, command: string, lab: BenchLab, parent: string): Method {
+function createSshMethod(name: string, command: string, lab: BenchLab, parent: string): Method {
   const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
   const ssh = `ssh -i ${lab.folder}/id_ed25519 ${options.map((each) => `-o ${each}`).join(' ')} root@${lab.net}.11`
   const folder = join(parent, 'ssh')

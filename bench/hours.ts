@@ -70,7 +70,7 @@ export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> 
       if (hour < rounds) await pause(SIMULATED_HOUR_MS)
     }
     controller.abort()
-    const text = report(samples, await changes)
+    const text = formatReport(samples, await changes)
     console.log(text)
     const results = join(import.meta.dirname, 'results')
     mkdirSync(results, { recursive: true })
@@ -90,15 +90,15 @@ export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> 
 async function generateChanges(docker: Dockerode, signal: AbortSignal): Promise<number> {
   let updates = 0
   while (!signal.aborted) {
-    const all = await docker.listServices()
-    const service = all[updates % UPDATED_SERVICE_COUNT]
+    const services = await docker.listServices()
+    const service = services[updates % UPDATED_SERVICE_COUNT]
     if (service?.Spec !== undefined && service.Version !== undefined) {
       const template = service.Spec.TaskTemplate
-      const forced = { ...template, ForceUpdate: (template?.ForceUpdate ?? 0) + 1 }
+      const forcedTemplate = { ...template, ForceUpdate: (template?.ForceUpdate ?? 0) + 1 }
       try {
         await docker
           .getService(service.ID)
-          .update({ ...service.Spec, version: service.Version.Index, TaskTemplate: forced })
+          .update({ ...service.Spec, version: service.Version.Index, TaskTemplate: forcedTemplate })
       } catch (error) {
         // A rollout that was still in progress changed the service's version. Read the service again and retry.
         if (String(error).includes('out of sequence')) continue
@@ -123,7 +123,7 @@ async function toggleDrain(docker: Dockerode): Promise<void> {
   )
 }
 
-function report(samples: readonly ResourceUsage[], updates: number): string {
+function formatReport(samples: readonly ResourceUsage[], updates: number): string {
   const mib = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`
   const rows = samples.map(({ heapBytes, memoryBytes }, hour) => [
     `after ${hour} h`,

@@ -58,7 +58,7 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
     await client.connections.add({ name: 'large', readOnly: false, endpoint: { kind: 'demo', ...large } })
     await client.connections.connectAll()
     await pause(SETTLE_MS)
-    const text = report(baseline, connected, await measureIdle(app, rounds))
+    const text = formatReport(baseline, connected, await measureIdle(app, rounds))
     console.log(text)
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })
@@ -86,7 +86,7 @@ async function measureIdle(app: ChildProcess, rounds: number): Promise<IdleUsage
   return { cpu: (100 * (cpu - before.cpu)) / durationMs, memoryBytes }
 }
 
-function report(baseline: IdleUsage, connected: IdleUsage, withLarge: IdleUsage): string {
+function formatReport(baseline: IdleUsage, connected: IdleUsage, withLarge: IdleUsage): string {
   const row = (name: string, { cpu, memoryBytes }: IdleUsage): string[] => [
     name,
     `${cpu.toFixed(1)}%`,

@@ -12,7 +12,13 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { z } from 'zod'
 import { findLab } from './helpers/findLab.ts'
 import { computeStats, formatMs, formatTable, type Stats } from './helpers/stats.ts'
-import { appMethod, cliMethod, dockerodeMethod, type Target, type Method } from './helpers/sshMethods.ts'
+import {
+  createSwarmdeckMethod,
+  createCliMethod,
+  createDockerodeMethod,
+  type Target,
+  type Method,
+} from './helpers/sshMethods.ts'
 
 const ADDED_LATENCY_MS = 50
 const SERVICE_COUNT = 6
@@ -61,7 +67,7 @@ export async function bench({ rounds = 20 }: { rounds?: number }): Promise<void>
     const direct = await measure(targets, key, rounds, null)
     const proxy = await startDelayProxy(targets)
     const delayed = await measure(proxy.targets, key, rounds, proxy.echoPort).finally(proxy.stop)
-    const text = report({ direct, delayed, rounds, managers, exec })
+    const text = formatReport({ direct, delayed, rounds, managers, exec })
     console.log(text)
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })
@@ -90,9 +96,9 @@ async function measure(
   echoPort: number | null,
 ): Promise<Measurement> {
   const methods: Method[] = [
-    await appMethod(targets, key),
-    dockerodeMethod(targets, key),
-    cliMethod(targets, key),
+    await createSwarmdeckMethod(targets, key),
+    createDockerodeMethod(targets, key),
+    createCliMethod(targets, key),
   ]
   const samples = methods.map((): number[] => [])
   const backToBackSamples: number[] = []
@@ -106,10 +112,12 @@ async function measure(
           const methodIndex = (turn + round) % methods.length
           await pause(SETTLE_MS)
           const start = performance.now()
-          const found = await methods[methodIndex]!.list(target)
+          const serviceCount = await methods[methodIndex]!.list(target)
           const elapsedMs = performance.now() - start
-          if (found < SERVICE_COUNT)
-            throw new Error(`${methods[methodIndex]!.name} found ${found} services, not ${SERVICE_COUNT}`)
+          if (serviceCount < SERVICE_COUNT)
+            throw new Error(
+              `${methods[methodIndex]!.name} found ${serviceCount} services, not ${SERVICE_COUNT}`,
+            )
           if (round > 0) samples[methodIndex]!.push(elapsedMs)
         }
         for (let repeat = 0; repeat < BACK_TO_BACK_REQUESTS; repeat++) {
@@ -165,7 +173,7 @@ async function openEcho(port: number): Promise<{ trip(): Promise<number>; close(
   }
 }
 
-function report(results: {
+function formatReport(results: {
   direct: Measurement
   delayed: Measurement
   rounds: number

@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Page } from '@playwright/test'
-import { createTempFolders, startBrowserHost, type BrowserHost } from '../e2e/fixtures/host.ts'
+import { createTempFolders, startBrowserHost, type BrowserHost } from '../e2e/fixtures/browserHost.ts'
 import { findLab as labAt, type Lab } from '../e2e/fixtures/lab.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
@@ -39,8 +39,8 @@ interface LiveStats extends FrameStats {
 /** @param rounds how many times Swarmdeck and the Docker CLI each read the existing lines */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
-  const inUse = await findLab(1)
-  const lab = labAt({ SWARMDECK_LAB: inUse.folder, SWARMDECK_LAB_NET: inUse.net })
+  const benchLab = await findLab(1)
+  const lab = labAt({ SWARMDECK_LAB: benchLab.folder, SWARMDECK_LAB_NET: benchLab.net })
   if ('missing' in lab) throw new Error(lab.missing)
   const folders = createTempFolders()
   const services = ['bench-past', 'bench-live']
@@ -59,10 +59,17 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     )
     const { id } = await client.connections.add({ name: 'lab', readOnly: false, endpoint: lab.ssh() })
     const history = await measureHistory(lab, client, id, rounds)
-    const memory = peakMemory(host)
+    const memory = readPeakMemoryBytes(host)
     page = await openPage(host)
     const [read, live] = await measurePage(page, lab, id)
-    const markdown = report({ history, memory, read, live, rounds, engine: await getEngineVersion(lab) })
+    const markdown = formatReport({
+      history,
+      memory,
+      read,
+      live,
+      rounds,
+      engine: await getEngineVersion(lab),
+    })
     console.log(markdown)
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })
@@ -73,7 +80,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     folders.remove()
     await lab.exec('node1', 'docker', 'service', 'rm', ...services).catch(() => '')
     await setNodePriority(lab, 0).catch(() => '')
-    inUse.down()
+    benchLab.down()
   }
 }
 
@@ -203,7 +210,7 @@ async function watchFrames(duration: number): Promise<FrameStats> {
   }
 }
 
-function peakMemory({ pid }: BrowserHost): number {
+function readPeakMemoryBytes({ pid }: BrowserHost): number {
   const [, size = '0'] = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? []
   return Number(size) * 1024
 }
@@ -211,7 +218,7 @@ function peakMemory({ pid }: BrowserHost): number {
 const getEngineVersion = async (lab: Lab): Promise<string> =>
   (await lab.exec('node1', 'docker', 'version', '--format', '{{.Server.Version}}')).trim()
 
-function report(results: {
+function formatReport(results: {
   history: ReadonlyMap<string, Stats>
   memory: number
   read: number

@@ -64,7 +64,7 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
       }
     const bytesPerSample = traffic.bytes / rounds
     reader.close()
-    const text = report({
+    const text = formatReport({
       cost,
       durations,
       bytesPerSample,
@@ -138,7 +138,7 @@ const parseCpuTimes = (output: string): Map<string, number> =>
 const cpuMsBetween = (before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): number =>
   [...after].reduce((sum, [thread, nanos]) => sum + (nanos - (before.get(thread) ?? nanos)), 0) / 1e6
 
-function report({
+function formatReport({
   cost,
   durations,
   bytesPerSample,
@@ -156,11 +156,11 @@ function report({
   const idle = medianOf(cost, 'nothing')
   const readerCost = medianOf(cost, 'reader') - idle
   const stats = medianOf(cost, 'docker stats') - idle
-  const share = (ms: number): string => `${((100 * ms) / POLL_INTERVAL_MS).toFixed(2)}%`
+  const formatCorePercent = (ms: number): string => `${((100 * ms) / POLL_INTERVAL_MS).toFixed(2)}%`
   const row = (label: string, name: string, ms: number, ratio: string): string[] => [
     label,
     formatMs(ms),
-    share(ms),
+    formatCorePercent(ms),
     formatMs(medianOf(durations, name)),
     ratio,
   ]

@@ -25,7 +25,7 @@ const megabytes = Number(process.env['BENCH_MOVE_MB'] ?? RECORDED_MEGABYTES)
 const blocks = (megabytes * 1e6) / BLOCK_BYTES
 
 /** The bandwidth limit applies to all data that node2 and node3 send, so it affects both methods equally. */
-const links = [
+const bandwidthLimits = [
   { name: 'Unlimited', queue: 'noqueue' },
   { name: '1 Gbit/s', queue: 'tbf rate 1gbit burst 1mb latency 50ms' },
 ]
@@ -112,8 +112,9 @@ async function compare(
       `docker service create --detach ${options} ${IMAGE} ${shellLine(['sh', '-c', serviceScript(layout)])}`,
     )
     await shell(lab, 2, WAIT_FOR_START)
-    for (const link of links) {
-      for (const node of [2, 3]) await shell(lab, node, `tc qdisc replace dev eth0 root ${link.queue}`)
+    for (const bandwidthLimit of bandwidthLimits) {
+      for (const node of [2, 3])
+        await shell(lab, node, `tc qdisc replace dev eth0 root ${bandwidthLimit.queue}`)
       const app: Times[] = []
       const manual: Times[] = []
       for (let round = 0; round < rounds; round += 1) {
@@ -122,7 +123,7 @@ async function compare(
       }
       const row = (method: string, times: readonly Times[]): string[] => [
         layout.name,
-        link.name,
+        bandwidthLimit.name,
         method,
         `${median(times, 'downtime').toFixed(2)} s`,
         `${(median(times, 'downtime') / median(manual, 'downtime')).toFixed(2)} ×`,
@@ -169,7 +170,7 @@ async function moveWithApp(connected: LabApp): Promise<void> {
 async function moveWithTar(lab: BenchLab): Promise<void> {
   const ssh = `ssh -i ${KEY} -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null root@${lab.net}.12`
   const format = '{{range .Spec.TaskTemplate.Placement.Constraints}}--constraint-rm "{{.}}" {{end}}'
-  const unpin = await shell(lab, 1, `docker service inspect --format '${format}' ${NAME}`)
+  const removeConstraintFlags = await shell(lab, 1, `docker service inspect --format '${format}' ${NAME}`)
   await shell(lab, 2, `docker volume create ${NAME}`)
   await shell(lab, 1, `docker service scale --detach ${NAME}=0`)
   await shell(
@@ -180,7 +181,7 @@ async function moveWithTar(lab: BenchLab): Promise<void> {
   await shell(
     lab,
     1,
-    `docker service update --detach ${unpin} --constraint-add node.hostname==node2 --replicas 1 ${NAME}`,
+    `docker service update --detach ${removeConstraintFlags} --constraint-add node.hostname==node2 --replicas 1 ${NAME}`,
   )
 }
 

@@ -51,7 +51,7 @@ export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> 
   } finally {
     await browser.close()
   }
-  const text = report(results, rounds, version)
+  const text = formatReport(results, rounds, version)
   console.log(text)
   if (requestedSize !== undefined) return
   const folder = join(import.meta.dirname, 'results')
@@ -59,7 +59,7 @@ export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> 
   writeFileSync(join(folder, 'pages.md'), text)
 }
 
-function report(
+function formatReport(
   results: ReadonlyMap<number, ReadonlyMap<string, StepTimes>>,
   rounds: number,
   version: string,

@@ -41,7 +41,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   const results = new Map<number, Measurement>()
   for (const services of requestedSize === undefined ? SERVICE_COUNTS : [Number(requestedSize)])
     results.set(services, await measure(services, rounds))
-  const text = report(results, rounds)
+  const text = formatReport(results, rounds)
   console.log(text)
   if (requestedSize !== undefined) return
   const folder = join(import.meta.dirname, 'results')
@@ -102,7 +102,7 @@ async function measureMedianMs(rounds: number, request: () => Promise<unknown>):
   return computeStats(samples).median
 }
 
-function report(results: ReadonlyMap<number, Measurement>, rounds: number): string {
+function formatReport(results: ReadonlyMap<number, Measurement>, rounds: number): string {
   const all = [...results.values()]
   const [small, large] = [all[0]!, all.at(-1)!]
   const row = (

@@ -28,12 +28,15 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   const lab = await freshLab({ hosts: names.length })
   const controlDir = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   try {
-    const plain = `ssh -i ${lab.key} -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR`
-    const shared = `${plain} -o ControlMaster=auto -o ControlPath=${controlDir}/%C -o ControlPersist=600`
+    const plainSshCommand = `ssh -i ${lab.key} -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR`
+    const multiplexedSshCommand = `${plainSshCommand} -o ControlMaster=auto -o ControlPath=${controlDir}/%C -o ControlPersist=600`
     const methods = [
       { name: 'Swarmdeck', go: () => timeSwarmdeck(lab) },
-      { name: 'shell script, ssh', go: () => timeScript(lab, plain) },
-      { name: 'shell script, ssh with a shared connection', go: () => timeScript(lab, shared) },
+      { name: 'shell script, ssh', go: () => timeScript(lab, plainSshCommand) },
+      {
+        name: 'shell script, ssh with a shared connection',
+        go: () => timeScript(lab, multiplexedSshCommand),
+      },
     ]
     const samples = methods.map((): number[] => [])
     // The first round pulls the image and is not counted.
@@ -48,7 +51,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
       }
     }
     const stats = samples.map((each) => computeStats(each))
-    const text = report(
+    const text = formatReport(
       methods.map(({ name }, index) => ({ name, stats: stats[index]! })),
       rounds,
       (await lab.exec('node1', 'docker', 'version', '--format', '{{.Server.Version}}')).trim(),
@@ -108,15 +111,15 @@ async function timeSwarmdeck(lab: FreshLab): Promise<number> {
 }
 
 async function waitForSetup(app: App, id: string, predicate: (setup: Setup) => boolean): Promise<Setup> {
-  const stopped = new AbortController()
+  const controller = new AbortController()
   const timeout = AbortSignal.timeout(180_000)
-  const signal = AbortSignal.any([stopped.signal, timeout])
+  const signal = AbortSignal.any([controller.signal, timeout])
   try {
     const caller = { via: 'browser', user: 'bench' } as const
     for await (const setup of app.handlers.setup.watch({ id }, { signal, caller }))
       if (predicate(setup)) return setup
   } finally {
-    stopped.abort()
+    controller.abort()
   }
   throw new Error('The setup did not reach the expected state within 3 minutes.')
 }
@@ -150,7 +153,7 @@ async function checkSwarm(lab: FreshLab): Promise<void> {
 
 type Row = { readonly name: string; readonly stats: ReturnType<typeof computeStats> }
 
-function report(rows: readonly Row[], rounds: number, engine: string): string {
+function formatReport(rows: readonly Row[], rounds: number, engine: string): string {
   const app = rows[0]!.stats.median
   const cells = rows.map(({ name, stats }, index) => [
     name,

@@ -55,9 +55,9 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     await onNode1('docker', 'stack', 'rm', stack)
     await pause(1000)
   }
-  const methods = [await appMethod(lab), cliMethod(lab)]
-  const created = methods.map((): number[] => [])
-  const updated = methods.map((): number[] => [])
+  const methods = [await createSwarmdeckMethod(lab), createCliMethod(lab)]
+  const createTimes = methods.map((): number[] => [])
+  const updateTimes = methods.map((): number[] => [])
   try {
     // The first round warms caches and compilers and is not counted.
     for (let round = 0; round <= rounds; round += 1) {
@@ -65,8 +65,8 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
         const index = (turn + round) % methods.length
         await clean()
         for (const [samples, version] of [
-          [created, '1'],
-          [updated, '2'],
+          [createTimes, '1'],
+          [updateTimes, '2'],
         ] as const) {
           const start = performance.now()
           await methods[index]!.deploy(compose(version))
@@ -75,7 +75,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
         }
       }
     }
-    const text = report(methods, created.map(computeStats), updated.map(computeStats), rounds)
+    const text = formatReport(methods, createTimes.map(computeStats), updateTimes.map(computeStats), rounds)
     console.log(text)
     const results = join(import.meta.dirname, 'results')
     mkdirSync(results, { recursive: true })
@@ -87,7 +87,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   }
 }
 
-async function appMethod(lab: BenchLab): Promise<Method> {
+async function createSwarmdeckMethod(lab: BenchLab): Promise<Method> {
   const { app, context, connectionId } = await connectedApp(lab)
   const { handlers } = app
   return {
@@ -112,7 +112,7 @@ async function appMethod(lab: BenchLab): Promise<Method> {
   }
 }
 
-function cliMethod(lab: BenchLab): Method {
+function createCliMethod(lab: BenchLab): Method {
   const { home, env, close } = createLabDocker(lab)
   const file = join(home, 'docker-compose.yml')
   return {
@@ -127,18 +127,18 @@ function cliMethod(lab: BenchLab): Method {
   }
 }
 
-function report(
+function formatReport(
   methods: readonly Method[],
-  created: readonly Stats[],
-  updated: readonly Stats[],
+  createTimes: readonly Stats[],
+  updateTimes: readonly Stats[],
   rounds: number,
 ): string {
   const rows = methods.map(({ name }, index) => [
     name,
-    formatMs(created[index]!.median),
-    `${(created[index]!.median / created[0]!.median).toFixed(1)} ×`,
-    formatMs(updated[index]!.median),
-    `${(updated[index]!.median / updated[0]!.median).toFixed(1)} ×`,
+    formatMs(createTimes[index]!.median),
+    `${(createTimes[index]!.median / createTimes[0]!.median).toFixed(1)} ×`,
+    formatMs(updateTimes[index]!.median),
+    `${(updateTimes[index]!.median / updateTimes[0]!.median).toFixed(1)} ×`,
   ])
   return [
     `# Planning and deploying a stack of ${SERVICE_COUNT} services over SSH`,

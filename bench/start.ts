@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type DesktopSession, electronFlags, startDesktopSession } from '../e2e/electron/session.ts'
-import { type Folders, createTempFolders, stop } from '../e2e/fixtures/host.ts'
+import { type Folders, createTempFolders, stop } from '../e2e/fixtures/browserHost.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { computeStats, formatTable } from './helpers/stats.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
@@ -56,7 +56,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
         })
       }
     }
-    const text = report(empty, swarmdeck, session.runtime.version)
+    const text = formatReport(empty, swarmdeck, session.runtime.version)
     console.log(text)
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })
@@ -137,7 +137,7 @@ const cpuMsOf = (pid: string): number =>
 const memoryMiBOf = (pid: string): number =>
   Number(/^Pss:\s+(\d+) kB/m.exec(readProc(pid, 'smaps_rollup'))?.[1]) / 1024
 
-function report(empty: Program, swarmdeck: Program, electronVersion: string): string {
+function formatReport(empty: Program, swarmdeck: Program, electronVersion: string): string {
   const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`
   const mebibytes = (size: number): string => `${Math.round(size)} MiB`
   const row = (name: string, start: 'first' | 'later', metric: keyof Sample, format = seconds): string[] => {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Page } from '@playwright/test'
 import { z } from 'zod'
-import { createTempFolders, startBrowserHost } from '../e2e/fixtures/host.ts'
+import { createTempFolders, startBrowserHost } from '../e2e/fixtures/browserHost.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
 import { contract, type Client } from '../src/shared/contract/index.ts'
@@ -40,7 +40,7 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
     const results = new Map<number, TypingResult>()
     for (const size of FILE_SIZES_BYTES)
       results.set(size, await typeInto(page, client, id, size, rounds * 20))
-    const text = report(results, rounds)
+    const text = formatReport(results, rounds)
     console.log(text)
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })
@@ -139,7 +139,7 @@ function generateCompose(size: number): string {
   return `services:\n${services.join('')}networks:\n  back: {}\n`
 }
 
-function report(results: ReadonlyMap<number, TypingResult>, rounds: number): string {
+function formatReport(results: ReadonlyMap<number, TypingResult>, rounds: number): string {
   const all = [...results.values()]
   const row = (name: string, getValue: (each: TypingResult) => number): string[] => [
     name,

@@ -31,7 +31,7 @@ export async function obtainCondaPackage({ name, version, folder, prepare }: Con
   chmodSync(cacheDir, 0o755)
   const scratch = mkdtempSync(join(cacheDir, 'installing-'))
   try {
-    const found = await micromamba(
+    const searchOutput = await micromamba(
       'search',
       '--json',
       '--override-channels',
@@ -39,15 +39,15 @@ export async function obtainCondaPackage({ name, version, folder, prepare }: Con
       'conda-forge',
       `${name}=${version}`,
     )
-    const url = searchResult.parse(JSON.parse(found)).result.pkgs[0]?.url
+    const url = searchResult.parse(JSON.parse(searchOutput)).result.pkgs[0]?.url
     if (url === undefined) throw new Error(`conda-forge has no ${name} ${version} for this platform`)
     // Installing by URL skips the dependencies. `--always-copy` keeps `prepare` from modifying micromamba's
     // cache.
     await micromamba('create', '--yes', '--quiet', '--always-copy', '--prefix', join(scratch, 'env'), url)
-    const kept = join(scratch, 'env', folder)
-    prepare?.(kept)
+    const installedFolder = join(scratch, 'env', folder)
+    prepare?.(installedFolder)
     try {
-      renameSync(kept, cached)
+      renameSync(installedFolder, cached)
     } catch (error) {
       // Another test process may have finished first.
       if (!existsSync(cached)) throw error

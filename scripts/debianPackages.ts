@@ -33,13 +33,15 @@ export const vmPackages: RequiredPackages = {
 }
 
 /** Resolves to null once everything is installed, or to a message that lists the missing packages. */
-export async function installMissing(wanted: RequiredPackages = labPackages): Promise<string | null> {
-  const missing = missingPackages(wanted, (name) => (/\.so\b/.test(name) ? hasLibrary(name) : isOnPath(name)))
+export async function installMissing(required: RequiredPackages = labPackages): Promise<string | null> {
+  const missing = missingPackages(required, (name) =>
+    /\.so\b/.test(name) ? hasLibrary(name) : isOnPath(name),
+  )
   if (missing.length === 0) return null
-  const why = whyNoApt()
-  if (why !== null) return `missing: ${missing.join(', ')}, and ${why}`
+  const reason = whyNoApt()
+  if (reason !== null) return `missing: ${missing.join(', ')}, and ${reason}`
   process.stdout.write(`Installing ${missing.join(' ')} …\n`)
-  return await withServicesStopped(async () => {
+  return await withoutDaemonAutostart(async () => {
     if ((await install(missing)).code === 0) return null
     await apt('update', '-q')
     const { code, output } = await install(missing)
@@ -48,10 +50,10 @@ export async function installMissing(wanted: RequiredPackages = labPackages): Pr
 }
 
 export function missingPackages(
-  wanted: RequiredPackages,
+  required: RequiredPackages,
   isInstalled: (program: string) => boolean,
 ): string[] {
-  return Object.entries(wanted)
+  return Object.entries(required)
     .filter(([, programs]) => !programs.some(isInstalled))
     .map(([name]) => name)
 }
@@ -89,7 +91,7 @@ export function isOnPath(program: string): boolean {
  * Runs `work` with a policy-rc.d script that stops apt from starting newly installed daemons. The tests start
  * their own instances of these daemons.
  */
-async function withServicesStopped<T>(work: () => Promise<T>): Promise<T> {
+async function withoutDaemonAutostart<T>(work: () => Promise<T>): Promise<T> {
   const policy = '/usr/sbin/policy-rc.d'
   const mark = '# Swarmdeck’s tests, while they install packages'
   const hasOtherPolicy = existsSync(policy) && !readFileSync(policy, 'utf8').includes(mark)

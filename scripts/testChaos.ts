@@ -21,7 +21,7 @@ import { buildOrExit } from './ensureBuilt.ts'
 import { makeBase, startLab, whyNoLab } from './labControl.ts'
 import { root } from './nodeVersion.mjs'
 import { stopAll } from './processes.ts'
-import { formatSummary } from './reports.ts'
+import { formatSummary } from './testReports.ts'
 
 /** Aborts the run if the setup or a step hangs. Normally, a shorter timeout inside the step fires first. */
 const HANG_TIMEOUT_MS = 20 * 60_000

@@ -3,7 +3,7 @@
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
 import { root } from './nodeVersion.mjs'
 import { run as runProgram } from './processes.ts'
-import { applyExitCode, parseSummary } from './reports.ts'
+import { applyExitCode, parseSummary } from './testReports.ts'
 import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
 import type { TestJob } from './testQueue.ts'
 import type { LabEnvironment, TestRun } from './testRun.ts'

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { zeroCounts } from './reports.ts'
+import { zeroCounts } from './testReports.ts'
 import { runQueue } from './testQueue.ts'
 
 test('runs each job once, longest first, on a limited number of workers', async () => {

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { zeroCounts } from './reports.ts'
+import { zeroCounts } from './testReports.ts'
 import { TestResults } from './testResults.ts'
 import { failure, requireTests, skipped } from './testRunners.ts'
 

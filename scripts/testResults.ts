@@ -1,5 +1,5 @@
 // Collects and prints the results of a test run, and decides whether it passed.
-import { addCounts, formatSummary, formatFailures, zeroCounts, formatSlowestFiles } from './reports.ts'
+import { addCounts, formatSummary, formatFailures, zeroCounts, formatSlowestFiles } from './testReports.ts'
 import { failure, type Outcome } from './testRunners.ts'
 
 export class TestResults {

@@ -5,7 +5,7 @@ import { obtainRuntime } from '../e2e/electron/runtime.ts'
 import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { root } from './nodeVersion.mjs'
 import { type ProcessResult, run } from './processes.ts'
-import { type Counts, type Failure, type FileTime, zeroCounts, readReport } from './reports.ts'
+import { type Counts, type Failure, type FileTime, zeroCounts, readReport } from './testReports.ts'
 
 const reports = join(root, 'test-results', 'reports')
 const modules = join(root, 'node_modules')
@@ -76,11 +76,11 @@ export async function vitest(
     // Vitest ignores FORCE_COLOR=0, so NO_COLOR is needed to turn off colors.
     { ...options, env: { NO_COLOR: '1', ...options.env } },
   )
-  const read = readReport(report, code)
+  const results = readReport(report, code)
   // Vitest reports filtered-out tests as skipped. Do not count them.
-  const isNarrowed = options.tag !== undefined || options.grep !== undefined
-  const counts = isNarrowed ? { ...read.counts, skipped: 0 } : read.counts
-  return requireTests({ output, ...read, counts }, options)
+  const isFiltered = options.tag !== undefined || options.grep !== undefined
+  const counts = isFiltered ? { ...results.counts, skipped: 0 } : results.counts
+  return requireTests({ output, ...results, counts }, options)
 }
 
 /** The environments (Electron, Chromium) in which Playwright tests can run on this computer. */

@@ -10,7 +10,7 @@ import { installMissing, labPackages } from './debianPackages.ts'
 import { type RunningLab, startLab, whyNoLab } from './labControl.ts'
 import { root } from './nodeVersion.mjs'
 import { run, stopAll } from './processes.ts'
-import { formatSummary } from './reports.ts'
+import { formatSummary } from './testReports.ts'
 import { vitest } from './testRunners.ts'
 
 const { values, positionals: ids } = parseArgs({
@@ -28,11 +28,11 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => p
 
 if (image === undefined) {
   const unreachable = await findUnreachableRegistries()
-  if (unreachable.length > 0) giveUp(`${unreachable.join(' and ')} cannot be reached`)
+  if (unreachable.length > 0) exitWithError(`${unreachable.join(' and ')} cannot be reached`)
 }
 const installError = await installMissing(labPackages)
 const noLabReason = await whyNoLab()
-if (noLabReason !== null) giveUp(`${noLabReason}${installError === null ? '' : ` (${installError})`}`)
+if (noLabReason !== null) exitWithError(`${noLabReason}${installError === null ? '' : ` (${installError})`}`)
 
 lab = await startLab({ hosts: 1, name: 'tmpl', range: 240 })
 if (image === undefined) await connectToRegistries(lab)
@@ -49,7 +49,7 @@ process.stdout.write(`${formatSummary(counts)}\n`)
 process.exitCode = counts.failed === 0 && isComplete ? 0 : 1
 
 /** Exits with an error, so that a run without any tests does not appear to pass. */
-function giveUp(reason: string): never {
+function exitWithError(reason: string): never {
   process.stderr.write(`No template was tested: ${reason}.\n`)
   process.exit(1)
 }
@@ -78,7 +78,7 @@ async function connectToRegistries({ folder }: RunningLab): Promise<void> {
   ]) {
     const { code, output } = await run(join(root, 'e2e', 'lab', 'lab.sh'), args, options)
     if (code !== 0)
-      giveUp(
+      exitWithError(
         `the lab cannot pull images.\n${output.trim()}\nIt needs a name server in /etc/resolv.conf that is not on loopback, and a firewall that allows forwarding`,
       )
   }

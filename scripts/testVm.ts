@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { installMissing, vmPackages } from './debianPackages.ts'
 import { root } from './nodeVersion.mjs'
 import { run, stopAll } from './processes.ts'
-import { formatSummary } from './reports.ts'
+import { formatSummary } from './testReports.ts'
 import { vitest } from './testRunners.ts'
 
 const script = join(root, 'e2e', 'lab', 'vm-lab.sh')
@@ -16,10 +16,10 @@ const net = process.env['VM_NET'] ?? '10.76.0'
 const env = { ...process.env, VM: folder, VM_NET: net, VM_OWNER: String(process.pid) }
 const MINUTE_MS = 60_000
 
-let up = false
+let isVmRunning = false
 process.on('exit', () => {
   stopAll()
-  if (up) spawnSync(script, ['down'], { env, stdio: 'ignore', timeout: MINUTE_MS })
+  if (isVmRunning) spawnSync(script, ['down'], { env, stdio: 'ignore', timeout: MINUTE_MS })
 })
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130))
 
@@ -36,7 +36,7 @@ await vm('check', MINUTE_MS)
 process.stdout.write('Starting the virtual machine (the first run builds its disk image)\n')
 await vm('up', 30 * MINUTE_MS)
 // Set this only after `up` succeeds, so that cleanup never shuts down a VM that another run owns.
-up = true
+isVmRunning = true
 await vm('exec', 5 * MINUTE_MS, 'lab.sh', 'swarm')
 const { counts } = await vitest('vm', ['vm'], {
   env: { SWARMDECK_VM: folder, SWARMDECK_VM_ADDRESS: `${net}.2` },

@@ -3,7 +3,7 @@
 import { chromium, type Page } from '@playwright/test'
 import { z } from 'zod'
 import { chromiumFlags, findChromium } from '../../e2e/chromium.ts'
-import type { BrowserHost } from '../../e2e/fixtures/host.ts'
+import type { BrowserHost } from '../../e2e/fixtures/browserHost.ts'
 
 export async function openPage(host: BrowserHost): Promise<Page> {
   const executablePath = findChromium()

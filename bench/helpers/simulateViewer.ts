@@ -22,10 +22,10 @@ export async function simulateViewer(
     }
   }
   await new Promise<void>((resolve) => {
-    const follow = async (): Promise<void> => {
+    const watchCluster = async (): Promise<void> => {
       for await (const { synced } of client.cluster.watch({ connectionId }, { signal })) if (synced) resolve()
     }
-    follow().catch(throwUnlessAborted)
+    watchCluster().catch(throwUnlessAborted)
   })
   pollSinglePoints().catch(throwUnlessAborted)
   drain(client.metrics.watch({ connectionId, tasksOf: null }, { signal })).catch(throwUnlessAborted)

@@ -26,7 +26,7 @@ export interface Method {
 }
 
 /** Lists services through Swarmdeck's connection code, which keeps one SSH connection open per node. */
-export async function appMethod(targets: readonly Target[], key: string): Promise<Method> {
+export async function createSwarmdeckMethod(targets: readonly Target[], key: string): Promise<Method> {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const connections = targets.map(
     ({ host, port, hostKey }) =>
@@ -67,7 +67,7 @@ export async function appMethod(targets: readonly Target[], key: string): Promis
  * Uses dockerode with `protocol: 'ssh'`, which opens a new SSH connection for every request and does not
  * verify host keys.
  */
-export function dockerodeMethod(targets: readonly Target[], key: string): Method {
+export function createDockerodeMethod(targets: readonly Target[], key: string): Method {
   const privateKey = readFileSync(key)
   const clients = targets.map(
     ({ host, port }) =>
@@ -81,7 +81,7 @@ export function dockerodeMethod(targets: readonly Target[], key: string): Method
 }
 
 /** Runs `docker -H ssh://`. A wrapper script passes the private key to ssh. */
-export function cliMethod(targets: readonly Target[], key: string): Method {
+export function createCliMethod(targets: readonly Target[], key: string): Method {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const ssh = [
     '-i',

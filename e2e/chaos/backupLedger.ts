@@ -27,7 +27,7 @@ export interface Backup {
 }
 
 /** The schema is lenient, so that it also parses responses from older Swarmdeck versions. */
-const listing = z.array(
+const backupListSchema = z.array(
   z.object({
     name: z.string(),
     state: z.string(),
@@ -47,8 +47,8 @@ const manifest = z.object({
   sha256: z.string(),
 })
 
-export async function listBackups(swarmdeck: Swarmdeck): Promise<z.infer<typeof listing>> {
-  return listing.parse(await retry(() => swarmdeck.data('GET', '/api/backups')))
+export async function listBackups(swarmdeck: Swarmdeck): Promise<z.infer<typeof backupListSchema>> {
+  return backupListSchema.parse(await retry(() => swarmdeck.data('GET', '/api/backups')))
 }
 
 export class BackupLedger {
@@ -56,7 +56,7 @@ export class BackupLedger {
   backups: readonly Backup[] = []
   readonly #lab: Lab
   readonly #swarmdeck: Swarmdeck
-  #trials = 0
+  #testRestoreCount = 0
 
   constructor(lab: Lab, swarmdeck: Swarmdeck) {
     this.#lab = lab
@@ -68,24 +68,26 @@ export class BackupLedger {
     const copies = (await listBackups(this.#swarmdeck)).flatMap((row) =>
       row.copies.map((copy) => ({ ...copy, name: row.name })),
     )
-    const good = copies.filter(
+    const usableBackups = copies.filter(
       ({ fileProblem, tested }) => fileProblem === undefined && tested?.passed !== false,
     )
-    const byPath = new Map(good.map((copy) => [copy.path, copy]))
+    const byPath = new Map(usableBackups.map((copy) => [copy.path, copy]))
     const violations: Violation[] = []
     const backups = await Promise.all(
       [...byPath.values()].map(async ({ path, name, node }) => {
-        const known = this.backups.find((backup) => backup.path === path)
-        if (known?.writes === null) return [known]
-        let backup = known
+        const trackedBackup = this.backups.find((backup) => backup.path === path)
+        if (trackedBackup?.writes === null) return [trackedBackup]
+        let backup = trackedBackup
         try {
-          const { createdAt } = this.#readIntact(path)
+          const { createdAt } = this.#readVerifiedManifest(path)
           const workload = workloadOf(name)
           if (workload === undefined) throw new Error(`${name} does not belong to any workload`)
           backup ??= { path, workload, name, node, createdAt, owner, writes: null }
           // When data moves to another volume or node, Swarmdeck lists the old backups under the new location.
           // The name and node must therefore be updated.
-          return [{ ...backup, name, node, writes: known?.writes ?? (await this.#restoreAndRead(backup)) }]
+          return [
+            { ...backup, name, node, writes: trackedBackup?.writes ?? (await this.#restoreAndRead(backup)) },
+          ]
         } catch (error) {
           violations.push({ invariant: 'backup-restores', detail: `${path}: ${String(error)}` })
           return backup === undefined ? [] : [{ ...backup, writes: null }]
@@ -96,7 +98,7 @@ export class BackupLedger {
     return violations
   }
 
-  #readIntact(path: string): z.infer<typeof manifest> {
+  #readVerifiedManifest(path: string): z.infer<typeof manifest> {
     const manifestPath = join(this.#lab.destination, path)
     const parsed = manifest.parse(JSON.parse(readFileSync(manifestPath, 'utf8')))
     const content = readFileSync(join(dirname(manifestPath), parsed.file))
@@ -106,8 +108,8 @@ export class BackupLedger {
   }
 
   async #restoreAndRead({ path, workload, name, node }: Backup): Promise<Set<string>> {
-    this.#trials += 1
-    const volume = `trial-${this.#trials}`
+    this.#testRestoreCount += 1
+    const volume = `trial-${this.#testRestoreCount}`
     const { status, detail } = await this.#swarmdeck.act({
       kind: 'backup.restore',
       destination: DESTINATION,

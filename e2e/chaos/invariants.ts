@@ -42,7 +42,7 @@ const missingFrom = (present: ReadonlySet<string>, wanted: Iterable<string>): st
 const summarize = (ids: readonly string[]): string =>
   ids.length <= 2 ? ids.join(', ') : `${ids.length} writes (${ids[0]} to ${ids.at(-1)})`
 
-const locate = ({ node, volume }: Task): string => `${volume} on ${node}`
+const formatLocation = ({ node, volume }: Task): string => `${volume} on ${node}`
 
 /**
  * Returns whether Swarm restarted the `floating` workload on another node because its node was killed. The
@@ -69,7 +69,7 @@ export function checkWrites(
 ): Violation[] {
   const { workload, taskBefore, taskAfter, before, during, after, anywhere } = history
   const lost = missingFrom(anywhere ?? after, [...before, ...during.map(({ id }) => id)])
-  const where = `it used ${locate(taskBefore)} and now uses ${locate(taskAfter)}`
+  const where = `it used ${formatLocation(taskBefore)} and now uses ${formatLocation(taskAfter)}`
   const loss: Violation[] =
     lost.length === 0
       ? []
@@ -91,10 +91,10 @@ function compareWithBackup(
   { taskAfter, before, during, after }: History,
   restored: ReadonlySet<string>,
 ): string | null {
-  const switchedAt = during.findIndex(
+  const switchIndex = during.findIndex(
     ({ id, task }) => after.has(id) || task.container === taskAfter.container,
   )
-  const sinceSwitch = switchedAt === -1 ? [] : during.slice(switchedAt).map(({ id }) => id)
+  const sinceSwitch = switchIndex === -1 ? [] : during.slice(switchIndex).map(({ id }) => id)
   const missing = missingFrom(after, [...restored, ...sinceSwitch])
   if (missing.length > 0) return `lacks ${summarize(missing)}`
   const leftOver = missingFrom(restored, before).filter((id) => after.has(id))
@@ -112,13 +112,19 @@ export function checkNewBackups(
   outcome: Outcome,
 ): Violation[] {
   if (anywhere !== null) return []
-  const ofLiveData = added.filter(
+  const currentDataBackups = added.filter(
     ({ name, node }) =>
       name === serviceName(workload) || (name === taskBefore.volume && node === taskBefore.node),
   )
-  if (ofLiveData.length === 0 && outcome.status === 'succeeded' && request?.workloads.includes(workload))
-    return [{ invariant: 'success-is-true', detail: `there is no new backup of ${locate(taskBefore)}` }]
-  return ofLiveData.flatMap(({ path, writes }): Violation[] => {
+  if (
+    currentDataBackups.length === 0 &&
+    outcome.status === 'succeeded' &&
+    request?.workloads.includes(workload)
+  )
+    return [
+      { invariant: 'success-is-true', detail: `there is no new backup of ${formatLocation(taskBefore)}` },
+    ]
+  return currentDataBackups.flatMap(({ path, writes }): Violation[] => {
     const missing = writes === null ? [] : missingFrom(writes, before)
     return missing.length === 0
       ? []
@@ -135,8 +141,8 @@ export function checkPruning(
   after: readonly Backup[],
   request: BackupRequest | undefined,
 ): Violation[] {
-  const gone = before.filter(({ path }) => !after.some((backup) => backup.path === path))
-  return gone.flatMap(({ path, workload, owner, createdAt }): Violation[] => {
+  const removedBackups = before.filter(({ path }) => !after.some((backup) => backup.path === path))
+  return removedBackups.flatMap(({ path, workload, owner, createdAt }): Violation[] => {
     const violation = (why: string): Violation[] => [
       { invariant: 'backups-survive', detail: `${path} (${owner}) is gone or marked as bad, ${why}` },
     ]

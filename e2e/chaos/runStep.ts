@@ -60,10 +60,10 @@ export class StepRunner {
     const writers = mapWorkloads((workload) => new Writer(lab, workload, step.id))
     const violations = await this.#waitForServices(writers)
     const earlyWrites = mapWorkloads((workload) => writers[workload].acknowledged.length)
-    const { result, killedNode } = await act(step, context)
+    const { result, killedNode } = await runActionWithFailure(step, context)
     await lab.waitForNodes()
     await this.#swarmdeck.waitForNodes()
-    violations.push(...falseClaims(await result.finish?.()))
+    violations.push(...toFalseSuccessViolations(await result.finish?.()))
     for (const detail of (await result.findHarm?.()) ?? [])
       violations.push({ invariant: 'rules-do-no-harm', detail })
     violations.push(...(await this.#waitForServices(writers)))
@@ -99,7 +99,7 @@ export class StepRunner {
     const moved = Object.values(histories).filter(({ anywhere }) => anywhere !== null)
     violations.push(...checkOutcome(outcome, step.failure !== null || moved.length > 0))
     if (outcome.status === 'succeeded')
-      violations.push(...falseClaims(await result.verify?.(this.context(step.id))))
+      violations.push(...toFalseSuccessViolations(await result.verify?.(this.context(step.id))))
 
     const notes = moved.map(
       ({ workload, taskAfter }) => `Swarm moved ${workload} away from its data; it runs on ${taskAfter.node}`,
@@ -127,22 +127,22 @@ export class StepRunner {
   }
 }
 
-const falseClaims = (claims: readonly string[] = []): Violation[] =>
+const toFalseSuccessViolations = (claims: readonly string[] = []): Violation[] =>
   claims.map((detail) => ({ invariant: 'success-is-true', detail }))
 
 /** Runs the step's action and injects its failure, if any. Resolves when both have finished. */
-async function act(
+async function runActionWithFailure(
   { action, failure }: Step,
   context: Context,
 ): Promise<{ result: ActionResult; killedNode: string | undefined }> {
   if (failure === null) return { result: await action.run(context), killedNode: undefined }
-  const started = sleep(failure.delayMs ?? 0).then(() => failure.start(context))
-  if (failure.delayMs === null) await started
-  const ended = started.then(async (active) => {
+  const failureStarted = sleep(failure.delayMs ?? 0).then(() => failure.start(context))
+  if (failure.delayMs === null) await failureStarted
+  const failureFinished = failureStarted.then(async (active) => {
     await sleep(failure.durationMs)
     await active.end()
     return active.killedNode
   })
-  const [result, killedNode] = await Promise.all([action.run(context), ended])
+  const [result, killedNode] = await Promise.all([action.run(context), failureFinished])
   return { result, killedNode }
 }

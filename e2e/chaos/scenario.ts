@@ -16,7 +16,7 @@ import {
  * A filler service that runs on the same node as the `floating` workload. Its tasks make Swarm prefer
  * another node when it reschedules the workload.
  */
-const CROWD = 'crowd'
+const FILLER_SERVICE = 'crowd'
 
 export interface Snapshot {
   readonly task: Task
@@ -36,7 +36,7 @@ export async function setUp(lab: Lab, swarmdeck: Swarmdeck): Promise<Snapshots> 
   const compose = stackFile(initialLocations, () => 'initial')
   await swarmdeck.data('POST', '/api/swarm/deploy-stack', { name: STACK, compose, wait: OPERATION_TIMEOUT_S })
   const snapshots = await forWorkloads((workload) => observe(lab, workload))
-  await createCrowd(lab, snapshots.floating.task.node)
+  await createFillerService(lab, snapshots.floating.task.node)
   return snapshots
 }
 
@@ -60,9 +60,9 @@ export async function prepareWorkloads(lab: Lab, snapshots: Snapshots): Promise<
   const removals = (await readConstraints(lab, floating)).map((each) => `--constraint-rm=${each}`)
   if (removals.length > 0) await updateService(lab, floating, ...removals)
   const { node } = snapshots.floating.task
-  if (!(await readConstraints(lab, CROWD)).includes(`node.hostname==${node}`)) {
-    await lab.docker(MANAGER, 'service', 'rm', CROWD)
-    await createCrowd(lab, node)
+  if (!(await readConstraints(lab, FILLER_SERVICE)).includes(`node.hostname==${node}`)) {
+    await lab.docker(MANAGER, 'service', 'rm', FILLER_SERVICE)
+    await createFillerService(lab, node)
   }
   return await forWorkloads(async (workload) => {
     const { task, writes } = snapshots[workload]
@@ -88,9 +88,9 @@ export async function restartWorkload(lab: Lab, workload: WorkloadName): Promise
   return `${replicas} replicas, ${paused} paused, newest task: ${newest || 'none'}`
 }
 
-async function createCrowd(lab: Lab, node: string): Promise<void> {
+async function createFillerService(lab: Lab, node: string): Promise<void> {
   const options = [
-    `--name=${CROWD}`,
+    `--name=${FILLER_SERVICE}`,
     '--replicas=2',
     `--constraint=node.hostname==${node}`,
     '--stop-signal=KILL',

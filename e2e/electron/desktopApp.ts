@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { delimiter, dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { _electron, type ElectronApplication, type Page } from '@playwright/test'
-import { type Folders, kill, readLogFile, stop } from '../fixtures/host.ts'
+import { type Folders, kill, readLogFile, stop } from '../fixtures/browserHost.ts'
 import { needsVirtualDisplay } from './display.ts'
 import { type DesktopSession, electronFlags } from './session.ts'
 

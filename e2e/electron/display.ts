@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { RequiredPackages } from '../../scripts/debianPackages.ts'
-import { stop } from '../fixtures/host.ts'
+import { stop } from '../fixtures/browserHost.ts'
 
 export interface Display {
   /** The variables that a program needs to reach the display. */

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative } from 'node:path'
 import { endingWithParent } from '../../src/main/core/platform/endWithParent.mjs'
-import { plainEnvironment } from '../fixtures/host.ts'
+import { plainEnvironment } from '../fixtures/browserHost.ts'
 import { openDisplay } from './display.ts'
 import { type ElectronRuntime, obtainRuntime } from './runtime.ts'
 
@@ -50,7 +50,7 @@ export interface DesktopSession {
 /** Rejects with the reason if Electron cannot run on this machine. */
 export async function startDesktopSession(): Promise<DesktopSession> {
   const original = await obtainRuntime()
-  const user = findOrdinaryUser()
+  const user = findNonRootUser()
   const display = await openDisplay()
   const scratch = mkdtempSync(join(tmpdir(), 'swarmdeck-desktop-'))
   chmodSync(scratch, 0o755)
@@ -115,7 +115,7 @@ export async function startDesktopSession(): Promise<DesktopSession> {
  * If this process runs as root, returns the account in SWARMDECK_E2E_USER. The default is `nobody`, which
  * exists on every Linux system. Returns null if this process does not run as root.
  */
-function findOrdinaryUser(): DesktopSession['user'] {
+function findNonRootUser(): DesktopSession['user'] {
   if (process.getuid?.() !== 0) return null
   const name = process.env.SWARMDECK_E2E_USER || 'nobody'
   const id = (flag: string): number => Number(execFileSync('id', [flag, name], { encoding: 'utf8' }))

@@ -100,16 +100,18 @@ export class AddressDialog {
     await field('Host').fill(server.host)
     if (server.port !== undefined) await field('Port').fill(String(server.port))
     await field('Login').fill(server.user)
-    const login = server.login ?? (server.keyPath === undefined ? undefined : 'key')
-    if (login !== undefined) {
+    const authMethod = server.login ?? (server.keyPath === undefined ? undefined : 'key')
+    if (authMethod !== undefined) {
       await group.getByRole('combobox', { name: 'Log in with' }).click()
-      await group.page().getByRole('option', { name: authLabels[login], exact: true }).click()
+      await group.page().getByRole('option', { name: authLabels[authMethod], exact: true }).click()
     }
     if (server.keyPath !== undefined) {
       await group.getByLabel('Private key file', { exact: true }).fill(server.keyPath)
     }
     if (server.secret !== undefined) {
-      await field(login === 'password' ? 'Password' : 'Passphrase (if the key has one)').fill(server.secret)
+      await field(authMethod === 'password' ? 'Password' : 'Passphrase (if the key has one)').fill(
+        server.secret,
+      )
     }
   }
 }

@@ -10,8 +10,8 @@ export class HostKeyDialog {
 
   /** The server's fingerprint, such as `SHA256:…`. */
   async fingerprint(): Promise<string> {
-    const shown = await this.root.getByRole('img', { name: /^Fingerprint/ }).getAttribute('aria-label')
-    return shown?.replace('Fingerprint ', '') ?? ''
+    const label = await this.root.getByRole('img', { name: /^Fingerprint/ }).getAttribute('aria-label')
+    return label?.replace('Fingerprint ', '') ?? ''
   }
 
   async paste(text: string): Promise<void> {

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { Page } from '@playwright/test'
 import { DesktopApp } from '../../e2e/electron/desktopApp.ts'
 import type { DesktopSession } from '../../e2e/electron/session.ts'
-import { type Folders, createTempFolders } from '../../e2e/fixtures/host.ts'
+import { type Folders, createTempFolders } from '../../e2e/fixtures/browserHost.ts'
 
 export const wide = { width: 1440, height: 900 } as const
 /** The app's minimum window size. */

@@ -1,6 +1,6 @@
 // Screenshots of every sidebar page at three window sizes, with 5 and with 10,000 services.
 import type { DesktopSession } from '../../e2e/electron/session.ts'
-import { saveConnection } from '../../e2e/fixtures/host.ts'
+import { saveConnection } from '../../e2e/fixtures/browserHost.ts'
 import { type Camera, waitForRender, withWindow } from './camera.ts'
 
 const swarms = [

@@ -1,6 +1,6 @@
 // Parses the `swarmdeck` command line. The options of subcommands, such as `serve`, are passed on unparsed.
 import { parseArgs } from 'node:util'
-import { findClosest } from '../main/core/compose/validate/suggest.ts'
+import { findClosest } from '../main/core/compose/validate/typoSuggestions.ts'
 
 export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a window, or in the browser without Electron
        swarmdeck plan STACK        show what a deploy would change (swarmdeck plan --help)
@@ -42,14 +42,14 @@ export function parseCommand(args: readonly string[]): Command {
   const [verb, ...rest] = args
   if (verb === 'serve' || verb === 'service') return { kind: verb, args: rest }
   // The Docker CLI takes -H and --context before the command. Accept that order too, for existing scripts.
-  const verbAt = /^(-H|--host|--context)$/.test(verb ?? '')
+  const verbIndex = /^(-H|--host|--context)$/.test(verb ?? '')
     ? 2
     : /^(-H|--host=|--context=)/.test(verb ?? '')
       ? 1
       : 0
-  const stackVerb = args[verbAt]
+  const stackVerb = args[verbIndex]
   if (stackVerb === 'plan' || stackVerb === 'deploy' || stackVerb === 'status')
-    return { kind: 'stack', verb: stackVerb, args: args.filter((_, index) => index !== verbAt) }
+    return { kind: 'stack', verb: stackVerb, args: args.filter((_, index) => index !== verbIndex) }
   const { values, tokens } = parseArgs({
     args: [...args],
     options,

@@ -6,7 +6,7 @@ import { hostname, userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { SHUTDOWN_TIMEOUT_MS } from '../main/core/deps.ts'
-import { forwardCommand } from '../main/core/platform/openInBrowser.ts'
+import { buildPortForwardCommand } from '../main/core/platform/openInBrowser.ts'
 import { shellLine } from '../shared/text/shellQuote.ts'
 import { waitUntil } from '../main/core/jobs/waitUntil.ts'
 
@@ -267,9 +267,9 @@ async function printAccessInstructions({ port, user }: { port: number; user: str
   const token = process.stdout.isTTY ? `#token=${readFileSync(tokenFile, 'utf8').trim()}` : ''
   console.log(`Swarmdeck is running at ${address}${token} and will start automatically at boot.`)
   if (token === '') console.log(`The access token is in ${tokenFile}.`)
-  const login = process.env['SUDO_USER'] ?? userInfo().username
-  const localMachine = { user: login, env: process.env, platform: process.platform, name: hostname() }
-  const forward = forwardCommand(new URL(address), localMachine)
+  const username = process.env['SUDO_USER'] ?? userInfo().username
+  const localMachine = { user: username, env: process.env, platform: process.platform, name: hostname() }
+  const forward = buildPortForwardCommand(new URL(address), localMachine)
   if (forward !== null)
     console.log(
       `To open Swarmdeck from your own computer, first run this command on that computer:\n  ${forward}`,

@@ -35,7 +35,9 @@ function demoCommits(app: App): AppCommits {
   return { app: app.name, newest: recent[0]?.commit ?? null, recent, readAt, problem: null }
 }
 
-const demoOffers = (app: App): { readonly commits: RepositoryCommit[]; readonly refs: RepositoryRefs } => ({
+const listDemoCommitsAndRefs = (
+  app: App,
+): { readonly commits: RepositoryCommit[]; readonly refs: RepositoryRefs } => ({
   commits: commitsOf(app),
   refs: { head: 'main', branches: ['main', 'next'], tags: ['v4.12.0', 'v4.11.3'] },
 })
@@ -136,7 +138,7 @@ export function demoApps(
   return {
     commits: async (request, context) => (await list(request, context)).map(demoCommits),
     lookUp: async (request, context) => demoCommits(await findApp(request, context)),
-    offers: async (request, context) => demoOffers(await findApp(request, context)),
+    offers: async (request, context) => listDemoCommitsAndRefs(await findApp(request, context)),
     builds: async ({ connectionId, app }, context) =>
       demoBuilds(await list({ connectionId }, context)).filter(
         (each) => app === undefined || each.app === app,

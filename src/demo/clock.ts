@@ -1,6 +1,6 @@
 // The simulation's clock. Scheduled callbacks run in order when `advance` is called.
 
-export interface Alarm {
+export interface Timer {
   readonly due: number
   readonly order: number
   run: (() => void) | null
@@ -8,7 +8,7 @@ export interface Alarm {
 
 export class Clock {
   readonly #speed: number
-  readonly #heap: Alarm[] = []
+  readonly #heap: Timer[] = []
   #now: number
   #order = 0
 
@@ -33,14 +33,14 @@ export class Clock {
   }
 
   /** Schedules `run` to be called once, after `ms` milliseconds of simulated time. */
-  after(ms: number, run: () => void): Alarm {
+  after(ms: number, run: () => void): Timer {
     this.#order += 1
-    const alarm: Alarm = { due: this.#now + Math.max(0, ms) / this.#speed, order: this.#order, run }
+    const alarm: Timer = { due: this.#now + Math.max(0, ms) / this.#speed, order: this.#order, run }
     push(this.#heap, alarm)
     return alarm
   }
 
-  cancel(alarm: Alarm | null): void {
+  cancel(alarm: Timer | null): void {
     if (alarm) alarm.run = null
   }
 
@@ -61,36 +61,36 @@ export class Clock {
   }
 }
 
-function before(left: Alarm, right: Alarm): boolean {
+function isDueBefore(left: Timer, right: Timer): boolean {
   return left.due < right.due || (left.due === right.due && left.order < right.order)
 }
 
-function push(heap: Alarm[], alarm: Alarm): void {
+function push(heap: Timer[], alarm: Timer): void {
   heap.push(alarm)
   let index = heap.length - 1
   while (index > 0) {
-    const parentAt = (index - 1) >> 1
-    const parent = heap[parentAt]
-    if (!parent || before(parent, alarm)) break
+    const parentIndex = (index - 1) >> 1
+    const parent = heap[parentIndex]
+    if (!parent || isDueBefore(parent, alarm)) break
     heap[index] = parent
-    index = parentAt
+    index = parentIndex
   }
   heap[index] = alarm
 }
 
-function pop(heap: Alarm[]): void {
+function pop(heap: Timer[]): void {
   const last = heap.pop()
   if (!last || heap.length === 0) return
   let index = 0
   for (;;) {
-    const leftAt = index * 2 + 1
-    const left = heap[leftAt]
-    const right = heap[leftAt + 1]
+    const leftIndex = index * 2 + 1
+    const left = heap[leftIndex]
+    const right = heap[leftIndex + 1]
     if (!left) break
-    const [child, childAt] = right && before(right, left) ? [right, leftAt + 1] : [left, leftAt]
-    if (before(last, child)) break
+    const [child, childIndex] = right && isDueBefore(right, left) ? [right, leftIndex + 1] : [left, leftIndex]
+    if (isDueBefore(last, child)) break
     heap[index] = child
-    index = childAt
+    index = childIndex
   }
   heap[index] = last
 }

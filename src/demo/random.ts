@@ -24,9 +24,10 @@ export function seededRandom(seed: number): Random {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 4294967296
   }
   const text = (alphabet: string, length: number): string => {
-    let made = ''
-    for (let at = 0; at < length; at++) made += alphabet.charAt(Math.floor(next() * alphabet.length))
-    return made
+    let result = ''
+    for (let index = 0; index < length; index++)
+      result += alphabet.charAt(Math.floor(next() * alphabet.length))
+    return result
   }
   return {
     next,
@@ -45,7 +46,8 @@ export function digestOf(text: string): string {
 /** A stable hash for generated values that must be the same on every read, such as log lines. */
 export function hash32(text: string, salt: number): number {
   let value = 2166136261 ^ salt
-  for (let at = 0; at < text.length; at++) value = Math.imul(value ^ text.charCodeAt(at), 16777619)
+  for (let index = 0; index < text.length; index++)
+    value = Math.imul(value ^ text.charCodeAt(index), 16777619)
   value ^= value >>> 15
   value = Math.imul(value, 2246822507)
   return (value ^ (value >>> 13)) >>> 0

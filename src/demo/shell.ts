@@ -1,7 +1,7 @@
 // A small read-only shell for trying terminals in the demo. It supports a few basic commands.
 import { shellWords } from '../shared/text/shellWords.ts'
-import { filesOf, type DemoFiles } from './files.ts'
-import type { DemoTask } from './objects.ts'
+import { filesOf, type DemoFiles } from './containerFiles.ts'
+import type { DemoTask } from './swarmObjects.ts'
 
 export interface ShellOptions {
   readonly task: DemoTask
@@ -31,8 +31,8 @@ export class DemoShell {
   #folder: string
   #historyOffset = 0
   #escape = ''
-  #sleeping: NodeJS.Timeout | null = null
-  #ended = false
+  #sleepTimer: NodeJS.Timeout | null = null
+  #hasExited = false
 
   constructor(options: ShellOptions) {
     this.#options = options
@@ -49,30 +49,30 @@ export class DemoShell {
 
   /** The foreground program, or null at the prompt. */
   get program(): string | null {
-    return this.#sleeping === null ? null : 'sleep'
+    return this.#sleepTimer === null ? null : 'sleep'
   }
 
   type(text: string): void {
-    for (const key of text) if (!this.#ended) this.#key(key)
+    for (const key of text) if (!this.#hasExited) this.#handleKey(key)
   }
 
   end(code: number): void {
-    if (this.#ended) return
-    this.#ended = true
-    if (this.#sleeping !== null) clearTimeout(this.#sleeping)
+    if (this.#hasExited) return
+    this.#hasExited = true
+    if (this.#sleepTimer !== null) clearTimeout(this.#sleepTimer)
     this.#options.onEnd(code)
   }
 
-  #key(key: string): void {
+  #handleKey(key: string): void {
     const { print } = this.#options
     if (key === '\x03') {
-      if (this.#sleeping !== null) clearTimeout(this.#sleeping)
-      this.#sleeping = null
+      if (this.#sleepTimer !== null) clearTimeout(this.#sleepTimer)
+      this.#sleepTimer = null
       print('^C\r\n')
       return this.#prompt()
     }
-    if (this.#sleeping !== null) return
-    if (this.#escape !== '' || key === '\x1b') return this.#sequence(key)
+    if (this.#sleepTimer !== null) return
+    if (this.#escape !== '' || key === '\x1b') return this.#handleEscapeSequence(key)
     if (key === '\r' || key === '\n') {
       print('\r\n')
       const line = this.#line.trim()
@@ -94,7 +94,7 @@ export class DemoShell {
   }
 
   /** Handles an escape sequence. Only the up and down arrow keys are supported. */
-  #sequence(key: string): void {
+  #handleEscapeSequence(key: string): void {
     this.#escape += key
     if (this.#escape.length < 3 || !/[A-Za-z~]/.test(key)) return
     if (this.#escape.endsWith('A')) this.#recall(1)
@@ -122,8 +122,8 @@ export class DemoShell {
     const [command = '', ...args] = line.split(/\s+/)
     if (command === 'exit') return this.end(Number(args[0] ?? 0) & 255)
     if (command === 'sleep') {
-      this.#sleeping = setTimeout(() => {
-        this.#sleeping = null
+      this.#sleepTimer = setTimeout(() => {
+        this.#sleepTimer = null
         this.#prompt()
       }, sleepMs(args[0])).unref()
       return
@@ -144,7 +144,7 @@ export class DemoShell {
     if (command === '') return next(lastCode)
     if (command === 'exit') return this.end(Number(args[0] ?? lastCode) & 255)
     if (command === 'sleep') {
-      this.#sleeping = setTimeout(() => next(0), sleepMs(args[0])).unref()
+      this.#sleepTimer = setTimeout(() => next(0), sleepMs(args[0])).unref()
       return
     }
     const output = this.#execute(command, args)
@@ -164,12 +164,13 @@ export class DemoShell {
       case 'help':
         return `Simulated commands: ${help}`
       case 'ls': {
-        const at = this.#resolve(path)
-        const listed = this.#files.list(at)
-        if (listed === null) return this.#files.get(at) ? path : `ls: ${path}: No such file or directory`
+        const resolvedPath = this.#resolve(path)
+        const names = this.#files.list(resolvedPath)
+        if (names === null)
+          return this.#files.get(resolvedPath) ? path : `ls: ${path}: No such file or directory`
         const isFolder = (name: string): boolean =>
-          this.#files.get(`${at === '/' ? '' : at}/${name}`)?.kind === 'folder'
-        return listed.map((name) => (isFolder(name) ? bold(name) : name)).join('  ')
+          this.#files.get(`${resolvedPath === '/' ? '' : resolvedPath}/${name}`)?.kind === 'folder'
+        return names.map((name) => (isFolder(name) ? bold(name) : name)).join('  ')
       }
       case 'cd': {
         const to = this.#resolve(path || '/app')

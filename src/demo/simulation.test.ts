@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { serviceSpec } from './objects.ts'
-import type { DemoService, ServiceSpec } from './objects.ts'
+import { serviceSpec } from './swarmObjects.ts'
+import type { DemoService, ServiceSpec } from './swarmObjects.ts'
 import type { Simulation } from './simulation.ts'
 import { startSimulation } from './simulation.ts'
 import { findNode, findService } from './swarm/findObject.ts'

@@ -13,7 +13,7 @@ import type { SecretStore } from './core/deps.ts'
 import { exitOnSignals } from './server/exitOnSignals.ts'
 import { readOptions, usage, type HeadlessOptions } from './server/headlessOptions.ts'
 import { openLog } from './core/log.ts'
-import { forwardCommand, openInBrowser } from './core/platform/openInBrowser.ts'
+import { buildPortForwardCommand, openInBrowser } from './core/platform/openInBrowser.ts'
 import { osUser } from './core/platform/osUser.ts'
 import { readPrivateFile } from './core/platform/privateFile.ts'
 import { fetchThroughProxy } from './core/platform/fetchThroughProxy.ts'
@@ -84,7 +84,9 @@ async function main(): Promise<void> {
     const localHost = { user, env, platform, name: guessExternalAddress() }
     // Print the port forwarding hint only in a terminal, because scripts expect exactly one line of output.
     const forward =
-      isLoopback(listen) && process.stdout.isTTY ? forwardCommand(new URL(host.address), localHost) : null
+      isLoopback(listen) && process.stdout.isTTY
+        ? buildPortForwardCommand(new URL(host.address), localHost)
+        : null
     if (forward !== null)
       console.log(
         `To open Swarmdeck from your own computer, first run this command on that computer:\n  ${forward}`,

@@ -17,12 +17,12 @@ const options = readDesktopOptions(process.argv)
 // The web server (`swarmdeck serve`) has the same default folder, so it shows the same clusters as this app.
 const dataDir = options.dataDir ?? defaultDataDir({ platform, homeDir: homedir(), env })
 
-const reply = getCliOutput(process.argv.slice(process.defaultApp ? 2 : 1), version)
-if (reply === null) {
+const cliOutput = getCliOutput(process.argv.slice(process.defaultApp ? 2 : 1), version)
+if (cliOutput === null) {
   launch().catch(exitWithError)
 } else {
-  const output = reply.exitCode === 0 ? process.stdout : process.stderr
-  output.write(`${reply.text}\n`, () => app.exit(reply.exitCode))
+  const output = cliOutput.exitCode === 0 ? process.stdout : process.stderr
+  output.write(`${cliOutput.text}\n`, () => app.exit(cliOutput.exitCode))
 }
 
 async function launch(): Promise<void> {

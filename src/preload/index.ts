@@ -4,10 +4,10 @@ import { contextBridge, ipcRenderer, type IpcRendererEvent } from 'electron'
 type Listener = (session: string, text: string) => void
 
 const listen = (channel: string, listener: Listener): (() => void) => {
-  const pass = (_event: IpcRendererEvent, session: string, text: string): void => listener(session, text)
-  ipcRenderer.on(channel, pass)
+  const forward = (_event: IpcRendererEvent, session: string, text: string): void => listener(session, text)
+  ipcRenderer.on(channel, forward)
   return () => {
-    ipcRenderer.off(channel, pass)
+    ipcRenderer.off(channel, forward)
   }
 }
 

@@ -77,7 +77,7 @@ const clusterPages: RouteObject[] = [
   {
     path: 'stacks/:stack/history/:revision',
     lazy: async () => ({
-      Component: (await import('./features/stacks/history/StackRollbackPage.tsx')).RestorePage,
+      Component: (await import('./features/stacks/history/StackRollbackPage.tsx')).StackRollbackPage,
     }),
   },
   {

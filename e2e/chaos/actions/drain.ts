@@ -14,14 +14,16 @@ export function drain(random: Random): Action {
       return {
         outcome,
         async finish() {
-          const left = await lab.docker(
+          const remainingContainers = await lab.docker(
             node,
             'ps',
             '--format={{.Names}}',
             '--filter=label=com.docker.swarm.task.id',
           )
           await lab.docker(MANAGER, 'node', 'update', '--availability=active', node)
-          return outcome.status === 'succeeded' && left !== '' ? [`${node} still runs ${left}`] : []
+          return outcome.status === 'succeeded' && remainingContainers !== ''
+            ? [`${node} still runs ${remainingContainers}`]
+            : []
         },
       }
     },

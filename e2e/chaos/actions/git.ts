@@ -81,13 +81,13 @@ export function git(random: Random): Action {
     async run(context) {
       const repository = new TestRepository(repositoryIn(context.lab))
       push.apply(repository, `step${context.stepId}`)
-      const wanted = readBranch(repository)
-      const outcome = await waitForAutoDeploy(context, repository.git('rev-parse', 'HEAD'), wanted)
+      const expectedVariables = readBranch(repository)
+      const outcome = await waitForAutoDeploy(context, repository.git('rev-parse', 'HEAD'), expectedVariables)
       return {
         outcome,
         async finish() {
-          if (wanted !== null) return []
-          const spec = await retry(() => readSpec(context.lab))
+          if (expectedVariables !== null) return []
+          const spec = await retry(() => readSpecVariables(context.lab))
           return /VERSION=\w/.test(spec) ? [] : [`An invalid commit was deployed: ${SERVICE} has ${spec}`]
         },
       }
@@ -137,13 +137,13 @@ const parseTestVariables = (json: string): string =>
     .toSorted()
     .join(' ')
 
-async function readSpec(lab: Lab): Promise<string> {
+async function readSpecVariables(lab: Lab): Promise<string> {
   const format = '--format={{json .Spec.TaskTemplate.ContainerSpec.Env}}'
   return parseTestVariables(await lab.docker(MANAGER, 'service', 'inspect', format, SERVICE))
 }
 
 /** Reads the test's variables from the service's container. Throws unless exactly one container is running. */
-async function readRunning(lab: Lab): Promise<string> {
+async function readContainerVariables(lab: Lab): Promise<string> {
   const container = await lab.docker(
     MANAGER,
     'ps',
@@ -160,23 +160,23 @@ async function readRunning(lab: Lab): Promise<string> {
 async function waitForAutoDeploy(
   { lab, swarmdeck }: Context,
   head: string,
-  wanted: string | null,
+  expectedVariables: string | null,
 ): Promise<Outcome> {
   const deadline = Date.now() + OPERATION_TIMEOUT_S * 1000
-  let running: string | null = null
+  let actualVariables: string | null = null
   while (Date.now() < deadline) {
     await sleep(2000)
-    running = await readRunning(lab).catch(() => null)
+    actualVariables = await readContainerVariables(lab).catch(() => null)
     const status = await readStatus(swarmdeck).catch(() => null)
     if (status === null || status.last?.outcome === 'running') continue
     if (status.alert !== undefined && status.last?.commit === head)
-      return { status: wanted === null ? 'refused' : 'failed', detail: status.alert }
-    if (wanted !== null && running === wanted)
-      return { status: 'succeeded', detail: `${SERVICE} runs with ${running}` }
+      return { status: expectedVariables === null ? 'refused' : 'failed', detail: status.alert }
+    if (expectedVariables !== null && actualVariables === expectedVariables)
+      return { status: 'succeeded', detail: `${SERVICE} runs with ${actualVariables}` }
   }
   return {
     status: 'stuck',
-    detail: `${SERVICE} runs with ${running}, but the branch defines ${wanted}. No alert explains the difference.`,
+    detail: `${SERVICE} runs with ${actualVariables}, but the branch defines ${expectedVariables}. No alert explains the difference.`,
   }
 }
 

@@ -39,21 +39,21 @@ interface Setup {
 
 export function image(random: Random): Action {
   const event = random.pick(eventNames)
-  const namesTag = random.chance(50)
+  const hasFixedTag = random.chance(50)
   let setup: Setup | undefined
   return {
-    description: `run an image rule that ${namesTag ? 'names' : 'follows'} the tag, after ${events[event]}`,
+    description: `run an image rule that ${hasFixedTag ? 'names' : 'follows'} the tag, after ${events[event]}`,
     withoutFailure: event === 'registryDown',
     prerequisite: () => ({
       description: 'create the services and the image rule',
       async run(context) {
-        setup = await setUp(context, event, namesTag)
+        setup = await setUp(context, event, hasFixedTag)
         return { outcome: { status: 'succeeded', detail: '' } }
       },
     }),
     async run(context) {
       if (setup === undefined) throw new Error('The image rule was not set up.')
-      return run(context, event, namesTag, setup)
+      return run(context, event, hasFixedTag, setup)
     },
   }
 }
@@ -61,11 +61,11 @@ export function image(random: Random): Action {
 async function setUp(
   { lab, swarmdeck, stepId }: Context,
   event: RegistryEvent,
-  namesTag: boolean,
+  hasFixedTag: boolean,
 ): Promise<Setup> {
   const tagOf = (service: string): string => `${REGISTRY}/${service}:1.0`
   const create = async (service: string, options: string[], ...command: string[]): Promise<void> => {
-    const pushed = await push(lab, SHELL_IMAGE, tagOf(service), stepId)
+    const pushedImage = await push(lab, SHELL_IMAGE, tagOf(service), stepId)
     await lab.docker(
       MANAGER,
       'service',
@@ -73,7 +73,7 @@ async function setUp(
       `--name=${service}`,
       '--stop-signal=KILL',
       ...options,
-      pushed,
+      pushedImage,
       ...command,
     )
   }
@@ -86,7 +86,7 @@ async function setUp(
     kind: 'service.image',
     service,
     image: tagOf(service),
-    ...(!namesTag && { newest: 'build' }),
+    ...(!hasFixedTag && { newest: 'build' }),
   }))
   const rule = await swarmdeck.data('POST', '/api/automation', {
     name: RULE,
@@ -96,7 +96,7 @@ async function setUp(
 
   await push(lab, SHELL_IMAGE, tagOf('running'), `${stepId}-next`)
   const source = event === 'good' ? SHELL_IMAGE : event === 'crash' ? CRASHING_IMAGE : null
-  const pushed = source === null ? null : await push(lab, source, tagOf(SITE), `${stepId}-next`)
+  const pushedImage = source === null ? null : await push(lab, source, tagOf(SITE), `${stepId}-next`)
   if (event === 'tagDeleted')
     rmSync(join(lab.folder, 'registry/docker/registry/v2/repositories', SITE, '_manifests/tags/1.0'), {
       recursive: true,
@@ -107,24 +107,24 @@ async function setUp(
   }
   return {
     ruleId: z.object({ id: z.string() }).parse(rule).id,
-    before: await readSettled(lab, SITE),
-    jobsBefore: await Promise.all(JOBS.map((job) => readSettled(lab, job))),
-    pushed,
+    before: await readStateAfterRollout(lab, SITE),
+    jobsBefore: await Promise.all(JOBS.map((job) => readStateAfterRollout(lab, job))),
+    pushed: pushedImage,
   }
 }
 
 async function run(
   { lab, swarmdeck }: Context,
   event: RegistryEvent,
-  namesTag: boolean,
-  { ruleId, before, jobsBefore, pushed }: Setup,
+  hasFixedTag: boolean,
+  { ruleId, before, jobsBefore, pushed: pushedImage }: Setup,
 ): Promise<ActionResult> {
   if (event === 'registryDown') await lab.control('registry', 'stop')
   const result = await runRuleNow(swarmdeck, ruleId)
   if (event === 'registryDown') await lab.control('registry', 'start')
-  const mustFail = event === 'registryDown' || event === 'tagDeleted' || (event === 'release' && namesTag)
-  const isRefusal = result.status === 'failed' && (mustFail || event === 'crash')
-  const outcome: Outcome = isRefusal ? { ...result, status: 'refused' } : result
+  const mustFail = event === 'registryDown' || event === 'tagDeleted' || (event === 'release' && hasFixedTag)
+  const isExpectedFailure = result.status === 'failed' && (mustFail || event === 'crash')
+  const outcome: Outcome = isExpectedFailure ? { ...result, status: 'refused' } : result
   let after = before
   return {
     outcome,
@@ -135,17 +135,17 @@ async function run(
         if ((await findRule(swarmdeck, ruleId))?.last?.outcome === 'running')
           throw new Error('The image rule is still running.')
       }).catch(() => harm.push('the run did not finish'))
-      after = await readSettled(lab, SITE)
+      after = await readStateAfterRollout(lab, SITE)
       const wasUpdated = after.lastUpdate !== before.lastUpdate
-      if (pushed === null ? wasUpdated : ![before.image, pushed].includes(after.image))
+      if (pushedImage === null ? wasUpdated : ![before.image, pushedImage].includes(after.image))
         harm.push(`${SITE} was updated from ${before.image} to ${after.image}, although ${events[event]}`)
-      if (pushed !== null && wasUpdated) {
+      if (pushedImage !== null && wasUpdated) {
         await runRuleNow(swarmdeck, ruleId)
-        if ((await readSettled(lab, SITE)).lastUpdate !== after.lastUpdate)
-          harm.push(`a second run rolled out ${pushed} again`)
+        if ((await readStateAfterRollout(lab, SITE)).lastUpdate !== after.lastUpdate)
+          harm.push(`a second run rolled out ${pushedImage} again`)
       }
       for (const [index, job] of JOBS.entries())
-        if ((await readSettled(lab, job)).lastUpdate !== jobsBefore[index]?.lastUpdate)
+        if ((await readStateAfterRollout(lab, job)).lastUpdate !== jobsBefore[index]?.lastUpdate)
           harm.push(`the ${job} job was started again`)
       await swarmdeck.data('DELETE', `/api/automation/${ruleId}`)
       // Remove these services, because they would affect where Swarm schedules the workloads.
@@ -154,7 +154,9 @@ async function run(
     },
     verify: () => [
       ...(mustFail ? [`the run succeeded, although ${events[event]}`] : []),
-      ...(event === 'good' && after.image !== pushed ? [`${SITE} runs ${after.image}, not ${pushed}`] : []),
+      ...(event === 'good' && after.image !== pushedImage
+        ? [`${SITE} runs ${after.image}, not ${pushedImage}`]
+        : []),
     ],
   }
 }
@@ -177,17 +179,17 @@ interface ServiceState {
 }
 
 const spec = z.object({ TaskTemplate: z.object({ ContainerSpec: z.object({ Image: z.string() }) }) })
-const inspected = z.object({
+const serviceInspectSchema = z.object({
   Spec: spec,
   PreviousSpec: spec.optional(),
   UpdateStatus: z.object({ State: z.string(), StartedAt: z.string() }).optional(),
   JobStatus: z.object({ JobIteration: z.unknown() }).optional(),
 })
 
-function readSettled(lab: Lab, service: string): Promise<ServiceState> {
+function readStateAfterRollout(lab: Lab, service: string): Promise<ServiceState> {
   return retry(async () => {
     const json = await lab.docker(MANAGER, 'service', 'inspect', '--format={{json .}}', service)
-    const { Spec, PreviousSpec, UpdateStatus, JobStatus } = inspected.parse(JSON.parse(json))
+    const { Spec, PreviousSpec, UpdateStatus, JobStatus } = serviceInspectSchema.parse(JSON.parse(json))
     if (UpdateStatus?.State === 'updating' || UpdateStatus?.State === 'rollback_started')
       throw new Error(`${service} is still being updated.`)
     return {

@@ -1,7 +1,7 @@
 // Tests what an open page does when Swarmdeck's web server stops.
 import { createServer } from 'node:net'
 import { expect, screenOf, test } from '../../fixtures/connect.ts'
-import { startBrowserHost } from '../../fixtures/host.ts'
+import { startBrowserHost } from '../../fixtures/browserHost.ts'
 
 test(
   'the page reports that the server was killed, and reconnects only if the access token is unchanged',

@@ -9,7 +9,7 @@ import { hasSystemTray } from '../../../src/main/desktop/systemTray.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { socketOf } from '../../fixtures/demoSwarm.ts'
 import { waitUntilRunning } from '../../fixtures/docker.ts'
-import { stop } from '../../fixtures/host.ts'
+import { stop } from '../../fixtures/browserHost.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
 

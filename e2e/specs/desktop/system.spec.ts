@@ -15,7 +15,7 @@ import { openDatabase } from '../../../src/main/core/store/database.ts'
 import { DesktopApp } from '../../electron/desktopApp.ts'
 import { electronFlags } from '../../electron/session.ts'
 import { test as base, expect } from '../../fixtures/cluster.ts'
-import { stop } from '../../fixtures/host.ts'
+import { stop } from '../../fixtures/browserHost.ts'
 import { Screen } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
 

@@ -26,7 +26,7 @@ export async function deploy(session: Session, plan: StackPlan, report: Report):
     connectionId,
     action: { kind: 'stack.deploy', stack, plan: plan.id, acceptDataLoss: options.yes },
   })
-  let result = await follow(session, started, deadline)
+  let result = await waitForDeploy(session, started, deadline)
   if (result.state === 'converged' && !options.detach) {
     const problems = await checkUnchangedServices(session, plan)
     if (problems.length > 0) result = { ...result, state: 'failed', detail: problems.join('\n') }
@@ -62,7 +62,7 @@ async function confirmPlan({ options, terminal }: Session, plan: StackPlan): Pro
   return terminal.confirm(`Deploy ${plan.stack}?`)
 }
 
-async function follow(
+async function waitForDeploy(
   { client, options, terminal }: Session,
   started: Operation,
   deadline: AbortSignal,
@@ -77,8 +77,8 @@ async function follow(
     printed.set(title, key)
     terminal.err({ text: `${title}: ${text}`, color: state === 'failed' ? 'red' : undefined })
   }
-  const watchUntil = async (isDone: () => boolean, call: { signal?: AbortSignal }): Promise<void> => {
-    for await (const { operations } of client.actions.watch(undefined, call)) {
+  const watchUntil = async (isDone: () => boolean, callOptions: { signal?: AbortSignal }): Promise<void> => {
+    for await (const { operations } of client.actions.watch(undefined, callOptions)) {
       operation = operations.find(({ id }) => id === started.id) ?? operation
       operation.steps.forEach(printStep)
       if (operation.state !== 'running' || isDone()) return
@@ -121,8 +121,8 @@ async function checkUnchangedServices(
   const ids = new Set(plan.items.filter(isUnchangedService).map(({ id }) => id))
   if (ids.size === 0) return []
   try {
-    const call = { signal: AbortSignal.timeout(HEALTH_TIMEOUT_MS) }
-    const { reasons } = await client.cluster.health({ connectionId }, call)
+    const callOptions = { signal: AbortSignal.timeout(HEALTH_TIMEOUT_MS) }
+    const { reasons } = await client.cluster.health({ connectionId }, callOptions)
     return reasons
       .filter(({ kind, link }) => FAILURE_KINDS.has(kind) && ids.has(link?.id ?? ''))
       .map((reason) => `An unchanged service is unhealthy: ${formatReason(reason)}`)

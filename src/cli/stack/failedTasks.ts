@@ -15,27 +15,33 @@ export async function readFailedTasks(
   { steps }: NonNullable<Report['deploy']>,
 ): Promise<FailedTask[]> {
   const timeout = AbortSignal.timeout(READ_TIMEOUT_MS)
-  const call = { signal: AbortSignal.any([terminal.interrupt, timeout]) }
-  const found: FailedTask[] = []
+  const callOptions = { signal: AbortSignal.any([terminal.interrupt, timeout]) }
+  const failedTasks: FailedTask[] = []
   try {
-    const { members } = await client.stacks.get({ connectionId, stack: plan.stack }, call)
+    const { members } = await client.stacks.get({ connectionId, stack: plan.stack }, callOptions)
     const failing = members.filter(
       ({ name, health }) =>
         !['running', 'complete', 'stopped'].includes(health) ||
         steps.some(({ title, state }) => state === 'failed' && title.endsWith(` ${name}`)),
     )
     for (const service of failing.slice(0, MAX_SERVICES)) {
-      const tasks = await client.services.tasks({ connectionId, service: service.id }, call)
+      const tasks = await client.services.tasks({ connectionId, service: service.id }, callOptions)
       const [task] = tasks
         .filter(({ phase }) => phase === 'failed')
         .toSorted((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt))
       if (task === undefined) continue
       const log: string[] = []
-      found.push({ service: service.name, task: task.name, error: task.error, exitCode: task.exitCode, log })
+      failedTasks.push({
+        service: service.name,
+        task: task.name,
+        error: task.error,
+        exitCode: task.exitCode,
+        log,
+      })
       if (task.containerId === null) continue
       for await (const item of client.logs.read(
         { connectionId, target: { kind: 'task', id: task.id }, tail: LOG_LINES },
-        call,
+        callOptions,
       )) {
         if (item.kind === 'lines') log.push(...item.lines.map(({ text }) => text))
         else if ('text' in item) terminal.err(item.text)
@@ -46,5 +52,5 @@ export async function readFailedTasks(
       `The logs could not be read: ${timeout.aborted ? 'The nodes did not respond in time.' : errorMessage(error)}`,
     )
   }
-  return found
+  return failedTasks
 }

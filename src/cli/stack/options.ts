@@ -87,10 +87,10 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     strict: false,
     tokens: true,
   })
-  const given = new Map<string, string[]>()
-  const all = (name: string) => given.get(name) ?? []
-  const last = (name: string) => all(name).at(-1)
-  const isOn = (name: string) => TRUE_PATTERN.test(last(name) ?? '')
+  const valuesByFlag = new Map<string, string[]>()
+  const allValues = (name: string) => valuesByFlag.get(name) ?? []
+  const lastValue = (name: string) => allValues(name).at(-1)
+  const isOn = (name: string) => TRUE_PATTERN.test(lastValue(name) ?? '')
   for (const token of tokens) {
     if (token.kind !== 'option') continue
     const flag = flags.find(({ name }) => name === token.name)
@@ -109,7 +109,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     const value = token.value ?? 'true'
     if (!flag.value && !/^([01tf]|true|false)$/i.test(value))
       throw invalid(`${token.rawName} must be true or false.`)
-    given.set(flag.name, [...all(flag.name), value])
+    valuesByFlag.set(flag.name, [...allValues(flag.name), value])
   }
   if (isOn('help')) return null
 
@@ -118,17 +118,17 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     if (!result.success) throw invalid(`${label}: ${result.error.issues[0]?.message}`)
     return result.data
   }
-  const files = all('compose-file').flatMap((each) => each.split(','))
-  const timeoutMs = Math.ceil((parseDuration(last('timeout') ?? '5m') ?? 0) / 1e6)
+  const files = allValues('compose-file').flatMap((each) => each.split(','))
+  const timeoutMs = Math.ceil((parseDuration(lastValue('timeout') ?? '5m') ?? 0) / 1e6)
   if (positionals.length > 1 || (verb !== 'status' && positionals.length === 0))
     throw invalid('Specify one stack name.')
   if (verb !== 'status' && files.length === 0) throw invalid('Specify a stack file with -c.')
   if (files.indexOf('-') !== files.lastIndexOf('-')) throw invalid('Standard input can be read only once.')
-  if (['host', 'context', 'cluster'].flatMap(all).length > 1)
+  if (['host', 'context', 'cluster'].flatMap(allValues).length > 1)
     throw invalid('Specify only one of -H, --context and --cluster.')
-  if (given.has('cluster') && given.has('host-key'))
+  if (valuesByFlag.has('cluster') && valuesByFlag.has('host-key'))
     throw invalid('--host-key cannot be used with --cluster.')
-  if (!given.has('cluster') && (given.has('data') || given.has('key-file')))
+  if (!valuesByFlag.has('cluster') && (valuesByFlag.has('data') || valuesByFlag.has('key-file')))
     throw invalid('--data and --key-file require --cluster.')
   if (timeoutMs <= 0 || timeoutMs > MAX_TIMEOUT_MS)
     throw invalid('--timeout must be a duration of up to 24h, such as 90s or 5m.')
@@ -136,14 +136,14 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     /** Empty if `status` was run without a stack name, to report on the whole swarm. */
     stack: parse('STACK', stackName.optional(), positionals[0]) ?? '',
     files,
-    envFiles: all('env-file'),
-    host: last('host'),
-    hostKey: parse('--host-key', fingerprint.optional(), last('host-key')),
-    context: last('context'),
-    cluster: last('cluster'),
-    dataDir: last('data'),
-    keyFile: last('key-file'),
-    resolveImage: parse('--resolve-image', resolveImage, last('resolve-image') ?? 'always'),
+    envFiles: allValues('env-file'),
+    host: lastValue('host'),
+    hostKey: parse('--host-key', fingerprint.optional(), lastValue('host-key')),
+    context: lastValue('context'),
+    cluster: lastValue('cluster'),
+    dataDir: lastValue('data'),
+    keyFile: lastValue('key-file'),
+    resolveImage: parse('--resolve-image', resolveImage, lastValue('resolve-image') ?? 'always'),
     timeoutMs,
     prune: isOn('prune'),
     withRegistryAuth: isOn('with-registry-auth'),

@@ -29,10 +29,10 @@ export async function showPlan(session: Session, source: StackSource, report: Re
 }
 
 async function assertRegistryCredentials({ client }: Session, source: StackSource): Promise<void> {
-  const logins = await client.registries.list()
+  const credentials = await client.registries.list()
   for (const { image } of (await client.stacks.check({ source })).services) {
     const server = normalizeRegistry(parseImage(image).registry)
-    const matching = logins.filter((login) => login.server === server)
+    const matching = credentials.filter((entry) => entry.server === server)
     if (matching.length > 0 && matching.every(({ kept }) => kept === 'missing'))
       throw new AppError(
         'input.invalid',

@@ -15,7 +15,7 @@ import { localClient } from '../../shared/rpc/localClient.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { findEndpoint } from './findEndpoint.ts'
 import type { Options } from './options.ts'
-import { readInputFile } from './readSource.ts'
+import { readInputFile } from './readStackFiles.ts'
 import type { Terminal } from './terminal.ts'
 
 export interface Session {

@@ -1,7 +1,7 @@
 // Routes that change the simulated swarm.
 import { z } from 'zod'
 import { DockerApiError } from '../dockerApiError.ts'
-import { nodeSpec, serviceSpec } from '../objects.ts'
+import { nodeSpec, serviceSpec } from '../swarmObjects.ts'
 import { addNetwork } from '../seed/networks.ts'
 import { findNetwork, findNode, findService } from '../swarm/findObject.ts'
 import { removeNode, updateNode } from '../swarm/nodes.ts'
@@ -82,8 +82,8 @@ async function changeNode({
 
 async function createNetwork({ simulation: { cluster }, body }: RouteContext): Promise<RouteResponse> {
   const input = await body(networkBodySchema)
-  for (const known of cluster.networks.values())
-    if (known.Name === input.Name)
+  for (const existing of cluster.networks.values())
+    if (existing.Name === input.Name)
       throw new DockerApiError(409, `network with name ${input.Name} already exists`)
   const isSwarm = input.Driver === 'overlay' || input.Scope === 'swarm'
   const network = addNetwork(cluster, {

@@ -1,22 +1,22 @@
 // Container routes for processes, files and lifecycle.
 import { buffer } from 'node:stream/consumers'
 import { extract, pack } from 'tar-stream'
-import { filesOf, type DemoFiles } from '../files.ts'
-import type { DemoTask } from '../objects.ts'
+import { filesOf, type DemoFiles } from '../containerFiles.ts'
+import type { DemoTask } from '../swarmObjects.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'
-import { failTask } from '../swarm/lifecycle.ts'
+import { failTask } from '../swarm/taskLifecycle.ts'
 import { containerLoad } from '../swarm/resourceUsage.ts'
 import type { RouteResponse, RouteContext, Route } from './router.ts'
 import {
-  isScratch,
-  createScratch,
-  scratchArchive,
-  scratchBody,
-  scratchStat,
-  receiveScratchArchive,
-  setScratchState,
-} from './scratchContainers.ts'
+  isHelperContainer,
+  createHelperContainer,
+  createHelperArchive,
+  helperContainerBodySchema,
+  statHelperPath,
+  receiveHelperArchive,
+  setHelperContainerState,
+} from './helperContainers.ts'
 import { listLocalTasks } from './volumeRoutes.ts'
 
 export const containerRoutes: readonly Route[] = [
@@ -28,25 +28,26 @@ export const containerRoutes: readonly Route[] = [
     path: '/containers/create',
     handle: async ({ body }) => ({
       status: 201,
-      json: { Id: createScratch(await body(scratchBody)), Warnings: [] },
+      json: { Id: createHelperContainer(await body(helperContainerBodySchema)), Warnings: [] },
     }),
   },
   {
     method: 'POST',
     path: '/containers/*/start',
     handle: ({ params: [id = ''] }) => {
-      if (setScratchState(id, 'start')) return { status: 204 }
+      if (setHelperContainerState(id, 'start')) return { status: 204 }
       throw new DockerApiError(404, `No such container: ${id}`)
     },
   },
   {
     method: 'POST',
     path: '/containers/*/stop',
-    handle: (call) => (setScratchState(call.params[0] ?? '', 'stop') ? { status: 204 } : end(call, 143)),
+    handle: (call) =>
+      setHelperContainerState(call.params[0] ?? '', 'stop') ? { status: 204 } : exitContainer(call, 143),
   },
   { method: 'POST', path: '/containers/*/pause', handle: () => ({ status: 204 }) },
   { method: 'POST', path: '/containers/*/unpause', handle: () => ({ status: 204 }) },
-  { method: 'POST', path: '/containers/*/kill', handle: (call) => end(call, 137) },
+  { method: 'POST', path: '/containers/*/kill', handle: (call) => exitContainer(call, 137) },
 ]
 
 function findLocalTask({ simulation: { cluster }, localNode, params }: RouteContext): DemoTask {
@@ -75,15 +76,15 @@ const GO_MODE_DIR = 2 ** 31
 async function sendArchive(call: RouteContext): Promise<'streamed'> {
   const { request, response, query } = call
   const [id = ''] = call.params
-  if (isScratch(id) && request.method === 'HEAD') {
-    const stat = Buffer.from(JSON.stringify(scratchStat(query.get('path') ?? '/')))
+  if (isHelperContainer(id) && request.method === 'HEAD') {
+    const stat = Buffer.from(JSON.stringify(statHelperPath(query.get('path') ?? '/')))
     response.writeHead(200, { 'X-Docker-Container-Path-Stat': stat.toString('base64') }).end()
     return 'streamed'
   }
-  if (isScratch(id)) {
+  if (isHelperContainer(id)) {
     response.writeHead(200, { 'Content-Type': 'application/x-tar' })
-    for await (const piece of scratchArchive(id, new Date(call.simulation.cluster.clock.now())))
-      response.write(piece)
+    for await (const chunk of createHelperArchive(id, new Date(call.simulation.cluster.clock.now())))
+      response.write(chunk)
     response.end()
     return 'streamed'
   }
@@ -118,14 +119,14 @@ async function sendArchive(call: RouteContext): Promise<'streamed'> {
     else archive.entry(header, content)
   }
   archive.finalize()
-  for await (const piece of archive) response.write(piece)
+  for await (const chunk of archive) response.write(chunk)
   response.end()
   return 'streamed'
 }
 
 async function receiveArchive(call: RouteContext): Promise<RouteResponse> {
-  if (isScratch(call.params[0] ?? '')) {
-    await receiveScratchArchive(call.request)
+  if (isHelperContainer(call.params[0] ?? '')) {
+    await receiveHelperArchive(call.request)
     return {}
   }
   const files = getContainerFiles(call)
@@ -138,8 +139,12 @@ async function receiveArchive(call: RouteContext): Promise<RouteResponse> {
     const { name, mode, uid, gid, mtime } = entry.header
     const common = { uid, gid, modifiedMs: mtime.getTime(), target: '' }
     const path = files.resolve(`${folder}/${name}`)
-    for (let end = path.indexOf('/', 1); end !== -1; end = path.indexOf('/', end + 1)) {
-      const parent = path.slice(0, end)
+    for (
+      let exitContainer = path.indexOf('/', 1);
+      exitContainer !== -1;
+      exitContainer = path.indexOf('/', exitContainer + 1)
+    ) {
+      const parent = path.slice(0, exitContainer)
       if (files.get(parent) === undefined)
         files.put(parent, { ...common, kind: 'folder', mode: 0o755, content: Buffer.alloc(0) })
     }
@@ -148,7 +153,7 @@ async function receiveArchive(call: RouteContext): Promise<RouteResponse> {
   return {}
 }
 
-function end(call: RouteContext, code: number): RouteResponse {
+function exitContainer(call: RouteContext, code: number): RouteResponse {
   failTask(call.simulation.cluster, runningTask(call), code, `task: non-zero exit (${code})`)
   return { status: 204 }
 }
@@ -162,11 +167,11 @@ function top(call: RouteContext): RouteResponse {
   return {
     json: {
       Titles: ['PID', 'UID', 'RSS', 'ELAPSED', 'TIME', 'COMMAND'],
-      Processes: programsOf(cluster, task).map(([command, uid, share], at) => [
-        String(task.pid + at * 7),
+      Processes: programsOf(cluster, task).map(([command, uid, share], index) => [
+        String(task.pid + index * 7),
         String(uid),
         String(Math.round((memoryUsed * share) / 1024)),
-        String(Math.max(0, seconds - at)),
+        String(Math.max(0, seconds - index)),
         formatCpuTime(cpuSeconds * share),
         command,
       ]),

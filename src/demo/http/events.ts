@@ -31,8 +31,8 @@ function events({ simulation: { cluster }, request, response, query }: RouteCont
   }
   if (since !== null || until !== null)
     for (const event of cluster.events) {
-      const at = event.timeNano / 1e6
-      if (at >= (since ?? 0) && (until === null || at <= until)) write(event)
+      const timeMs = event.timeNano / 1e6
+      if (timeMs >= (since ?? 0) && (until === null || timeMs <= until)) write(event)
     }
   const now = cluster.clock.now()
   if (until !== null && until <= now) {

@@ -7,13 +7,13 @@ import { SHELL_HANDSHAKE_OSC } from '../../shared/text/shellHandshake.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
 import { pathInContainer } from '../../shared/model/swarmObject.ts'
 import { getPath, listOf, textOf } from '../../shared/util/json.ts'
-import type { DemoTask } from '../objects.ts'
+import type { DemoTask } from '../swarmObjects.ts'
 import { hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import { DemoShell } from '../shell.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import type { RouteContext, Route } from './router.ts'
-import { databaseOutput, isScratch, moveOutput } from './scratchContainers.ts'
+import { databaseOutput, isHelperContainer, moveOutput } from './helperContainers.ts'
 
 interface Exec {
   readonly id: string
@@ -33,9 +33,9 @@ interface Exec {
 
 const execs = new WeakMap<Cluster, Map<string, Exec>>()
 const execsOf = (cluster: Cluster): Map<string, Exec> => {
-  const known = execs.get(cluster) ?? new Map<string, Exec>()
-  execs.set(cluster, known)
-  return known
+  const execsById = execs.get(cluster) ?? new Map<string, Exec>()
+  execs.set(cluster, execsById)
+  return execsById
 }
 
 const execBodySchema = z.looseObject({
@@ -55,7 +55,7 @@ export const execRoutes: readonly Route[] = [
       const task = [...cluster.tasks.values()].find(
         ({ containerId }) => containerId !== null && containerId.startsWith(reference),
       )
-      if (task === undefined && !isScratch(reference))
+      if (task === undefined && !isHelperContainer(reference))
         throw new DockerApiError(404, `No such container: ${reference}`)
       if (task !== undefined && task.state !== 'running')
         throw new DockerApiError(409, `container ${reference} is not running`)
@@ -99,7 +99,7 @@ export const execRoutes: readonly Route[] = [
       const output =
         secret ?? databaseOutput(exec.command.join(' ')) ?? Buffer.from(runHelperScript(call, exec))
       call.response.writeHead(200, { 'Content-Type': 'application/vnd.docker.raw-stream' })
-      call.response.end(framed(output))
+      call.response.end(toStdoutFrame(output))
       // Any other command exits with 127 (command not found).
       exec.exitCode = secret !== null || exec.command[0] === 'sh' ? 0 : 127
       return 'streamed'
@@ -139,7 +139,7 @@ function startCommand(
   task: DemoTask,
 ): 'streamed' {
   const { command, user, workdir } = exec
-  const print = (text: string): void => void response.write(framed(Buffer.from(text)))
+  const print = (text: string): void => void response.write(toStdoutFrame(Buffer.from(text)))
   const onEnd = (code: number): void => {
     exec.running = false
     exec.exitCode = code
@@ -159,7 +159,7 @@ function startCommand(
   return 'streamed'
 }
 
-function framed(output: Buffer): Buffer {
+function toStdoutFrame(output: Buffer): Buffer {
   if (output.length === 0) return output
   const head = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0])
   head.writeUInt32BE(output.length, 4)
@@ -175,19 +175,19 @@ function find(cluster: Cluster, id: string): Exec {
 /** Simulates the helper scripts that inspect or stop a shell in the same container. */
 function runHelperScript({ simulation }: RouteContext, { task, command }: Exec): string {
   const script = command.join(' ')
-  const marked = [...execsOf(simulation.cluster).values()].find(
+  const commandExec = [...execsOf(simulation.cluster).values()].find(
     ({ mark }) => mark !== undefined && script.includes(mark),
   )
-  if (marked !== undefined && task !== null) {
+  if (commandExec !== undefined && task !== null) {
     if (!hasShell(task)) return ''
-    marked.shell?.end(143)
+    commandExec.shell?.end(143)
     return 'stopped\n'
   }
   const pid = Number(/\/proc\/(\d+)\/stat/.exec(script)?.[1])
-  const other = [...execsOf(simulation.cluster).values()].find(
+  const shellExec = [...execsOf(simulation.cluster).values()].find(
     (each) => each.task === task && each.pid === pid,
   )
-  const shell = other?.shell ?? null
+  const shell = shellExec?.shell ?? null
   if (shell === null) return ''
   if (script.includes('kill -HUP')) {
     shell.end(129)
@@ -199,15 +199,15 @@ function runHelperScript({ simulation }: RouteContext, { task, command }: Exec):
 
 /** An exec without a TTY consumes its input and then exits. */
 function consumeInput(exec: Exec, socket: Duplex): void {
-  socket.write(upgraded)
+  socket.write(UPGRADE_RESPONSE)
   socket.resume()
   socket.once('end', () => {
     exec.exitCode = 0
-    socket.end(framed(databaseOutput(exec.command.join(' ')) ?? moveOutput(exec.command)))
+    socket.end(toStdoutFrame(databaseOutput(exec.command.join(' ')) ?? moveOutput(exec.command)))
   })
 }
 
-const upgraded =
+const UPGRADE_RESPONSE =
   'HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.raw-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'
 
 /** Images that match this pattern are simulated as distroless, so they have no shell. */
@@ -236,7 +236,7 @@ export function startTerminal(
     )
     return
   }
-  socket.write(upgraded)
+  socket.write(UPGRADE_RESPONSE)
   const { task, user, command } = exec
   const service = cluster.services.get(task.serviceId)?.Spec.Name ?? task.serviceId
   exec.running = true
@@ -249,9 +249,9 @@ export function startTerminal(
     socket.write(programNotFound(command[0] ?? ''))
     return onEnd(127)
   }
-  const [, , script = '', , mark = '', wanted = ''] = command
+  const [, , script = '', , mark = '', requestedShell = ''] = command
   if (script.includes(`]${SHELL_HANDSHAKE_OSC};`)) {
-    const shell = wanted || '/bin/ash'
+    const shell = requestedShell || '/bin/ash'
     socket.write(
       `\x1b]${SHELL_HANDSHAKE_OSC};${mark};${exec.pid};0;${shell};${user};/dev/pts/0;/bin/ash /bin/sh\x07`,
     )

@@ -26,8 +26,8 @@ export function readFilters(text: string | null, allowed: readonly string[]): Fi
     values,
     some: (key, matches) => values(key)?.some(matches) ?? true,
     labels: (key, labels) =>
-      (values(key) ?? []).every((wanted) => {
-        const [name, value] = splitOnce(wanted)
+      (values(key) ?? []).every((filter) => {
+        const [name, value] = splitOnce(filter)
         const actual = labels[name]
         return actual !== undefined && (value === undefined || value === actual)
       }),
@@ -41,12 +41,12 @@ function parse(text: string): z.infer<typeof filtersSchema> {
   } catch {
     throw new DockerApiError(400, `invalid filter: ${text.slice(0, 80)}`)
   }
-  const read = filtersSchema.safeParse(json)
-  if (!read.success) throw new DockerApiError(400, `invalid filter: ${text.slice(0, 80)}`)
-  return read.data
+  const result = filtersSchema.safeParse(json)
+  if (!result.success) throw new DockerApiError(400, `invalid filter: ${text.slice(0, 80)}`)
+  return result.data
 }
 
 function splitOnce(text: string): [string, string?] {
-  const at = text.indexOf('=')
-  return at < 0 ? [text] : [text.slice(0, at), text.slice(at + 1)]
+  const index = text.indexOf('=')
+  return index < 0 ? [text] : [text.slice(0, index), text.slice(index + 1)]
 }

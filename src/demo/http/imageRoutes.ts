@@ -1,10 +1,10 @@
 // Images, build cache and disk usage on each demo node.
-import type { DemoNode } from '../objects.ts'
+import type { DemoNode } from '../swarmObjects.ts'
 import { digestOf, hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
-import { isBuildNode, imageId, getLeftovers, type DemoImage } from '../seed/leftovers.ts'
+import { isBuildNode, imageId, getLeftovers, type DemoImage } from '../seed/unusedImagesAndContainers.ts'
 import type { Cluster } from '../swarm/cluster.ts'
-import { listContainers } from './hostRoutes.ts'
+import { listContainers } from './containerListRoutes.ts'
 import type { Route } from './router.ts'
 import { volumesOf } from './volumeRoutes.ts'
 
@@ -57,11 +57,11 @@ export const imageRoutes: readonly Route[] = [
           Id === name || Id.startsWith(`sha256:${name}`) || [...RepoTags, ...RepoDigests].includes(name),
       )
       if (found === undefined) throw new DockerApiError(404, `No such image: ${name}`)
-      const user = listContainers(cluster, localNode, true).find(({ ImageID }) => ImageID === found.Id)
-      if (user)
+      const container = listContainers(cluster, localNode, true).find(({ ImageID }) => ImageID === found.Id)
+      if (container)
         throw new DockerApiError(
           409,
-          `conflict: unable to remove repository reference "${name}" (must force) - container ${user.Id.slice(0, 12)} is using its referenced image ${found.Id.slice(7, 19)}`,
+          `conflict: unable to remove repository reference "${name}" (must force) - container ${container.Id.slice(0, 12)} is using its referenced image ${found.Id.slice(7, 19)}`,
         )
       const { pulled, removed } = diskOf(cluster, localNode)
       pulled.delete(found.Id)
@@ -93,13 +93,13 @@ export const imageRoutes: readonly Route[] = [
 function diskOf(cluster: Cluster, localNode: DemoNode | undefined): Disk {
   const byNode = disks.get(cluster) ?? new Map<string, Disk>()
   disks.set(cluster, byNode)
-  const known = byNode.get(localNode?.ID ?? '') ?? {
+  const disk = byNode.get(localNode?.ID ?? '') ?? {
     pulled: new Map<string, DemoImage>(),
     removed: new Set<string>(),
     isCachePruned: false,
   }
-  byNode.set(localNode?.ID ?? '', known)
-  return known
+  byNode.set(localNode?.ID ?? '', disk)
+  return disk
 }
 
 function imagesOf(cluster: Cluster, localNode: DemoNode | undefined): DemoImageRecord[] {
@@ -139,18 +139,18 @@ const isIdle = ({ LastUsedAt, InUse }: { readonly LastUsedAt: string; readonly I
 function buildCache(cluster: Cluster, localNode: DemoNode | undefined) {
   if (localNode === undefined || !isBuildNode(cluster, localNode)) return []
   const isCleaned = diskOf(cluster, localNode).isCachePruned
-  return Array.from({ length: 96 }, (_, at) => {
-    const hours = at < 36 ? at / 2 : at * 3
+  return Array.from({ length: 96 }, (_, index) => {
+    const hours = index < 36 ? index / 2 : index * 3
     return {
-      ID: `${localNode.ID.slice(0, 8)}${at}`,
+      ID: `${localNode.ID.slice(0, 8)}${index}`,
       Type: 'regular',
       Description: 'RUN npm ci',
-      InUse: at < 4,
+      InUse: index < 4,
       Shared: false,
-      Size: 4_000_000 + (hash32(`${localNode.ID} ${at}`, 5) % 160_000_000),
+      Size: 4_000_000 + (hash32(`${localNode.ID} ${index}`, 5) % 160_000_000),
       CreatedAt: cluster.clock.stamp(cluster.clock.now() - (hours + 1) * 3_600_000),
       LastUsedAt: cluster.clock.stamp(cluster.clock.now() - hours * 3_600_000),
-      UsageCount: 1 + (at % 5),
+      UsageCount: 1 + (index % 5),
     }
   }).filter((each) => !isCleaned || !isIdle(each))
 }

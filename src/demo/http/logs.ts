@@ -1,5 +1,5 @@
 // GET /services/{id}/logs, /tasks/{id}/logs and /containers/{id}/logs. Each frame is an 8-byte header and one line.
-import type { DemoTask } from '../objects.ts'
+import type { DemoTask } from '../swarmObjects.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import { findService, findTask } from '../swarm/findObject.ts'
 import type { OutputLine } from '../swarm/taskLogs.ts'
@@ -74,9 +74,9 @@ function logs(
     const entries: Entry[] = []
     for (const task of tasks()) {
       const lines = outputOf(task, from, until).filter(({ stream }) => streams.includes(stream))
-      const kept =
+      const tailLines =
         maxLines === Infinity ? lines : lines.slice(lines.length - Math.min(maxLines, lines.length))
-      for (const line of kept) entries.push({ task, line })
+      for (const line of tailLines) entries.push({ task, line })
     }
     entries.sort((left, right) => left.line.atMs - right.line.atMs || left.line.nanos - right.line.nanos)
     return entries.map((entry) => frame(entry, format))

@@ -1,15 +1,15 @@
 // Read-only routes that list and inspect swarm objects.
 import { DockerApiError } from '../dockerApiError.ts'
-import { isWanted } from '../swarm/cluster.ts'
+import { shouldBeRunning } from '../swarm/cluster.ts'
 import { findNetwork, findNode, findService, findTask } from '../swarm/findObject.ts'
 import { isDirty } from '../swarm/isTaskDirty.ts'
-import type { DemoTask } from '../objects.ts'
-import { isPastRunning, taskStates } from '../objects.ts'
+import type { DemoTask } from '../swarmObjects.ts'
+import { isPastRunning, taskStates } from '../swarmObjects.ts'
 import { digestOf } from '../random.ts'
-import { infoView, versionView } from './systemViews.ts'
+import { infoView, versionView } from './systemResponses.ts'
 import { readFilters } from './filters.ts'
 import type { RouteContext, Route } from './router.ts'
-import { containersIn, networkView, serviceView, taskJson, withDefaults } from './views.ts'
+import { containersIn, networkView, serviceView, taskJson, withDefaults } from './objectResponses.ts'
 
 const get = (path: string, handle: Route['handle']): Route => ({ method: 'GET', path, handle })
 
@@ -106,7 +106,7 @@ function tasks({ simulation, query }: RouteContext): { raw: Iterable<string> } {
   const nodeIds = filters.values('node')?.map((reference) => findNode(cluster, reference).ID)
   const states = filters.values('desired-state')
   for (const state of states ?? [])
-    if (!taskStates.some((known) => known === state))
+    if (!taskStates.some((validState) => validState === state))
       throw new DockerApiError(400, `invalid filter 'desired-state=${state}'`)
   const pool: Iterable<DemoTask> = serviceIds
     ? serviceIds.flatMap((id) => [...cluster.tasksOf(id)])
@@ -118,7 +118,8 @@ function tasks({ simulation, query }: RouteContext): { raw: Iterable<string> } {
     const owner = cluster.services.get(task.serviceId)
     return (
       (!nodeIds || (task.nodeId !== null && nodeIds.includes(task.nodeId))) &&
-      (!states || states.includes(isPastRunning(task.desired) && !isWanted(task) ? 'shutdown' : 'running')) &&
+      (!states ||
+        states.includes(isPastRunning(task.desired) && !shouldBeRunning(task) ? 'shutdown' : 'running')) &&
       filters.some('id', (id) => task.id.startsWith(id)) &&
       filters.some('name', (name) => nameOf(owner?.Spec.Name, task).startsWith(name)) &&
       filters.labels('label', owner?.Spec.Labels ?? {}) &&
@@ -172,12 +173,12 @@ function distribution({ params }: RouteContext): { json: unknown } {
   const name = params[0] ?? ''
   if (/:[^/@]*missing/.test(name))
     throw new DockerApiError(404, `manifest for ${name} not found: manifest unknown: manifest unknown`)
-  const pinned = name.split('@')[1]
+  const requestedDigest = name.split('@')[1]
   return {
     json: {
       Descriptor: {
         mediaType: 'application/vnd.oci.image.index.v1+json',
-        digest: pinned ?? digestOf(name),
+        digest: requestedDigest ?? digestOf(name),
         size: 1609,
       },
       Platforms: [{ architecture: 'amd64', os: 'linux' }],

@@ -2,9 +2,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { z } from 'zod'
 import { DockerApiError } from '../dockerApiError.ts'
-import type { DemoNode } from '../objects.ts'
+import type { DemoNode } from '../swarmObjects.ts'
 import type { Simulation } from '../simulation.ts'
-import { MAX_API_VERSION, MIN_API_VERSION } from './systemViews.ts'
+import { MAX_API_VERSION, MIN_API_VERSION } from './systemResponses.ts'
 
 export interface RouteContext {
   readonly simulation: Simulation
@@ -52,9 +52,9 @@ export function createRouter(routes: readonly Route[]): RouteMatcher {
   }))
   return (method, path) => {
     const plain = withoutVersion(path)
-    const wanted = method === 'HEAD' ? 'GET' : method
+    const routeMethod = method === 'HEAD' ? 'GET' : method
     for (const route of compiled) {
-      if (route.method !== wanted) continue
+      if (route.method !== routeMethod) continue
       const found = route.pattern.exec(plain)
       if (found) return { handle: route.handle, params: found.slice(1).map(decode) }
     }
@@ -111,9 +111,9 @@ export async function readBody<T>(request: IncomingMessage, schema: z.ZodType<T>
   } catch {
     throw new DockerApiError(400, size === 0 ? 'EOF' : 'invalid JSON: unexpected input')
   }
-  const read = schema.safeParse(json)
-  if (read.success) return read.data
-  const [issue] = read.error.issues
+  const result = schema.safeParse(json)
+  if (result.success) return result.data
+  const [issue] = result.error.issues
   throw new DockerApiError(
     400,
     `json: cannot unmarshal ${issue?.path.join('.') ?? 'body'}: ${issue?.message ?? ''}`,

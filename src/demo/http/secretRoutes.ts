@@ -1,9 +1,9 @@
 // Routes for secrets and configs. As in Docker, a secret's data cannot be read back.
 import { z } from 'zod'
-import type { DemoSecret } from '../objects.ts'
+import type { DemoSecret } from '../swarmObjects.ts'
 import { DockerApiError, rpcError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'
-import { byPrefix } from '../swarm/findObject.ts'
+import { findByIdPrefix } from '../swarm/findObject.ts'
 import { parseVersion } from '../swarm/services.ts'
 import { readFilters } from './filters.ts'
 import type { RouteResponse, RouteContext, Route } from './router.ts'
@@ -35,8 +35,9 @@ function getCollection(cluster: Cluster, kind: Kind): Map<string, DemoSecret> {
 }
 
 function find(cluster: Cluster, kind: Kind, reference: string): DemoSecret {
-  for (const known of getCollection(cluster, kind).values()) if (known.Spec.Name === reference) return known
-  return byPrefix(getCollection(cluster, kind), reference, kind)
+  for (const existing of getCollection(cluster, kind).values())
+    if (existing.Spec.Name === reference) return existing
+  return findByIdPrefix(getCollection(cluster, kind), reference, kind)
 }
 
 function list({ simulation, query }: RouteContext, kind: Kind): RouteResponse {
@@ -55,8 +56,8 @@ async function create({ simulation: { cluster }, body }: RouteContext, kind: Kin
   const { Name, Labels, Data, Templating, Driver } = await body(bodySchema)
   if (!/^[a-zA-Z0-9]+(?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?$/.test(Name) || Name.length > 64)
     throw rpcError(400, 'InvalidArgument', `invalid name, only 64 [a-zA-Z0-9-_.] characters allowed`)
-  for (const known of getCollection(cluster, kind).values())
-    if (known.Spec.Name === Name) throw rpcError(409, 'AlreadyExists', `${kind} ${Name} already exists`)
+  for (const existing of getCollection(cluster, kind).values())
+    if (existing.Spec.Name === Name) throw rpcError(409, 'AlreadyExists', `${kind} ${Name} already exists`)
   const stamp = cluster.clock.stamp()
   const created: DemoSecret = {
     ID: cluster.random.id(),

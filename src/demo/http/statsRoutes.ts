@@ -54,12 +54,12 @@ export const statsRoutes: readonly Route[] = [
 /** Formats counters like the metrics script on a real node, except that container lines start with the task ID. */
 function counterLines(machine: MachineLoad, containers: readonly ContainerLoad[]): string {
   const { uptimeSeconds: up, coreSeconds, pressure } = machine
-  const kib = (total: number, used: number): number[] =>
-    [total, total - used].map((n) => Math.round(n / 1024))
+  const kib = (total: number, usage: number): number[] =>
+    [total, total - usage].map((n) => Math.round(n / 1024))
   const busySeconds = coreSeconds.reduce((sum, each) => sum + each, 0)
   return [
     ['t', up, ...machine.load],
-    ['c', busySeconds, up * coreSeconds.length, ...coreSeconds.flatMap((used) => [used, up])],
+    ['c', busySeconds, up * coreSeconds.length, ...coreSeconds.flatMap((usage) => [usage, up])],
     ['m', ...kib(machine.memoryTotal, machine.memoryUsed), ...kib(machine.swapTotal, machine.swapUsed)],
     ['n', machine.networkReceived, machine.networkSent],
     ['p', pressure.cpu, pressure.memory, pressure.io],
@@ -87,40 +87,40 @@ function stats({ simulation: { cluster }, localNode, params }: RouteContext): { 
   const [id = ''] = params
   const task = listLocalTasks(cluster, localNode).find(({ containerId }) => containerId?.startsWith(id))
   if (task === undefined) throw new DockerApiError(404, `No such container: ${id}`)
-  const used = containerLoad(cluster, task)
+  const usage = containerLoad(cluster, task)
   const cores = (localNode?.Description.Resources.NanoCPUs ?? 0) / 1e9
   const emptyCpuStats = { cpu_usage: { total_usage: 0 }, throttling_data: {} }
   if (task.state !== 'running')
     return { json: { id: task.containerId, cpu_stats: emptyCpuStats, memory_stats: {} } }
-  const cache = Math.round(used.memoryUsed * 0.3)
+  const cache = Math.round(usage.memoryUsed * 0.3)
   return {
     json: {
       id: task.containerId,
       read: cluster.clock.stamp(),
       preread: '0001-01-01T00:00:00Z',
       cpu_stats: {
-        cpu_usage: { total_usage: Math.round(used.cpuSeconds * 1e9) },
+        cpu_usage: { total_usage: Math.round(usage.cpuSeconds * 1e9) },
         system_cpu_usage: Math.round(cluster.clock.now() * cores * 1e6),
         online_cpus: cores,
         throttling_data: {
-          periods: used.periods,
-          throttled_periods: used.throttledPeriods,
-          throttled_time: used.throttledPeriods * 4e7,
+          periods: usage.periods,
+          throttled_periods: usage.throttledPeriods,
+          throttled_time: usage.throttledPeriods * 4e7,
         },
       },
       precpu_stats: emptyCpuStats,
       memory_stats: {
-        usage: used.memoryUsed + cache,
+        usage: usage.memoryUsed + cache,
         stats: { inactive_file: cache },
-        limit: used.memoryLimit ?? localNode?.Description.Resources.MemoryBytes ?? 0,
+        limit: usage.memoryLimit ?? localNode?.Description.Resources.MemoryBytes ?? 0,
       },
       blkio_stats: {
         io_service_bytes_recursive: [
-          { major: 8, minor: 0, op: 'read', value: used.diskRead },
-          { major: 8, minor: 0, op: 'write', value: used.diskWritten },
+          { major: 8, minor: 0, op: 'read', value: usage.diskRead },
+          { major: 8, minor: 0, op: 'write', value: usage.diskWritten },
         ],
       },
-      networks: { eth0: { rx_bytes: used.networkReceived, tx_bytes: used.networkSent } },
+      networks: { eth0: { rx_bytes: usage.networkReceived, tx_bytes: usage.networkSent } },
     },
   }
 }

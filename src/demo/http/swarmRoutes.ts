@@ -6,10 +6,10 @@ import { markNodeDown } from '../swarm/nodes.ts'
 import { updateSwarm } from '../swarm/updateSwarm.ts'
 import { initSwarm } from '../swarm/initSwarm.ts'
 import { parseVersion } from '../swarm/services.ts'
-import { swarmView } from './systemViews.ts'
+import { swarmView } from './systemResponses.ts'
 import { isTrue } from './readRoutes.ts'
 import type { RouteResponse, RouteContext, Route } from './router.ts'
-import { getDefaultNode } from './views.ts'
+import { getDefaultNode } from './objectResponses.ts'
 
 const joinBodySchema = z.looseObject({
   RemoteAddrs: z.array(z.string()).nullish(),
@@ -86,11 +86,11 @@ async function join({ simulation: { cluster }, body }: RouteContext): Promise<Ro
   if (address === '') throw new DockerApiError(400, 'at least 1 RemoteAddr is required to join')
   if (!/^SWMTKN-1-[a-z0-9]{50}-[a-z0-9]{25}$/.test(JoinToken))
     throw new DockerApiError(500, 'invalid join token')
-  const at = /:\d+$/.test(address) ? address : `${address}:2377`
+  const hostAndPort = /:\d+$/.test(address) ? address : `${address}:2377`
   throw rpcError(
     503,
     'Unavailable',
-    `connection error: desc = "transport: Error while dialing dial tcp ${at}: connect: connection refused"`,
+    `connection error: desc = "transport: Error while dialing dial tcp ${hostAndPort}: connect: connection refused"`,
   )
 }
 

@@ -1,6 +1,6 @@
 // The volumes on each demo node, whether mounted by tasks or created manually.
 import { z } from 'zod'
-import type { DemoNode, DemoTask } from '../objects.ts'
+import type { DemoNode, DemoTask } from '../swarmObjects.ts'
 import { hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'
@@ -64,11 +64,14 @@ export const volumeRoutes: readonly Route[] = [
     path: '/volumes/*',
     handle: ({ simulation: { cluster }, localNode, params }) => {
       const { Name } = find(cluster, localNode, params[0] ?? '')
-      const user = listLocalTasks(cluster, localNode).find((task) =>
+      const mountingTask = listLocalTasks(cluster, localNode).find((task) =>
         mountsOf(task).some(({ Source }) => Source === Name),
       )
-      if (user)
-        throw new DockerApiError(409, `remove ${Name}: volume is in use - [${user.containerId ?? user.id}]`)
+      if (mountingTask)
+        throw new DockerApiError(
+          409,
+          `remove ${Name}: volume is in use - [${mountingTask.containerId ?? mountingTask.id}]`,
+        )
       getStoredVolumes(cluster, localNode).set(Name, null)
       return { status: 204 }
     },
@@ -81,8 +84,8 @@ async function create({
   body,
 }: RouteContext): Promise<{ status: number; json: object }> {
   const { Name, Driver, DriverOpts, Labels } = await body(volumeBodySchema)
-  const known = volumesOf(cluster, localNode).find((each) => each.Name === Name)
-  if (known) return { status: 201, json: known }
+  const existing = volumesOf(cluster, localNode).find((each) => each.Name === Name)
+  if (existing) return { status: 201, json: existing }
   if (Driver && Driver !== 'local')
     throw new DockerApiError(
       404,
@@ -133,9 +136,9 @@ export const mountsOf = (task: DemoTask): Array<z.infer<typeof mount>> => {
 /** The IDs of manually removed containers. */
 const removedContainerIds = new WeakMap<Cluster, Set<string>>()
 export function getRemovedContainerIds(cluster: Cluster): Set<string> {
-  const known = removedContainerIds.get(cluster) ?? new Set<string>()
-  removedContainerIds.set(cluster, known)
-  return known
+  const existing = removedContainerIds.get(cluster) ?? new Set<string>()
+  removedContainerIds.set(cluster, existing)
+  return existing
 }
 
 /** The tasks that have a container on this node. Empty after the node has left the swarm. */
@@ -150,17 +153,17 @@ function getStoredVolumes(cluster: Cluster, localNode: DemoNode | undefined): Ma
   const byNode = volumesByCluster.get(cluster) ?? new Map<string, Map<string, DemoVolume | null>>()
   volumesByCluster.set(cluster, byNode)
   const id = localNode?.ID ?? ''
-  const known = byNode.get(id)
-  if (known) return known
+  const existing = byNode.get(id)
+  if (existing) return existing
   const nfs = { type: 'nfs', device: ':/srv/uploads', o: 'addr=10.20.0.5,nfsvers=4.1,rw,hard' }
-  const first = new Map<string, DemoVolume | null>()
+  const initialVolumes = new Map<string, DemoVolume | null>()
   if (byNode.size === 0) {
     const shop = { 'com.docker.stack.namespace': 'shop' }
-    first.set('shop_uploads', volumeOf('shop_uploads', nfs, shop, cluster.swarm.createdAt))
-    first.set('backups', volumeOf('backups', null, null, cluster.swarm.createdAt))
+    initialVolumes.set('shop_uploads', volumeOf('shop_uploads', nfs, shop, cluster.swarm.createdAt))
+    initialVolumes.set('backups', volumeOf('backups', null, null, cluster.swarm.createdAt))
   }
-  byNode.set(id, first)
-  return first
+  byNode.set(id, initialVolumes)
+  return initialVolumes
 }
 
 const volumeOf = (

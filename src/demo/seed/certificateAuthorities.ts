@@ -49,7 +49,7 @@ const authorities: readonly TlsInfo[] = certificates.map(([certificate, publicKe
 }))
 
 /** Returns the CA that is active after `round` rotations. After the last CA, the first CA is used again. */
-export function authority(round: number): TlsInfo {
+export function getCertificateAuthority(round: number): TlsInfo {
   const chosen = authorities[round % authorities.length]
   if (chosen === undefined) throw new RangeError('round must be a non-negative integer')
   return chosen

@@ -1,5 +1,5 @@
 // Seeds the demo swarm with past events and the matching changes to its objects.
-import type { DemoSecret, DemoService } from '../objects.ts'
+import type { DemoSecret, DemoService } from '../swarmObjects.ts'
 import { digestOf } from '../random.ts'
 import { getEventFields } from '../swarm/emitEvents.ts'
 import type { Cluster } from '../swarm/cluster.ts'
@@ -16,8 +16,8 @@ const createdObjects = [
   { kind: 'config', name: 'edge_traefik-dynamic', ago: 24 },
   { kind: 'secret', name: 'shop_webhook-key', ago: 1510 },
 ] as const
-const labeled = { ago: 118 } as const
-const paused = { ago: 214, took: 9 } as const
+const nodeLabelChange = { ago: 118 } as const
+const nodePause = { ago: 214, took: 9 } as const
 
 /**
  * Returns the creation time (epoch milliseconds) of the task in this slot. Returns null if the seeded
@@ -29,10 +29,10 @@ export function getSeededCreationTime(cluster: Cluster, service: string, slot: n
   return service === scaling.service && slot > scaling.from ? minutesAgo(cluster, scaling.ago) + 500 : null
 }
 
-const compression = 'http:\n  middlewares:\n    gzip:\n      compress: {}\n'
+const traefikConfigText = 'http:\n  middlewares:\n    gzip:\n      compress: {}\n'
 
 export function seedHistory(cluster: Cluster): void {
-  const events: Array<{ at: number; emit: (at: number) => void }> = []
+  const events: Array<{ at: number; emit: (timeMs: number) => void }> = []
   const addEvent = (
     ago: number,
     type: string,
@@ -40,11 +40,11 @@ export function seedHistory(cluster: Cluster): void {
     id: string,
     attributes: Record<string, string>,
   ): void => {
-    const at = minutesAgo(cluster, ago)
-    events.push({ at, emit: () => cluster.emit(type, action, id, attributes, at) })
+    const timeMs = minutesAgo(cluster, ago)
+    events.push({ at: timeMs, emit: () => cluster.emit(type, action, id, attributes, timeMs) })
   }
   for (const { service: name, ago, took, from } of rollouts) {
-    const service = serviceNamed(cluster, name)
+    const service = findServiceByName(cluster, name)
     if (!service) continue
     const old = `${from}@${digestOf(from)}`
     markRolledOut(cluster, service, { image: old, ago, took })
@@ -60,7 +60,7 @@ export function seedHistory(cluster: Cluster): void {
       'updatestate.old': 'updating',
     })
   }
-  const scaled = serviceNamed(cluster, scaling.service)
+  const scaled = findServiceByName(cluster, scaling.service)
   if (scaled) {
     scaled.UpdatedAt = cluster.clock.stamp(minutesAgo(cluster, scaling.ago))
     addEvent(scaling.ago, 'service', 'update', scaled.ID, {
@@ -71,7 +71,7 @@ export function seedHistory(cluster: Cluster): void {
   }
   for (const { kind, name, ago } of createdObjects) {
     const object = createObject(cluster, name, cluster.clock.stamp(minutesAgo(cluster, ago)))
-    if (kind === 'config') object.Spec.Data = Buffer.from(compression).toString('base64')
+    if (kind === 'config') object.Spec.Data = Buffer.from(traefikConfigText).toString('base64')
     ;(kind === 'config' ? cluster.configs : cluster.secrets).set(object.ID, object)
     addEvent(ago, kind, 'create', object.ID, { name })
   }
@@ -91,11 +91,11 @@ function seedNodeEvents(cluster: Cluster, addEvent: AddEvent): void {
   const last = cluster.nodeList.at(-1)
   if (last) {
     // For a label change, Docker only reports that the node was updated.
-    last.UpdatedAt = cluster.clock.stamp(minutesAgo(cluster, labeled.ago))
-    addEvent(labeled.ago, 'node', 'update', last.ID, { name: last.Description.Hostname })
+    last.UpdatedAt = cluster.clock.stamp(minutesAgo(cluster, nodeLabelChange.ago))
+    addEvent(nodeLabelChange.ago, 'node', 'update', last.ID, { name: last.Description.Hostname })
   }
-  const from = minutesAgo(cluster, paused.ago)
-  const until = minutesAgo(cluster, paused.ago - paused.took)
+  const from = minutesAgo(cluster, nodePause.ago)
+  const until = minutesAgo(cluster, nodePause.ago - nodePause.took)
   // The seeded history pauses one node. A paused node cannot receive tasks, so pick a node that has no task
   // from that period.
   const pausedNode = cluster.nodeList.find(
@@ -108,8 +108,8 @@ function seedNodeEvents(cluster: Cluster, addEvent: AddEvent): void {
   const { Hostname: name } = pausedNode.Description
   pausedNode.UpdatedAt = cluster.clock.stamp(until)
   const change = (now: string, was: string) => ({ name, 'availability.new': now, 'availability.old': was })
-  addEvent(paused.ago, 'node', 'update', pausedNode.ID, change('pause', 'active'))
-  addEvent(paused.ago - paused.took, 'node', 'update', pausedNode.ID, change('active', 'pause'))
+  addEvent(nodePause.ago, 'node', 'update', pausedNode.ID, change('pause', 'active'))
+  addEvent(nodePause.ago - nodePause.took, 'node', 'update', pausedNode.ID, change('active', 'pause'))
 }
 
 /** Sets the update status and previous spec that a completed update leaves on a service. */
@@ -132,7 +132,7 @@ function markRolledOut(
 
 const minutesAgo = (cluster: Cluster, minutes: number): number => cluster.clock.now() - minutes * MINUTE_MS
 
-const serviceNamed = (cluster: Cluster, name: string): DemoService | undefined =>
+const findServiceByName = (cluster: Cluster, name: string): DemoService | undefined =>
   cluster.services.get(cluster.serviceIdByName.get(name) ?? '')
 
 const createObject = (cluster: Cluster, name: string, stamp: string): DemoSecret => ({

@@ -1,5 +1,5 @@
 // The demo swarm's networks: Docker's built-in networks and the overlay networks of each stack.
-import type { DemoNetwork } from '../objects.ts'
+import type { DemoNetwork } from '../swarmObjects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
 const DAY_MS = 86_400_000
@@ -15,11 +15,11 @@ export function addEngineNetworks(cluster: Cluster): void {
 }
 
 /** Prefixes the network's name with the stack's name, as `docker stack deploy` does. */
-export function addStackNetwork(cluster: Cluster, stack: string, name: string, at: number): DemoNetwork {
+export function addStackNetwork(cluster: Cluster, stack: string, name: string, index: number): DemoNetwork {
   return addNetwork(cluster, {
     Created: cluster.clock.stamp(cluster.clock.now() - 30 * DAY_MS),
     Name: `${stack}_${name}`,
-    Subnet: `10.${Math.floor(at / 250) % 200}.${(at % 250) + 1}.0/24`,
+    Subnet: `10.${Math.floor(index / 250) % 200}.${(index % 250) + 1}.0/24`,
     Attachable: name === 'public',
     Internal: name === 'data',
     Labels: { 'com.docker.stack.namespace': stack },

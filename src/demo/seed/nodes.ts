@@ -1,6 +1,6 @@
-import type { DemoNode } from '../objects.ts'
+import type { DemoNode } from '../swarmObjects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
-import { authority } from './certificateAuthorities.ts'
+import { getCertificateAuthority } from './certificateAuthorities.ts'
 
 export const engineVersion = '28.5.2'
 const GIB = 1024 ** 3
@@ -29,38 +29,38 @@ export function addNodes(
   const managers = count >= 5 ? 3 : 1
   const ssd = count <= 8 ? [count >= 2 ? count - 1 : 0, count - 2] : null
   const nodes: DemoNode[] = []
-  for (let at = 0; at < count; at++) {
-    const isManager = at < managers
-    const shape = NODE_SIZES[isManager ? 1 : 1 + (at % 3)] ?? NODE_SIZES[0]
-    const address = `10.${20 + Math.floor(at / 60_000)}.${Math.floor(at / 250) % 240}.${(at % 250) + 1}`
-    const hasSsd = ssd ? ssd.includes(at) : at % 4 === 3
-    const created = cluster.clock.stamp(cluster.clock.now() - 40 * 86_400_000 + at * 60_000)
+  for (let index = 0; index < count; index++) {
+    const isManager = index < managers
+    const size = NODE_SIZES[isManager ? 1 : 1 + (index % 3)] ?? NODE_SIZES[0]
+    const address = `10.${20 + Math.floor(index / 60_000)}.${Math.floor(index / 250) % 240}.${(index % 250) + 1}`
+    const hasSsd = ssd ? ssd.includes(index) : index % 4 === 3
+    const created = cluster.clock.stamp(cluster.clock.now() - 40 * 86_400_000 + index * 60_000)
     const node: DemoNode = {
       ID: cluster.random.id(),
       Version: { Index: cluster.nextIndex() },
       CreatedAt: created,
       UpdatedAt: created,
       Spec: {
-        Labels: { zone: `zone-${'abc'.charAt(at % 3)}`, disk: hasSsd ? 'ssd' : 'hdd' },
+        Labels: { zone: `zone-${'abc'.charAt(index % 3)}`, disk: hasSsd ? 'ssd' : 'hdd' },
         Role: isManager ? 'manager' : 'worker',
         Availability: 'active',
       },
       Description: {
-        Hostname: hostname(at + 1),
+        Hostname: hostname(index + 1),
         Platform: { Architecture: 'x86_64', OS: 'linux' },
-        Resources: { NanoCPUs: shape.cpus * 1e9, MemoryBytes: shape.memory },
+        Resources: { NanoCPUs: size.cpus * 1e9, MemoryBytes: size.memory },
         Engine: {
           EngineVersion: engineVersion,
           Labels: { 'swarmdeck.demo': 'true' },
           Plugins: plugins,
         },
-        TLSInfo: authority(0),
+        TLSInfo: getCertificateAuthority(0),
       },
       Status: { State: 'ready', Addr: address },
     }
     if (isManager)
       node.ManagerStatus = {
-        ...(at === 0 ? { Leader: true } : {}),
+        ...(index === 0 ? { Leader: true } : {}),
         Reachability: 'reachable',
         Addr: `${address}:2377`,
       }

@@ -1,11 +1,11 @@
 // Seeds a simulated swarm with nodes, networks, secrets, services and running tasks.
-import type { DemoSecret, DemoService } from '../objects.ts'
+import type { DemoSecret, DemoService } from '../swarmObjects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { parseConstraints, satisfies } from '../swarm/constraints.ts'
 import { findNetwork } from '../swarm/findObject.ts'
 import type { IncidentConfig } from '../swarm/incidents.ts'
-import { createTask, seedRunningTask } from '../swarm/lifecycle.ts'
-import { placeTask } from '../swarm/schedule.ts'
+import { createTask, seedRunningTask } from '../swarm/taskLifecycle.ts'
+import { placeTask } from '../swarm/scheduler.ts'
 import { addService } from '../swarm/services.ts'
 import { seedApps } from './apps.ts'
 import { getSeededCreationTime, seedHistory } from './history.ts'
@@ -42,15 +42,15 @@ const components = [
  * Generates additional services for performance tests with a large swarm.
  * Each stack has eight services, with an average of just over ten replicas per service.
  */
-function scalePlans(count: number): ServicePlan[] {
-  return Array.from({ length: count }, (_, at): ServicePlan => {
-    const stackNumber = Math.floor(at / components.length)
-    const [name, image] = components[at % components.length] ?? components[0]
+function generateExtraServices(count: number): ServicePlan[] {
+  return Array.from({ length: count }, (_, index): ServicePlan => {
+    const stackNumber = Math.floor(index / components.length)
+    const [name, image] = components[index % components.length] ?? components[0]
     return {
       stack: `${teams[stackNumber % teams.length] ?? 'team'}-${Math.floor(stackNumber / teams.length) + 1}`,
       name,
       image,
-      replicas: 1 + ((at * 7) % 20),
+      replicas: 1 + ((index * 7) % 20),
       networks: ['net'],
     }
   })
@@ -63,9 +63,12 @@ export function seedSwarm(
 ): void {
   addNodes(cluster, size.nodes, size.hostname)
   addEngineNetworks(cluster)
-  const chosen = [...plans.slice(0, size.services), ...scalePlans(Math.max(0, size.services - plans.length))]
+  const servicePlans = [
+    ...plans.slice(0, size.services),
+    ...generateExtraServices(Math.max(0, size.services - plans.length)),
+  ]
   const stackNetworks = new Map<string, string>()
-  for (const plan of chosen)
+  for (const plan of servicePlans)
     for (const name of plan.networks ?? []) {
       const full = `${plan.stack}_${name}`
       if (stackNetworks.has(full)) continue
@@ -77,9 +80,9 @@ export function seedSwarm(
     secret: (name: string) => findOrCreateByName(cluster, cluster.secrets, name),
     config: (name: string) => findOrCreateByName(cluster, cluster.configs, name),
   }
-  for (const [at, plan] of chosen.entries()) {
+  for (const [index, plan] of servicePlans.entries()) {
     const createdMs =
-      cluster.clock.now() - 30 * DAY_MS + (at % 20) * DAY_MS + cluster.random.between(0, DAY_MS)
+      cluster.clock.now() - 30 * DAY_MS + (index % 20) * DAY_MS + cluster.random.between(0, DAY_MS)
     const service = addService(cluster, toServiceSpec(plan, names), createdMs)
     seedTasks(cluster, service)
   }
@@ -120,7 +123,7 @@ function seedTasks(cluster: Cluster, service: DemoService): void {
 }
 
 function findOrCreateByName(cluster: Cluster, collection: Map<string, DemoSecret>, name: string): string {
-  for (const known of collection.values()) if (known.Spec.Name === name) return known.ID
+  for (const existing of collection.values()) if (existing.Spec.Name === name) return existing.ID
   const stamp = cluster.clock.stamp(cluster.clock.now() - 30 * DAY_MS)
   const created: DemoSecret = {
     ID: cluster.random.id(),

@@ -1,6 +1,6 @@
 // Expands a compact service description into a Docker service spec.
-import { serviceSpec } from '../objects.ts'
-import type { ChangePolicy, PortConfig, ServiceSpec } from '../objects.ts'
+import { serviceSpec } from '../swarmObjects.ts'
+import type { ChangePolicy, PortConfig, ServiceSpec } from '../swarmObjects.ts'
 import { digestOf } from '../random.ts'
 
 export interface ServicePlan {

@@ -1,7 +1,7 @@
 // The simulated swarm's objects, indexed for fast lookups, and its event stream.
 import type { Clock } from '../clock.ts'
-import type { DemoNetwork, DemoNode, DemoSecret, DemoService, DemoTask, TaskState } from '../objects.ts'
-import { isPastRunning } from '../objects.ts'
+import type { DemoNetwork, DemoNode, DemoSecret, DemoService, DemoTask, TaskState } from '../swarmObjects.ts'
+import { isPastRunning } from '../swarmObjects.ts'
 import type { Random } from '../random.ts'
 import { newSwarm, type DemoSwarm } from './swarmState.ts'
 
@@ -108,7 +108,7 @@ export class Cluster {
     return this.#loads.get(nodeId) ?? idle
   }
 
-  #count(task: DemoTask, by: 1 | -1): void {
+  #adjustLoad(task: DemoTask, by: 1 | -1): void {
     if (task.nodeId === null || isPastRunning(task.state)) return
     const { nanoCpus, memoryBytes, tasks } = this.loadOf(task.nodeId)
     const reserved = task.spec.Resources?.Reservations
@@ -126,7 +126,7 @@ export class Cluster {
 
   /** Returns the slot's tasks that should be running, according to their desired state. */
   wanted(serviceId: string, slotKey: string): readonly DemoTask[] {
-    return this.attempts(serviceId, slotKey).filter(isWanted)
+    return this.attempts(serviceId, slotKey).filter(shouldBeRunning)
   }
 
   addTask(task: DemoTask): void {
@@ -134,31 +134,31 @@ export class Cluster {
     getOrCreate(this.#byService, task.serviceId, () => new Set<DemoTask>()).add(task)
     getOrCreate(this.#bySlot, `${task.serviceId}/${task.slotKey}`, (): DemoTask[] => []).push(task)
     if (task.nodeId) getOrCreate(this.#byNode, task.nodeId, () => new Set<DemoTask>()).add(task)
-    this.#count(task, 1)
+    this.#adjustLoad(task, 1)
   }
 
   assignTask(task: DemoTask, nodeId: string): void {
-    this.#count(task, -1)
+    this.#adjustLoad(task, -1)
     task.nodeId = nodeId
     getOrCreate(this.#byNode, nodeId, () => new Set<DemoTask>()).add(task)
-    this.#count(task, 1)
+    this.#adjustLoad(task, 1)
   }
 
   setState(task: DemoTask, state: TaskState): void {
-    this.#count(task, -1)
+    this.#adjustLoad(task, -1)
     task.state = state
-    this.#count(task, 1)
+    this.#adjustLoad(task, 1)
   }
 
   removeTask(task: DemoTask): void {
     this.clock.cancel(task.alarm)
-    if (this.tasks.delete(task.id)) this.#count(task, -1)
+    if (this.tasks.delete(task.id)) this.#adjustLoad(task, -1)
     this.pending.delete(task)
     drop(this.#byService, task.serviceId, task)
     if (task.nodeId) drop(this.#byNode, task.nodeId, task)
     const key = `${task.serviceId}/${task.slotKey}`
-    const left = this.attempts(task.serviceId, task.slotKey).filter((other) => other !== task)
-    if (left.length > 0) this.#bySlot.set(key, left)
+    const remaining = this.attempts(task.serviceId, task.slotKey).filter((other) => other !== task)
+    if (remaining.length > 0) this.#bySlot.set(key, remaining)
     else this.#bySlot.delete(key)
   }
 
@@ -193,13 +193,13 @@ const NO_TASKS: ReadonlySet<DemoTask> = new Set()
 const idle: NodeLoad = { nanoCpus: 0, memoryBytes: 0, tasks: 0 }
 
 /** True if the task should be running according to its desired state. Includes unfinished tasks of a job. */
-export function isWanted(task: DemoTask): boolean {
+export function shouldBeRunning(task: DemoTask): boolean {
   return !isPastRunning(task.desired) || (task.desired === 'complete' && !isPastRunning(task.state))
 }
 
 function getOrCreate<K, V>(map: Map<K, V>, key: K, make: () => V): V {
-  const known = map.get(key)
-  if (known !== undefined) return known
+  const existing = map.get(key)
+  if (existing !== undefined) return existing
   const created = make()
   map.set(key, created)
   return created

@@ -1,8 +1,8 @@
 // Random events in the simulated swarm: crashes, failed health checks and job runs.
-import type { DemoTask } from '../objects.ts'
-import { isWanted } from './cluster.ts'
+import type { DemoTask } from '../swarmObjects.ts'
+import { shouldBeRunning } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
-import { failTask } from './lifecycle.ts'
+import { failTask } from './taskLifecycle.ts'
 import type { Orchestrator } from './orchestrator.ts'
 
 /** The services that crash (with their exit codes), fail health checks, or rerun as jobs, by name. */
@@ -51,6 +51,8 @@ export function scheduleIncidents(
 function runningTask(cluster: Cluster, name: string): DemoTask | undefined {
   const serviceId = cluster.serviceIdByName.get(name)
   if (serviceId === undefined) return undefined
-  const running = [...cluster.tasksOf(serviceId)].filter((task) => task.state === 'running' && isWanted(task))
+  const running = [...cluster.tasksOf(serviceId)].filter(
+    (task) => task.state === 'running' && shouldBeRunning(task),
+  )
   return cluster.random.pick(running)
 }

@@ -1,6 +1,6 @@
 // Initializes an empty single-manager swarm after the node has left the previous swarm.
 import { addNetwork } from '../seed/networks.ts'
-import { authority } from '../seed/certificateAuthorities.ts'
+import { getCertificateAuthority } from '../seed/certificateAuthorities.ts'
 import type { Cluster } from './cluster.ts'
 import type { Orchestrator } from './orchestrator.ts'
 import { newSwarm } from './swarmState.ts'
@@ -16,14 +16,14 @@ export function initSwarm(
     collection.clear()
   for (const [id, { Scope }] of cluster.networks) if (Scope === 'swarm') cluster.networks.delete(id)
   addNetwork(cluster, { Name: 'ingress', Ingress: true, Subnet: '10.0.0.0/24' })
-  for (const [at, node] of [...cluster.nodes.values()].entries()) {
-    if (at > 0) {
+  for (const [index, node] of [...cluster.nodes.values()].entries()) {
+    if (index > 0) {
       cluster.removeNode(node.ID)
       continue
     }
     node.Spec = { Labels: {}, Role: 'manager', Availability: availability }
     node.ManagerStatus = { Leader: true, Reachability: 'reachable', Addr: `${node.Status.Addr}:2377` }
-    node.Description.TLSInfo = authority(0)
+    node.Description.TLSInfo = getCertificateAuthority(0)
     cluster.touch(node)
   }
   const swarm = newSwarm(cluster.random.id(), cluster.clock.stamp(), cluster.nextIndex())

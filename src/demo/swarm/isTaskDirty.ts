@@ -1,6 +1,6 @@
 // Decides whether a service update must replace a task. Mirrors IsTaskDirty in swarmkit.
-import type { DemoService, DemoTask } from '../objects.ts'
-import { isSame } from './checkSpec.ts'
+import type { DemoService, DemoTask } from '../swarmObjects.ts'
+import { isSame } from './validateServiceSpec.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'
 
@@ -11,8 +11,12 @@ import { parseConstraints, satisfies } from './constraints.ts'
 export function isDirty(cluster: Cluster, { Spec }: DemoService, task: DemoTask): boolean {
   if (!isSame(task.endpoint, Spec.EndpointSpec)) return true
   if (task.spec === Spec.TaskTemplate) return false
-  const { Placement: _was, ...was } = task.spec
-  const { Placement, ...is } = Spec.TaskTemplate
+  const { Placement: _was, ...oldTemplate } = task.spec
+  const { Placement, ...newTemplate } = Spec.TaskTemplate
   const node = cluster.nodes.get(task.nodeId ?? '')
-  return node === undefined || !isSame(was, is) || !satisfies(node, parseConstraints(Placement?.Constraints))
+  return (
+    node === undefined ||
+    !isSame(oldTemplate, newTemplate) ||
+    !satisfies(node, parseConstraints(Placement?.Constraints))
+  )
 }

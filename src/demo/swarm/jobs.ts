@@ -1,9 +1,9 @@
 // Reconciles replicated and global jobs.
-import type { DemoService, DemoTask } from '../objects.ts'
-import { isPastRunning } from '../objects.ts'
+import type { DemoService, DemoTask } from '../swarmObjects.ts'
+import { isPastRunning } from '../swarmObjects.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'
-import { createTask, startTask, stopTask } from './lifecycle.ts'
+import { createTask, startTask, stopTask } from './taskLifecycle.ts'
 
 export function reconcileReplicatedJob(cluster: Cluster, service: DemoService): void {
   const mode = service.Spec.Mode.ReplicatedJob
@@ -13,11 +13,11 @@ export function reconcileReplicatedJob(cluster: Cluster, service: DemoService): 
   const completed = tasks.filter((task) => task.state === 'complete').length
   const active = tasks.filter((task) => !isPastRunning(task.state) && task.desired === 'complete').length
   const missing = Math.min(maxConcurrent - active, total - completed - active)
-  const taken = new Set(
+  const usedSlots = new Set(
     tasks.filter((task) => task.state === 'complete' || !isPastRunning(task.state)).map((task) => task.slot),
   )
   for (let slot = 0, left = missing; left > 0; slot++) {
-    if (taken.has(slot)) continue
+    if (usedSlots.has(slot)) continue
     left -= 1
     const options = { slot, nodeId: null, desired: 'complete', jobIteration: iteration } as const
     startTask(cluster, createTask(cluster, service, options))

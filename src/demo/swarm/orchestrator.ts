@@ -1,12 +1,12 @@
 // Reconciles tasks with the desired state: replicas, global services, jobs, restarts, updates and drained nodes.
-import type { DemoNode, DemoService, DemoTask } from '../objects.ts'
-import { isPastRunning } from '../objects.ts'
+import type { DemoNode, DemoService, DemoTask } from '../swarmObjects.ts'
+import { isPastRunning } from '../swarmObjects.ts'
 import { emitServiceEvent, getEventFields } from './emitEvents.ts'
 import type { Cluster } from './cluster.ts'
-import { isWanted } from './cluster.ts'
+import { shouldBeRunning } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'
 import { reconcileGlobalJob, reconcileReplicatedJob } from './jobs.ts'
-import { createTask, releaseTask, rejectTask, retryPending, startTask, stopTask } from './lifecycle.ts'
+import { createTask, releaseTask, rejectTask, retryPending, startTask, stopTask } from './taskLifecycle.ts'
 import type { RolloutEnd } from './rollout.ts'
 import { isDirty } from './isTaskDirty.ts'
 import { Rollout } from './rollout.ts'
@@ -32,7 +32,7 @@ export class Orchestrator {
     if (service.Spec.Mode.ReplicatedJob || service.Spec.Mode.GlobalJob) return
     const dirty = new Set<string>()
     for (const task of this.#cluster.tasksOf(service.ID))
-      if (isWanted(task) && isDirty(this.#cluster, service, task)) dirty.add(task.slotKey)
+      if (shouldBeRunning(task) && isDirty(this.#cluster, service, task)) dirty.add(task.slotKey)
     if (dirty.size > 0) this.#startRollout(service, [...dirty], kind)
     else if (kind === 'rollback') this.#endRollout(service, kind, { kind: 'completed' })
   }
@@ -56,7 +56,7 @@ export class Orchestrator {
     const tasks = Array.from(this.#cluster.tasksOn(node.ID))
     for (const task of tasks) {
       const service = this.#cluster.services.get(task.serviceId)
-      if (!service || !isWanted(task) || isPastRunning(task.state)) continue
+      if (!service || !shouldBeRunning(task) || isPastRunning(task.state)) continue
       if (node.Spec.Availability === 'drain') {
         // As in swarmkit, draining does not affect jobs.
         if (task.jobIteration === null) this.#reschedule(service, task)
@@ -85,9 +85,9 @@ export class Orchestrator {
   #reconcileReplicated(service: DemoService, replicas: number): void {
     const slots = new Map<number, DemoTask[]>()
     for (const task of this.#cluster.tasksOf(service.ID)) {
-      if (task.slot === null || !isWanted(task)) continue
-      const known = slots.get(task.slot)
-      if (known) known.push(task)
+      if (task.slot === null || !shouldBeRunning(task)) continue
+      const slotTasks = slots.get(task.slot)
+      if (slotTasks) slotTasks.push(task)
       else slots.set(task.slot, [task])
     }
     for (let slot = 1, missing = replicas - slots.size; missing > 0; slot++) {
@@ -98,11 +98,11 @@ export class Orchestrator {
     if (slots.size <= replicas) return
     const isRunning = (tasks: readonly DemoTask[]): number =>
       tasks.some((task) => task.state === 'running') ? 1 : 0
-    const leastUseful = [...slots].sort(
+    const removalOrder = [...slots].sort(
       ([left, leftTasks], [right, rightTasks]) =>
         isRunning(leftTasks) - isRunning(rightTasks) || right - left,
     )
-    for (const [slot] of leastUseful.slice(0, slots.size - replicas))
+    for (const [slot] of removalOrder.slice(0, slots.size - replicas))
       for (const task of this.#cluster.attempts(service.ID, String(slot)))
         stopTask(this.#cluster, task, 'remove')
   }
@@ -134,16 +134,16 @@ export class Orchestrator {
     const policy = service.Spec.TaskTemplate.RestartPolicy
     const delayMs = typeof policy?.Delay === 'number' ? policy.Delay / NS_PER_MS : DEFAULT_RESTART_DELAY_MS
     if (task.jobIteration !== null) {
-      const again = (): void => {
+      const reconcileJob = (): void => {
         if (this.#cluster.services.get(service.ID) === service) this.reconcile(service)
       }
-      if (task.state === 'complete') return void this.#cluster.clock.after(100, again)
+      if (task.state === 'complete') return void this.#cluster.clock.after(100, reconcileJob)
       stopTask(this.#cluster, task, 'shutdown')
       const key = `${service.ID}/${task.slotKey}/${task.jobIteration}`
       const attempts = (this.#restarts.get(key) ?? 0) + 1
       this.#restarts.set(key, attempts)
       if (policy?.Condition !== 'none' && attempts <= (policy?.MaxAttempts || Infinity))
-        this.#cluster.clock.after(delayMs, again)
+        this.#cluster.clock.after(delayMs, reconcileJob)
       return
     }
     // A replacement task is normally scheduled at once and then waits in `ready` for the restart delay. If the
@@ -196,7 +196,7 @@ export class Orchestrator {
     const base = started === undefined ? {} : { StartedAt: started }
     const CompletedAt = this.#cluster.clock.stamp()
     const reason = end.kind === 'failed' ? `due to failure or early termination of task ${end.taskId}` : ''
-    const rollsBack =
+    const rollbackSpec =
       kind === 'update' && service.Spec.UpdateConfig?.FailureAction === 'rollback' && service.PreviousSpec
     if (end.kind === 'completed')
       service.UpdateStatus =
@@ -205,15 +205,15 @@ export class Orchestrator {
           : { State: 'rollback_completed', ...base, CompletedAt, Message: 'rollback completed' }
     else if (kind === 'rollback')
       service.UpdateStatus = { State: 'rollback_paused', ...base, Message: `rollback paused ${reason}` }
-    else if (rollsBack)
+    else if (rollbackSpec)
       service.UpdateStatus = { State: 'rollback_started', ...base, Message: `update rolled back ${reason}` }
     else service.UpdateStatus = { State: 'paused', ...base, Message: `update paused ${reason}` }
-    if (end.kind === 'failed' && rollsBack) {
-      service.Spec = rollsBack
+    if (end.kind === 'failed' && rollbackSpec) {
+      service.Spec = rollbackSpec
       delete service.PreviousSpec
     }
     this.#cluster.touch(service)
     emitServiceEvent(this.#cluster, 'update', service, before)
-    if (end.kind === 'failed' && rollsBack) this.serviceChanged(service, 'rollback')
+    if (end.kind === 'failed' && rollbackSpec) this.serviceChanged(service, 'rollback')
   }
 }

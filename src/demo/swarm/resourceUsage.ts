@@ -1,6 +1,6 @@
 // Simulates the resource usage of containers and nodes, as the counters and gauges that the kernel reports.
 // Container usage is computed from the current time, so all clients see the same values.
-import type { DemoNode, DemoTask } from '../objects.ts'
+import type { DemoNode, DemoTask } from '../swarmObjects.ts'
 import { hash32 } from '../random.ts'
 import type { Cluster } from './cluster.ts'
 
@@ -49,7 +49,7 @@ const slowWaves = [
   [1260, 0.22],
   [290, 0.17],
 ] as const
-const quick = [
+const fastWaves = [
   [53, 0.16],
   [17, 0.12],
 ] as const
@@ -64,7 +64,7 @@ function createWave(sharedSeed: string, taskSeed: string): Wave {
   const waves = [
     dailyWave,
     ...slowWaves.map(([turn, share], at) => ({ turn, share, shift: phaseOf(sharedSeed, at) })),
-    ...quick.map(([turn, share], at) => ({ turn, share, shift: phaseOf(taskSeed, at) })),
+    ...fastWaves.map(([turn, share], at) => ({ turn, share, shift: phaseOf(taskSeed, at) })),
   ].map(({ turn, share, shift }) => ({ pace: (2 * Math.PI) / turn, share, shift }))
   const integral = (seconds: number): number =>
     waves.reduce(
@@ -143,15 +143,15 @@ const nameOf = (cluster: Cluster, { serviceId }: DemoTask): string =>
  * the value stands for an earlier task in the same slot.
  */
 function memoryAt(name: string, task: DemoTask, at: number): number {
-  const { wave, mib: usual } = demandOf(name, task)
+  const { wave, mib: averageMib } = demandOf(name, task)
   const limit = task.spec.Resources?.Limits?.MemoryBytes ?? 0
   const age = at - (task.startedMs ?? at * 1000) / 1000
   // shop_checkout simulates a memory leak that repeatedly ends in a crash.
   const cycle = ((age % 200) + 200) % 200
   const leaked = name === 'shop_checkout' && limit > 0 ? (0.5 + cycle / 420) * limit : null
   const warmUp = age < 0 ? 1 : 1 - 0.4 * Math.exp(-age / 40)
-  const wanted = leaked ?? usual * MIB * (0.9 + 0.1 * wave.at(at)) * warmUp
-  return Math.round(limit > 0 ? Math.min(wanted, limit * 0.99) : wanted)
+  const demandBytes = leaked ?? averageMib * MIB * (0.9 + 0.1 * wave.at(at)) * warmUp
+  return Math.round(limit > 0 ? Math.min(demandBytes, limit * 0.99) : demandBytes)
 }
 
 export function containerLoad(cluster: Cluster, task: DemoTask): ContainerLoad {
@@ -160,19 +160,19 @@ export function containerLoad(cluster: Cluster, task: DemoTask): ContainerLoad {
   const limit = task.spec.Resources?.Limits?.MemoryBytes ?? 0
   const now = cluster.clock.now() / 1000
   const startedAt = (task.startedMs ?? cluster.clock.now()) / 1000
-  const worked = wave.sum(startedAt, now)
+  const weightedSeconds = wave.sum(startedAt, now)
   const periods = Math.floor((now - startedAt) * 10)
   return {
     taskId: task.id,
-    cpuSeconds: cores * worked,
+    cpuSeconds: cores * weightedSeconds,
     periods,
     throttledPeriods: isThrottled ? Math.floor(periods * 0.18) : 0,
     memoryUsed: memoryAt(name, task, now),
     memoryLimit: limit > 0 ? limit : null,
-    diskRead: Math.round(kib * 110 * worked),
-    diskWritten: Math.round(kib * 240 * worked),
-    networkReceived: Math.round(kib * 1024 * worked),
-    networkSent: Math.round(kib * 1650 * worked),
+    diskRead: Math.round(kib * 110 * weightedSeconds),
+    diskWritten: Math.round(kib * 240 * weightedSeconds),
+    networkReceived: Math.round(kib * 1024 * weightedSeconds),
+    networkSent: Math.round(kib * 1650 * weightedSeconds),
   }
 }
 
@@ -207,8 +207,8 @@ interface TaskUsage {
 
 function taskUsageAt(name: string, task: DemoTask, at: number): TaskUsage {
   const { cores, wave, kib } = demandOf(name, task)
-  const high = wave.at(at)
-  return { cores: cores * high, memory: memoryAt(name, task, at), bytes: kib * 1024 * high }
+  const loadFactor = wave.at(at)
+  return { cores: cores * loadFactor, memory: memoryAt(name, task, at), bytes: kib * 1024 * loadFactor }
 }
 
 /** The usage of a node's tasks plus system overhead. `at` is in Unix seconds. */
@@ -243,14 +243,14 @@ export function machineLoad(cluster: Cluster, node: DemoNode, running: readonly 
     received: 0,
     sent: 0,
   }
-  const passed = now - total.at
+  const elapsedSeconds = now - total.at
   total.at = now
   for (const at of total.coreSeconds.keys()) {
     const share = Math.min(1, busy * createWave(node.ID, `${node.ID}${at}`).at(now))
-    total.coreSeconds[at] = (total.coreSeconds[at] ?? 0) + passed * share
+    total.coreSeconds[at] = (total.coreSeconds[at] ?? 0) + elapsedSeconds * share
   }
-  total.received += passed * bytes
-  total.sent += passed * bytes * 1.6
+  total.received += elapsedSeconds * bytes
+  total.sent += elapsedSeconds * bytes * 1.6
   nodeCounters.set(node, total)
   return {
     ...levels,
@@ -297,20 +297,20 @@ export function generateMetricsHistory(cluster: Cluster): MetricsHistory {
       return { from, to: from + step * 60_000 }
     })
   const spans = [...minutes(43_200, 1440, 120), ...minutes(1440, 60, 5), ...minutes(60, 0, 0.5)]
-  const middles = spans.map(({ from, to }) => (from + to) / 2000)
+  const midpointSeconds = spans.map(({ from, to }) => (from + to) / 2000)
   const uses = new Map(
     running.map((task) => {
       const name = nameOf(cluster, task)
-      return [task, middles.map((at) => taskUsageAt(name, task, at))] as const
+      return [task, midpointSeconds.map((at) => taskUsageAt(name, task, at))] as const
     }),
   )
   const usesOf = (owns: (task: DemoTask) => boolean): ReadonlyArray<readonly TaskUsage[]> => {
     const taskUsages = [...uses].flatMap(([task, all]) => (owns(task) ? [all] : []))
-    return middles.map((_, at) => taskUsages.flatMap((all) => all[at] ?? []))
+    return midpointSeconds.map((_, at) => taskUsages.flatMap((all) => all[at] ?? []))
   }
   const nodes = [...cluster.nodes.values()].map((node): MetricsHistory['lines'][number] => {
     const values = usesOf(({ nodeId }) => nodeId === node.ID).map((taskUsages, at) => {
-      const { busy, memoryUsed, bytes, diskUsed } = nodeUsageAt(node, taskUsages, middles[at] ?? 0)
+      const { busy, memoryUsed, bytes, diskUsed } = nodeUsageAt(node, taskUsages, midpointSeconds[at] ?? 0)
       return [busy * 100, memoryUsed, bytes, bytes * 1.6, diskUsed].map(Math.round)
     })
     return { kind: 'node', name: node.ID, owner: '', nodeId: '', values }

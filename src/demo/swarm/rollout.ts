@@ -1,9 +1,9 @@
 // A rolling update or rollback. It replaces tasks slot by slot, monitors failures and reports the outcome.
-import type { DemoService, DemoTask } from '../objects.ts'
-import { isPastRunning } from '../objects.ts'
+import type { DemoService, DemoTask } from '../swarmObjects.ts'
+import { isPastRunning } from '../swarmObjects.ts'
 import type { Cluster } from './cluster.ts'
 import { isDirty } from './isTaskDirty.ts'
-import { createTask, releaseTask, startTask, stopTask } from './lifecycle.ts'
+import { createTask, releaseTask, startTask, stopTask } from './taskLifecycle.ts'
 
 const NS_PER_MS = 1_000_000
 const DEFAULT_MONITOR_MS = 5000

@@ -1,7 +1,7 @@
 // Holds the swarm's spec, join tokens, unlock key and root CA. Also records whether this engine has left the
 // swarm.
 import { z } from 'zod'
-import { authority, type TlsInfo } from '../seed/certificateAuthorities.ts'
+import { getCertificateAuthority, type TlsInfo } from '../seed/certificateAuthorities.ts'
 import { digestOf } from '../random.ts'
 
 export const swarmSpec = z.looseObject({
@@ -63,7 +63,7 @@ export function newSwarm(id: string, createdAt: string, version: number): DemoSw
     createdAt,
     updatedAt: createdAt,
     spec: startingSpec(),
-    tls: authority(0),
+    tls: getCertificateAuthority(0),
     rotating: false,
     rounds: { worker: 0, manager: 0, unlockKey: 0, root: 0 },
     left: false,

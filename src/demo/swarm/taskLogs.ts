@@ -1,5 +1,5 @@
 // Generates task logs. Each line is derived from the task and the line number, so nothing is stored.
-import type { DemoTask } from '../objects.ts'
+import type { DemoTask } from '../swarmObjects.ts'
 import { hash32 } from '../random.ts'
 import type { LogFormat } from './logFormats.ts'
 import { generateLine } from './logFormats.ts'
@@ -12,7 +12,7 @@ export interface OutputLine {
   readonly text: string
 }
 
-const intervals: Readonly<Record<LogFormat, number>> = {
+const LINE_INTERVALS_MS: Readonly<Record<LogFormat, number>> = {
   web: 1400,
   api: 900,
   // Postgres writes a checkpoint every 5 minutes, so its log goes back for days.
@@ -32,7 +32,7 @@ export function outputOf(task: DemoTask, sinceMs: number, untilMs: number, tail 
   const startedAt = task.startedMs ?? (task.containerId === null ? null : Date.parse(task.since))
   if (startedAt === null) return []
   const format = logFormatOf(task.spec.ContainerSpec?.Image ?? '')
-  const interval = intervals[format]
+  const interval = LINE_INTERVALS_MS[format]
   const until = Math.min(untilMs, task.endedMs ?? Infinity)
   const last = Math.floor((until - startedAt) / interval)
   const first = Math.max(0, Math.floor((sinceMs - startedAt) / interval) - 1, last - MAX_LINES)
@@ -42,10 +42,10 @@ export function outputOf(task: DemoTask, sinceMs: number, untilMs: number, tail 
     if (line.atMs > sinceMs && line.atMs <= until) lines.push(line)
   }
   lines.reverse()
-  const died = task.state === 'failed' ? task.endedMs : null
-  if (died !== null && died > sinceMs && died <= untilMs)
+  const crashedAtMs = task.state === 'failed' ? task.endedMs : null
+  if (crashedAtMs !== null && crashedAtMs > sinceMs && crashedAtMs <= untilMs)
     lines.push({
-      atMs: died,
+      atMs: crashedAtMs,
       nanos: hash32(task.id, 99) % 1_000_000,
       stream: 'stderr',
       text: getCrashMessage(task),

@@ -1,6 +1,6 @@
 // Updates the swarm spec and rotates its tokens, unlock key and root CA.
 import { DockerApiError, rpcError } from '../dockerApiError.ts'
-import { authority } from '../seed/certificateAuthorities.ts'
+import { getCertificateAuthority } from '../seed/certificateAuthorities.ts'
 import type { Cluster } from './cluster.ts'
 import type { SwarmSpec } from './swarmState.ts'
 
@@ -29,7 +29,7 @@ export function updateSwarm(
   if (version !== swarm.version) throw rpcError(500, 'Unknown', 'update out of sequence')
   const wasLocked = swarm.spec.EncryptionConfig?.AutoLockManagers === true
   const before = swarm.spec.CAConfig?.ForceRotate ?? 0
-  swarm.spec = withRoots(requestedSpec, swarm.tls.TrustRoot)
+  swarm.spec = withDefaultCaCertificates(requestedSpec, swarm.tls.TrustRoot)
   touch(cluster)
   if (rotations.worker) swarm.rounds.worker += 1
   if (rotations.manager) swarm.rounds.manager += 1
@@ -47,7 +47,7 @@ function check({ CAConfig }: SwarmSpec): void {
 }
 
 /** As in Docker, an external CA without a certificate defaults to the swarm's root certificate. */
-function withRoots(spec: SwarmSpec, root: string): SwarmSpec {
+function withDefaultCaCertificates(spec: SwarmSpec, root: string): SwarmSpec {
   const externals = spec.CAConfig?.ExternalCAs
   if (!externals || externals.length === 0) return spec
   const filled = externals.map((each) => ({ ...each, CACert: each.CACert === '' ? root : each.CACert }))
@@ -60,19 +60,19 @@ function rotateRoot(cluster: Cluster): void {
   swarm.rounds.root += 1
   swarm.rotating = true
   const round = swarm.rounds.root
-  const next = authority(round)
+  const next = getCertificateAuthority(round)
   swarm.tls = { ...next, TrustRoot: swarm.tls.TrustRoot }
   const nodes = [...cluster.nodes.values()]
   const gap = Math.min(renewal.perNodeMs, renewal.maxTotalMs / Math.max(1, nodes.length))
   const unlessSuperseded = (change: () => void) => (): void => {
     if (swarm.rounds.root === round) change()
   }
-  for (const [at, node] of nodes.entries()) {
+  for (const [index, node] of nodes.entries()) {
     const renew = (): void => {
       node.Description.TLSInfo = { ...next, TrustRoot: swarm.tls.TrustRoot }
       cluster.touch(node)
     }
-    clock.after(renewal.initialDelayMs + at * gap, unlessSuperseded(renew))
+    clock.after(renewal.initialDelayMs + index * gap, unlessSuperseded(renew))
   }
   const end = (): void => {
     swarm.rotating = false

@@ -54,14 +54,15 @@ export async function openApplication(
     isOnline: () => net.isOnline(),
   })
   setTimeout(() => void import('../core/platform/v8MemoryFlags.ts'), V8_MEMORY_FLAGS_DELAY_MS)
-  const onFault = (method: string, error: unknown): void => deps.log('error', `${method} failed`, { error })
+  const onInternalError = (method: string, error: unknown): void =>
+    deps.log('error', `${method} failed`, { error })
   const windowContract = { ...contract, ...desktopContract }
   return {
     ...application,
     client: localClient(contract, application.handlers, caller),
     serve: (transport, desktopHandlers) =>
       void serve(windowContract, { ...application.handlers, ...desktopHandlers }, transport, caller, {
-        onInternalError: onFault,
+        onInternalError,
       }),
   }
 }

@@ -2,7 +2,7 @@
 import { app, powerMonitor, powerSaveBlocker } from 'electron'
 import type { Log } from '../core/deps.ts'
 import type { DesktopApplication } from './application.ts'
-import { summarizeHealth } from './health.ts'
+import { summarizeHealth } from './trayHealth.ts'
 import { countBadge } from './icons.ts'
 import { createNotifier } from './notifications.ts'
 import type { StatusTray } from './tray.ts'
@@ -26,7 +26,7 @@ export function startBackground({
   log,
   signal,
 }: BackgroundDeps): void {
-  const follow = async <T>(
+  const consume = async <T>(
     stream: AsyncIterable<T>,
     name: string,
     handle: (item: T) => void,
@@ -38,11 +38,11 @@ export function startBackground({
     }
   }
   const { connections, alerts } = application.client
-  void follow(connections.watch(undefined, { signal }), 'Tray updates', (saved) =>
+  void consume(connections.watch(undefined, { signal }), 'Tray updates', (saved) =>
     tray.update(summarizeHealth(saved)),
   )
   const notify = createNotifier(windows, log)
-  void follow(alerts.news(undefined, { signal }), 'Alert notifications', ({ connectionId, ...notice }) =>
+  void consume(alerts.news(undefined, { signal }), 'Alert notifications', ({ connectionId, ...notice }) =>
     notify(notice, () => (connectionId ? showCluster(connectionId) : windows.show())),
   )
 

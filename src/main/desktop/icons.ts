@@ -1,6 +1,6 @@
 // Draws the tray icon and taskbar badge at runtime, because they depend on state and Electron cannot load SVG.
 import { nativeImage, type NativeImage } from 'electron'
-import type { Health } from './health.ts'
+import type { Health } from './trayHealth.ts'
 
 type Color = readonly [red: number, green: number, blue: number]
 /** Returns true if the shape covers this point of the 16 × 16 grid. */

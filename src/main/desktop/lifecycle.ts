@@ -24,7 +24,7 @@ interface LifecycleDeps {
 export class Lifecycle {
   readonly #deps: LifecycleDeps
   /** Keeps a second close or quit request from opening a second dialog. */
-  #isAsking = false
+  #isConfirming = false
   readonly #exiting = new AbortController()
   /** Null until the application has started. */
   #application: App | null = null
@@ -39,7 +39,7 @@ export class Lifecycle {
     app.on('window-all-closed', () => {})
     app.on('before-quit', (event) => {
       event.preventDefault()
-      this.#ask(() => this.#confirmQuit())
+      this.#runConfirmation(() => this.#confirmQuit())
     })
     // Exit without confirmation on a signal or system shutdown. These handlers must be registered after the app
     // is ready, so that they replace Electron's handlers, which would kill the process on a second signal.
@@ -69,15 +69,15 @@ export class Lifecycle {
     const isLast = this.#deps.windows.all.every((other) => other === window || other.isClosing)
     // On macOS, closing the last window does not quit the app, so no confirmation is needed.
     if (!isLast || process.platform === 'darwin') void window.close()
-    else this.#ask(() => this.#closeLastWindow(window))
+    else this.#runConfirmation(() => this.#closeLastWindow(window))
   }
 
-  #ask(question: () => Promise<void>): void {
-    if (this.#isAsking || this.exiting.aborted) return
-    this.#isAsking = true
+  #runConfirmation(question: () => Promise<void>): void {
+    if (this.#isConfirming || this.exiting.aborted) return
+    this.#isConfirming = true
     question()
       .catch((error: unknown) => this.#deps.log('error', 'Closing failed', { error }))
-      .finally(() => (this.#isAsking = false))
+      .finally(() => (this.#isConfirming = false))
   }
 
   async #closeLastWindow(window: AppWindow): Promise<void> {

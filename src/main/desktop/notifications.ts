@@ -12,13 +12,13 @@ export function createNotifier(windows: Windows, log: Log): (notice: Notice, onC
   // On macOS, the first use of `Notification` prompts for permission. Trigger the prompt while the user is present.
   if (process.platform === 'darwin') Notification.isSupported()
   /** Holds references to notifications, because a garbage-collected notification no longer reports clicks. */
-  const shown = new Set<Notification>()
-  let isRefusalReported = false
+  const activeNotifications = new Set<Notification>()
+  let isFailureReported = false
 
-  const reportRefusal = ({ title, body }: Notice, reason: string): void => {
+  const reportFailure = ({ title, body }: Notice, reason: string): void => {
     log('warn', 'The system refused a notification', { reason })
-    if (isRefusalReported) return
-    isRefusalReported = true
+    if (isFailureReported) return
+    isFailureReported = true
     const hint =
       process.platform === 'darwin'
         ? 'Allow notifications in System Settings ▸ Notifications ▸ Swarmdeck, or add a webhook on the Alerts page.'
@@ -30,17 +30,17 @@ export function createNotifier(windows: Windows, log: Log): (notice: Notice, onC
     // No notification is needed while the user can see a focused window. On Linux, a minimized window can keep
     // the focus, so check that too.
     if (BrowserWindow.getFocusedWindow()?.isMinimized() === false) return
-    if (!Notification.isSupported()) return reportRefusal(notice, '')
+    if (!Notification.isSupported()) return reportFailure(notice, '')
     const notification = new Notification({ title: notice.title, body: notice.body })
-    shown.add(notification)
+    activeNotifications.add(notification)
     notification.on('click', () => {
-      shown.delete(notification)
+      activeNotifications.delete(notification)
       onClick()
     })
-    notification.on('close', () => shown.delete(notification))
+    notification.on('close', () => activeNotifications.delete(notification))
     notification.on('failed', (_event, reason) => {
-      shown.delete(notification)
-      reportRefusal(notice, reason)
+      activeNotifications.delete(notification)
+      reportFailure(notice, reason)
     })
     notification.show()
   }

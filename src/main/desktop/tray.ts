@@ -1,7 +1,7 @@
 // The tray icon shows the health of the least healthy cluster. Its menu lists all clusters.
 import { isDeepStrictEqual } from 'node:util'
 import { app, Menu, Tray } from 'electron'
-import type { HealthSummary } from './health.ts'
+import type { HealthSummary } from './trayHealth.ts'
 import { healthIcon } from './icons.ts'
 import { hasSystemTray } from './systemTray.ts'
 

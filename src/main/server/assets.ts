@@ -82,13 +82,13 @@ const securityHeaders: Readonly<Record<string, string>> = {
 
 function assetOf(path: string, body: Buffer): Asset {
   // The names of the files in /assets/ contain a content hash, so browsers can cache them forever.
-  const hashed = path.startsWith('/assets/')
+  const hasContentHash = path.startsWith('/assets/')
   return {
     body,
     headers: {
       ...securityHeaders,
       'content-type': contentTypes[extname(path)] ?? 'application/octet-stream',
-      'cache-control': hashed ? 'public, max-age=31536000, immutable' : 'no-cache',
+      'cache-control': hasContentHash ? 'public, max-age=31536000, immutable' : 'no-cache',
     },
   }
 }

@@ -56,11 +56,11 @@ export async function readNamedMetrics(
   client: Client,
   connectionId: string,
   signal: AbortSignal,
-  members?: NodesAndServices,
+  nodesAndServices?: NodesAndServices,
 ): Promise<NamedMetrics> {
   const [metrics, { nodes, services }] = await Promise.all([
     client.metrics.now({ connectionId }, { signal }),
-    members ?? listNodesAndServices(client, connectionId, signal),
+    nodesAndServices ?? listNodesAndServices(client, connectionId, signal),
   ])
   const metricsByNode = new Map(metrics.nodes.map((node) => [node.nodeId, node]))
   const metricsByService = new Map(metrics.services.map((service) => [service.serviceId, service]))

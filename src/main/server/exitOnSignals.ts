@@ -6,7 +6,7 @@ import { SHUTDOWN_TIMEOUT_MS, type Log } from '../core/deps.ts'
 import { stopWatchingParent } from '../core/platform/endWithParent.mjs'
 import { formatWork, type RunningWork } from '../core/jobs/runningWork.ts'
 
-interface Host {
+interface ShutdownDeps {
   readonly app: {
     status(): { readonly runningWork: readonly RunningWork[] }
     close(): Promise<{ readonly unfinished: readonly string[] }>
@@ -24,7 +24,7 @@ interface Host {
 const DUPLICATE_SIGNAL_WINDOW_MS = 1_000
 const SERVER_CLOSE_TIMEOUT_MS = 1_800
 
-export function exitOnSignals({ app, server, log, print }: Host): void {
+export function exitOnSignals({ app, server, log, print }: ShutdownDeps): void {
   let firstSignalAt: number | null = null
 
   const shutDown = async (): Promise<number> => {

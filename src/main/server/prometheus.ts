@@ -108,7 +108,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     perConnection(({ statistics }) => (statistics === null ? [] : pick(statistics)))
   const health = (pick: (health: ClusterHealth) => readonly Sample[]): Iterable<Sample> =>
     perConnection((each) => (each.health === null ? [] : pick(each.health)))
-  const measured = <T extends object>(
+  const usageSamples = <T extends object>(
     labels: (each: T) => Labels,
     pick: (metrics: NamedMetrics) => readonly T[],
     getValue: (each: T) => number | null,
@@ -123,13 +123,13 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
   type Service = NamedMetrics['services'][number]
   // The labels include the node's ID, because a node that left and rejoined is listed twice under one name.
   const nodes = (getValue: (node: Node) => number | null): Iterable<Sample> =>
-    measured(
+    usageSamples(
       ({ id, name }) => ({ node: name, node_id: id }),
       (read) => read.nodes,
       getValue,
     )
   const services = (getValue: (service: Service) => number | null): Iterable<Sample> =>
-    measured(
+    usageSamples(
       ({ name }) => ({ service: name }),
       (read) => read.services,
       getValue,

@@ -52,10 +52,11 @@ export interface WebHost {
 /** Resolves once the server is listening. Rejects with errors such as EADDRINUSE or EACCES. */
 export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
   const { handlers, token, listen, user, log } = options
-  const onFault = (method: string, error: unknown): void => log('error', `${method} failed`, { error })
+  const logInternalError = (method: string, error: unknown): void =>
+    log('error', `${method} failed`, { error })
   const clientOf = (caller: TokenSession['caller']) =>
-    localClient(contract, handlers, { via: 'rest', ...caller }, { onInternalError: onFault })
-  const names = new Set([listen.toLowerCase(), hostname().toLowerCase()])
+    localClient(contract, handlers, { via: 'rest', ...caller }, { onInternalError: logInternalError })
+  const allowedHostnames = new Set([listen.toLowerCase(), hostname().toLowerCase()])
   const authenticate = (
     presentedToken: string,
     request: IncomingMessage,
@@ -65,10 +66,10 @@ export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
       ? { caller: { user }, leave: () => {} }
       : (options.people?.authenticate(presentedToken, describeClient(request), disconnect) ?? null)
   const transports = acceptWebSocketTransports(authenticate, (transport, { caller }) => {
-    serve(contract, handlers, transport, { via: 'browser', ...caller }, { onInternalError: onFault })
+    serve(contract, handlers, transport, { via: 'browser', ...caller }, { onInternalError: logInternalError })
   })
   const hasAllowedOrigin = ({ headers }: IncomingMessage): boolean =>
-    isHostAllowed(headers.host, names, listen) && isOriginAllowed(headers.origin, headers.host)
+    isHostAllowed(headers.host, allowedHostnames, listen) && isOriginAllowed(headers.origin, headers.host)
 
   const server = createServer((request, response) => {
     handleRequest(request, response).catch((error: unknown) => {
@@ -118,8 +119,8 @@ export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
       resolve()
     })
   })
-  const bound = server.address()
-  const port = typeof bound === 'object' && bound !== null ? bound.port : options.port
+  const boundAddress = server.address()
+  const port = typeof boundAddress === 'object' && boundAddress !== null ? boundAddress.port : options.port
   return {
     port,
     address: `http://${listen.includes(':') ? `[${listen}]` : listen}:${port}/`,

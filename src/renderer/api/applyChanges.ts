@@ -105,7 +105,7 @@ function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState
   const base = change.reset ? noObjects : (state.next ?? state.shown)
   const objects = mergeObjects(base, change)
   const isLoading = !change.synced && (change.reset || state.next !== null)
-  const envelope = {
+  const connectionStatus = {
     link: change.link ?? state.link,
     problem: change.problem === undefined ? state.problem : change.problem,
   }
@@ -114,13 +114,13 @@ function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState
   // is no earlier data.
   const hasPreviousData =
     state.synced || (change.reset ? state.shown.services.length > 0 : state.next !== state.shown)
-  if (isLoading && hasPreviousData) return { ...state, ...envelope, next: objects }
+  if (isLoading && hasPreviousData) return { ...state, ...connectionStatus, next: objects }
   return {
     shown: objects,
     next: isLoading ? objects : null,
     synced: state.synced || change.synced,
     asOf: change.asOf ?? (change.reset ? null : state.asOf),
-    ...envelope,
+    ...connectionStatus,
   }
 }
 
@@ -157,8 +157,9 @@ function mergeMap<T extends Versioned>(
   let merged: Map<string, T> | null = null
   for (const id of removed ?? []) if (base.has(id)) (merged ??= new Map(base)).delete(id)
   for (const each of incoming ?? []) {
-    const known = (merged ?? base).get(each.id)
-    const isOlder = known?.version !== undefined && each.version !== undefined && each.version < known.version
+    const stored = (merged ?? base).get(each.id)
+    const isOlder =
+      stored?.version !== undefined && each.version !== undefined && each.version < stored.version
     if (!isOlder) (merged ??= new Map(base)).set(each.id, each)
   }
   return merged ?? base
@@ -256,8 +257,8 @@ function updateSortedList<T extends Versioned>(
 ): readonly T[] {
   if (after === before) return list
   const updatedList = list.flatMap((each) => {
-    const now = after.get(each.id)
-    return now !== undefined && textOf(now) === textOf(each) ? [now] : []
+    const current = after.get(each.id)
+    return current !== undefined && textOf(current) === textOf(each) ? [current] : []
   })
   if (updatedList.length === after.size && list.length === after.size) return updatedList
   return [...after.values()].sort((a, b) => byName(textOf(a), textOf(b)))

@@ -8,8 +8,11 @@ export interface OperationsChange {
 }
 
 /** The result is sorted newest first. */
-export function mergeOperations(known: readonly Operation[], change: OperationsChange): readonly Operation[] {
-  const byId = new Map(change.reset ? [] : known.map((each) => [each.id, each]))
+export function mergeOperations(
+  operations: readonly Operation[],
+  change: OperationsChange,
+): readonly Operation[] {
+  const byId = new Map(change.reset ? [] : operations.map((each) => [each.id, each]))
   for (const id of change.removed) byId.delete(id)
   for (const each of change.operations) byId.set(each.id, each)
   return [...byId.values()].sort((a, b) => (a.startedAt < b.startedAt ? 1 : -1))

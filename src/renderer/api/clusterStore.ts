@@ -48,11 +48,11 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   const { watch, wire, onChanges } = deps
   const connectionId = deps.connection.id
   let connection = deps.connection
-  let listedLink = deps.link
+  let fallbackLinkState = deps.link
   let state: SnapshotState = emptySnapshot
   let streamError: AppErrorData | null = null
   let refCount = 0
-  let stopFollowing: (() => void) | null = null
+  let stopStream: (() => void) | null = null
   let closeTimer: ReturnType<typeof setTimeout> | undefined
 
   const snapshot = liveValue<ClusterSnapshot>(buildSnapshot())
@@ -71,7 +71,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   function buildSnapshot(): ClusterSnapshot {
     // Prefer the connection state from the cluster stream, because it is consistent with the cluster data.
     // Fall back to the state in the connection list.
-    const link = stopFollowing === null ? listedLink : (state.link ?? listedLink)
+    const link = stopStream === null ? fallbackLinkState : (state.link ?? fallbackLinkState)
     const problem = state.problem ?? streamError
     return {
       ...state.shown,
@@ -81,7 +81,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
       live:
         state.synced &&
         state.next === null &&
-        stopFollowing !== null &&
+        stopStream !== null &&
         problem === null &&
         link.state === 'connected' &&
         wire.get().state === 'open',
@@ -90,8 +90,8 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
     }
   }
 
-  function follow(): void {
-    stopFollowing ??= followStream({
+  function openStream(): void {
+    stopStream ??= followStream({
       wire,
       open: watch,
       onItem: batch.add,
@@ -103,9 +103,9 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
     publish()
   }
 
-  function unfollow(): void {
-    stopFollowing?.()
-    stopFollowing = null
+  function closeStream(): void {
+    stopStream?.()
+    stopStream = null
     state = { ...state, link: null }
     publish()
   }
@@ -116,29 +116,29 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
     acquire() {
       refCount += 1
       clearTimeout(closeTimer)
-      follow()
+      openStream()
       let isAcquired = true
       return () => {
         if (!isAcquired) return
         isAcquired = false
         refCount -= 1
-        if (refCount === 0) closeTimer = setTimeout(unfollow, IDLE_CLOSE_DELAY_MS)
+        if (refCount === 0) closeTimer = setTimeout(closeStream, IDLE_CLOSE_DELAY_MS)
       }
     },
     setConnection(next, link) {
       connection = next
-      listedLink = link
+      fallbackLinkState = link
       publish()
     },
     restart() {
-      if (stopFollowing === null) return
-      unfollow()
+      if (stopStream === null) return
+      closeStream()
       streamError = null
-      follow()
+      openStream()
     },
     close() {
       clearTimeout(closeTimer)
-      unfollow()
+      closeStream()
       batch.close()
       unsubscribeTransport()
     },

@@ -59,12 +59,12 @@ export function createLiveApi(
   const operations = liveValue<readonly Operation[]>([])
   const stores = new Map<string, ClusterStore>()
   const metrics = new Map<string, MetricsStore>()
-  let lastSaved = ''
+  let lastSettingsJson = ''
 
   const stopConnections = followStream({
     wire,
     open: (signal) => client.connections.watch(undefined, { signal }),
-    onItem: acceptConnections,
+    onItem: updateConnections,
     onError: (error) => connections.set({ ...connections.get(), error }),
   })
   const stopOperations = followStream({
@@ -76,7 +76,7 @@ export function createLiveApi(
     },
   })
 
-  function acceptConnections(list: readonly SavedConnection[]): void {
+  function updateConnections(list: readonly SavedConnection[]): void {
     const known = new Set(list.map((each) => each.connection.id))
     for (const [id, store] of stores) {
       if (known.has(id)) continue
@@ -92,8 +92,8 @@ export function createLiveApi(
     // The connection list is sent again whenever a connection's state changes. Invalidate these queries only
     // if the saved settings changed.
     const saved = JSON.stringify(list.map((each) => each.connection))
-    if (saved !== lastSaved) {
-      lastSaved = saved
+    if (saved !== lastSettingsJson) {
+      lastSettingsJson = saved
       void queryClient.invalidateQueries({ queryKey: keys.found })
       void queryClient.invalidateQueries({ queryKey: keys.audits })
     }

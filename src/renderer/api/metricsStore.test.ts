@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { sampleMetrics, sampleNodeMetrics } from '../../testing/shared/metricsSamples.ts'
 import type { ClusterMetrics } from '../../shared/model/metrics.ts'
-import { createMetricsStore, noMetrics, withReading } from './metricsStore.ts'
+import { createMetricsStore, noMetrics, withSample } from './metricsStore.ts'
 import { liveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'
 
@@ -57,7 +57,7 @@ test('a node’s trend covers 15 minutes without duplicate samples', () => {
   const minute = (count: number): string => new Date(Date.now() + count * 60_000).toISOString()
   let metrics = noMetrics
   for (const at of [0, 10, 10, 16].map(minute))
-    metrics = withReading(metrics, sampleMetrics({ at, nodes: [sampleNodeMetrics({ at })] }), Date.now())
+    metrics = withSample(metrics, sampleMetrics({ at, nodes: [sampleNodeMetrics({ at })] }), Date.now())
   expect(metrics.trends.get('n1')?.map((point) => new Date(point.at).toISOString())).toEqual(
     [10, 16].map(minute),
   )

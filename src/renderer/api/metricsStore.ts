@@ -66,18 +66,18 @@ export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): M
   const metrics = liveValue(noMetrics)
   const throttled = liveValue(noMetrics)
   let listenerCount = 0
-  let stopFollowing: (() => void) | null = null
+  let stopStream: (() => void) | null = null
   let closeTimer: ReturnType<typeof setTimeout> | undefined
 
-  function accept(reading: ClusterMetrics): void {
-    const next = withReading(metrics.get(), reading, Date.now())
+  function addSample(sample: ClusterMetrics): void {
+    const next = withSample(metrics.get(), sample, Date.now())
     metrics.set(next)
     if (next.receivedAt - throttled.get().receivedAt >= THROTTLE_MS) throttled.set(next)
   }
 
-  function unfollow(): void {
-    stopFollowing?.()
-    stopFollowing = null
+  function closeStream(): void {
+    stopStream?.()
+    stopStream = null
   }
 
   const withSharedStream =
@@ -86,10 +86,10 @@ export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): M
       const unsubscribe = subscribe(listener)
       listenerCount += 1
       clearTimeout(closeTimer)
-      stopFollowing ??= followStream({
+      stopStream ??= followStream({
         wire,
         open: watch,
-        onItem: accept,
+        onItem: addSample,
         onError: (error) => metrics.set({ ...metrics.get(), error }),
       })
       return () => {
@@ -97,7 +97,7 @@ export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): M
         listenerCount -= 1
         if (listenerCount > 0) return
         closeTimer = setTimeout(() => {
-          unfollow()
+          closeStream()
           onIdle?.()
         }, IDLE_CLOSE_DELAY_MS)
       }
@@ -109,29 +109,29 @@ export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): M
     throttled: { get: throttled.get, subscribe: withSharedStream(throttled.subscribe) },
     close() {
       clearTimeout(closeTimer)
-      unfollow()
+      closeStream()
     },
   }
 }
 
 /** @param now the current time on the renderer's clock */
-export function withReading(previousMetrics: LiveMetrics, reading: ClusterMetrics, now: number): LiveMetrics {
-  const at = Date.parse(reading.at)
+export function withSample(previousMetrics: LiveMetrics, sample: ClusterMetrics, now: number): LiveMetrics {
+  const at = Date.parse(sample.at)
   return {
-    nodes: new Map(reading.nodes.map((each) => [each.nodeId, each])),
-    services: new Map(reading.services.map((each) => [each.serviceId, each])),
-    tasks: new Map(reading.tasks.map((each) => [each.taskId, each])),
-    missing: new Map(reading.missing.map((each) => [each.nodeId, each.error])),
+    nodes: new Map(sample.nodes.map((each) => [each.nodeId, each])),
+    services: new Map(sample.services.map((each) => [each.serviceId, each])),
+    tasks: new Map(sample.tasks.map((each) => [each.taskId, each])),
+    missing: new Map(sample.missing.map((each) => [each.nodeId, each.error])),
     trends: new Map([
       // Keep the trends of nodes that are missing from this sample.
       ...previousMetrics.trends,
-      ...reading.nodes.map(
+      ...sample.nodes.map(
         (node) =>
           [node.nodeId, withPoint(previousMetrics.trends.get(node.nodeId) ?? [], pointOf(node), at)] as const,
       ),
     ]),
     at,
-    paceMs: reading.paceMs,
+    paceMs: sample.paceMs,
     receivedAt: now,
     error: null,
   }

@@ -40,11 +40,11 @@ export function createReconnectingTransport(open: TransportOpener): Reconnecting
         waitMs = INITIAL_RETRY_DELAY_MS
         // Register this listener before the RPC channel registers its own, so that the status is updated before
         // pending calls fail.
-        const broken = new Promise<void>((resolve) => transport.onClose(() => resolve(markLost(waitMs))))
+        const closed = new Promise<void>((resolve) => transport.onClose(() => resolve(markLost(waitMs))))
         stop.signal.addEventListener('abort', () => transport.close(), { once: true })
         channel = openChannel(transport)
         status.set({ state: 'open' })
-        await broken
+        await closed
       } catch (error) {
         if (error instanceof AppError && error.code === 'rpc.forbidden') {
           status.set({ state: 'refused', error: error.toData() })
@@ -71,8 +71,8 @@ export function createReconnectingTransport(open: TransportOpener): Reconnecting
     async channel(signal) {
       for (;;) {
         if (channel !== null) return channel
-        const now = status.get()
-        if (now.state === 'refused') throw AppError.fromData(now.error)
+        const currentStatus = status.get()
+        if (currentStatus.state === 'refused') throw AppError.fromData(currentStatus.error)
         await waitForChange(status, signal)
       }
     },

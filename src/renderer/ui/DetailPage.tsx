@@ -70,13 +70,13 @@ export function DetailTabs<Id extends string>({
 }: DetailTabsProps<Id>) {
   const navigate = useNavigate()
   const select = onChange ?? ((id: Id) => void navigate(href(id)))
-  const open = tabs.find(({ id }) => id === current)
+  const activeTab = tabs.find(({ id }) => id === current)
   const visible = tabs.filter(({ hidden }) => !hidden)
   return (
     <>
       <Tabs
         className={classes.tabs}
-        data-bleed={open?.fullWidth || undefined}
+        data-bleed={activeTab?.fullWidth || undefined}
         value={current}
         keepMounted={false}
         activateTabWithKeyboard={activateOnFocus}
@@ -93,7 +93,7 @@ export function DetailTabs<Id extends string>({
               </Tabs.Tab>
             ))}
           </Tabs.List>
-          {open?.tools}
+          {activeTab?.tools}
         </div>
         {tabs.map(({ id, content }) => (
           <Tabs.Panel key={id} value={id} className={classes.panel}>
@@ -101,9 +101,9 @@ export function DetailTabs<Id extends string>({
           </Tabs.Panel>
         ))}
       </Tabs>
-      {open?.command !== undefined && (
+      {activeTab?.command !== undefined && (
         <div className={classes.command}>
-          <CommandLine commands={open.command} />
+          <CommandLine commands={activeTab.command} />
         </div>
       )}
     </>

@@ -30,7 +30,7 @@ export function KeyValueEditor({
   valuePlaceholder = 'value',
 }: KeyValueEditorProps) {
   const replace = (index: number, change: Partial<KeyValue>) =>
-    onChange(pairs.map((pair, at) => (at === index ? { ...pair, ...change } : pair)))
+    onChange(pairs.map((pair, pairIndex) => (pairIndex === index ? { ...pair, ...change } : pair)))
   return (
     <div className={classes.editor} role="group" aria-label={`${noun}s`}>
       {pairs.map((pair, index) => (
@@ -61,7 +61,7 @@ export function KeyValueEditor({
           <ActionIcon
             aria-label={`Remove ${noun} ${pair.key === '' ? index + 1 : pair.key}`}
             disabled={disabled}
-            onClick={() => onChange(pairs.filter((_, at) => at !== index))}
+            onClick={() => onChange(pairs.filter((_, pairIndex) => pairIndex !== index))}
           >
             <IconTrash size={16} stroke={1.6} aria-hidden />
           </ActionIcon>

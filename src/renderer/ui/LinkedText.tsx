@@ -1,8 +1,8 @@
 // Renders the URLs in a text as links.
-const webAddress = /(https?:\/\/[^\s,;()<>"']+)/
+const URL_PATTERN = /(https?:\/\/[^\s,;()<>"']+)/
 
 export function LinkedText({ text }: { readonly text: string }) {
-  return text.split(webAddress).map((part, index) =>
+  return text.split(URL_PATTERN).map((part, index) =>
     index % 2 === 0 ? (
       part
     ) : (

@@ -30,13 +30,13 @@ export function QuorumDiagram({ managers, href }: QuorumDiagramProps) {
   const widest = Math.max(...rows, 1)
   const width = widest * STEP_X_PX + 2
   const height = (rows.length - 1) * STEP_Y_PX + 2 * RADIUS_PX + 2
-  const lost = ordered.filter((manager) => !manager.reachable).length
+  const unreachableCount = ordered.filter((manager) => !manager.reachable).length
   let next = 0
   return (
     <svg
       className={classes.quorum}
       role="img"
-      aria-label={`${ordered.length} ${ordered.length === 1 ? 'manager' : 'managers'}, ${ordered.length - lost} of them reachable`}
+      aria-label={`${ordered.length} ${ordered.length === 1 ? 'manager' : 'managers'}, ${ordered.length - unreachableCount} of them reachable`}
       width={width}
       height={height}
     >
@@ -60,7 +60,7 @@ export function QuorumDiagram({ managers, href }: QuorumDiagramProps) {
               <title>{manager.name}</title>
               <path d={hexagonPath(x, y, RADIUS_PX - 1)} />
               <text x={x} y={y - 1} textAnchor="middle" className={classes.name}>
-                {clip(manager.name)}
+                {truncateName(manager.name)}
               </text>
               <text x={x} y={y + 11} textAnchor="middle" className={classes.note}>
                 {manager.reachable ? (manager.leader ? 'leader' : (manager.note ?? 'follower')) : 'lost'}
@@ -83,4 +83,4 @@ function getRowSizes(count: number): readonly number[] {
 }
 
 /** Truncates a name to the six characters that fit in a hexagon. */
-const clip = (name: string): string => (name.length > 6 ? `${name.slice(0, 5)}…` : name)
+const truncateName = (name: string): string => (name.length > 6 ? `${name.slice(0, 5)}…` : name)

@@ -10,13 +10,13 @@ export function sortedBy<Row>(
   descending = false,
 ): readonly Row[] {
   const keyed = rows.map((row) => ({ row, value: valueOf(row) }))
-  const known = keyed.filter((each) => each.value !== null)
-  const areNumbers = known.every(({ value }) => typeof value === 'number')
-  const ranks = areNumbers ? null : ranksOf(new Set(known.map(({ value }) => String(value))))
+  const withValue = keyed.filter((each) => each.value !== null)
+  const areNumbers = withValue.every(({ value }) => typeof value === 'number')
+  const ranks = areNumbers ? null : ranksOf(new Set(withValue.map(({ value }) => String(value))))
   const rankOf = ({ value }: { readonly value: string | number | null }): number =>
     ranks === null ? Number(value) : (ranks.get(String(value)) ?? 0)
   const direction = descending ? -1 : 1
-  const sorted = known
+  const sorted = withValue
     .map((each) => ({ row: each.row, rank: direction * rankOf(each) }))
     .sort((a, b) => a.rank - b.rank)
   return [...sorted, ...keyed.filter((each) => each.value === null)].map(({ row }) => row)

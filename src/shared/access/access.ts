@@ -3,7 +3,7 @@
 // `rpc/dispatch.ts` enforces them for both the UI and scripts.
 import { z } from 'zod'
 import { AppError } from '../errors.ts'
-import type { OwnStacks } from './stackScope.ts'
+import type { TokenStackScope } from './stackScope.ts'
 
 /** Each role includes the permissions of the roles before it. */
 export const role = z.enum(['viewer', 'operator', 'admin'])
@@ -32,11 +32,11 @@ export interface Access {
   /** Null means all clusters, including any added later. */
   readonly clusters: ReadonlySet<string> | null
   /** Null grants access to all stacks and to resources outside any stack. */
-  readonly stacks: OwnStacks | null
+  readonly stacks: TokenStackScope | null
   readonly find: FindRequirement
 }
 
-export const mayAct = (granted: Role, needed: Role): boolean =>
+export const hasRequiredRole = (granted: Role, needed: Role): boolean =>
   role.options.indexOf(granted) >= role.options.indexOf(needed)
 
 export const highestRole = (roles: readonly Role[]): Role =>
@@ -57,7 +57,7 @@ export function assertAccess(
   { role: needed = 'viewer', clusters = 'all' }: AccessRequirement,
   access: Access,
 ): void {
-  if (!mayAct(access.role, needed))
+  if (!hasRequiredRole(access.role, needed))
     throw new AppError('access.denied', `${formatRequiredRole(needed)}.`, { details: { role: needed } })
   if (access.clusters === null || clusters === 'none') return
   if (clusters === 'all')

@@ -25,7 +25,7 @@ export const serviceOfTask = (name: string): StackResource[] =>
   toStackResources('service', name.replace(/\..*/, ''))
 
 /** The stacks that a token is limited to. */
-export interface OwnStacks {
+export interface TokenStackScope {
   readonly names: ReadonlySet<string>
   /**
    * Checks access by looking up which stacks own the resources. A resource that is shared with a stack outside
@@ -47,19 +47,20 @@ export interface OwnStacks {
 }
 export type AccessMode = 'see' | 'change'
 
-export const isIn = (
-  { names }: Pick<OwnStacks, 'names'>,
+export const isInStackScope = (
+  { names }: Pick<TokenStackScope, 'names'>,
   { stack }: { readonly stack: string | null },
 ): boolean => stack !== null && names.has(stack)
 
 /** Viewing a resource requires access to one of the stacks that own it. Changing it requires access to all of them. */
 export function canUseResource(
-  scope: Pick<OwnStacks, 'names'>,
+  scope: Pick<TokenStackScope, 'names'>,
   owners: readonly { readonly stack: string | null }[],
   mode: AccessMode,
 ): boolean {
   return (
-    owners.some((each) => isIn(scope, each)) && (mode === 'see' || owners.every((each) => isIn(scope, each)))
+    owners.some((each) => isInStackScope(scope, each)) &&
+    (mode === 'see' || owners.every((each) => isInStackScope(scope, each)))
   )
 }
 

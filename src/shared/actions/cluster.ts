@@ -159,8 +159,8 @@ export const joinSwarm = describeAction(
     role: 'admin',
     verb: () => 'Join',
     labels: ({ remoteAddrs }) => {
-      const at = remoteAddrs.join(', ')
-      return describeSwarmAction(`Joining the swarm at ${at}`, `join the swarm at ${at}`)
+      const addresses = remoteAddrs.join(', ')
+      return describeSwarmAction(`Joining the swarm at ${addresses}`, `join the swarm at ${addresses}`)
     },
     commands: (action) => [joinCommand(maskedToken, action.remoteAddrs[0] ?? '', addressFlags(action))],
     withoutSecrets: (action) => ({ ...action, joinToken: maskedToken }),

@@ -44,8 +44,8 @@ export const freeSpace = describeAction(
     repeats: true,
     verb: () => 'Free space on',
     labels: ({ nodes }) => {
-      const where = formatNodes(nodes)
-      return labelsFor('image')(where, `Freeing space on ${where}`, 'free space')
+      const nodesLabel = formatNodes(nodes)
+      return labelsFor('image')(nodesLabel, `Freeing space on ${nodesLabel}`, 'free space')
     },
     // The images to remove differ by node, so the backend adds them to the command.
     commands: ({ images, buildCache, keepHours }) => [

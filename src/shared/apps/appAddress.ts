@@ -55,18 +55,18 @@ export function middlewareLabels(
   { headers }: Pick<AppAddress, 'headers'>,
   credentials: string,
 ): { readonly labels: Record<string, string>; readonly names: string[] } {
-  const added = Object.entries(headers).map(([name, value]): [string, string] => [
+  const headerLabels = Object.entries(headers).map(([name, value]): [string, string] => [
     `${headerKey(app)}${name}`,
     value,
   ])
   return {
     labels: {
       ...(credentials === '' ? {} : { [basicAuthKey(app)]: credentials }),
-      ...Object.fromEntries(added),
+      ...Object.fromEntries(headerLabels),
     },
     names: [
       ...(credentials === '' ? [] : [`${app}-login`]),
-      ...(added.length === 0 ? [] : [`${app}-headers`]),
+      ...(headerLabels.length === 0 ? [] : [`${app}-headers`]),
     ],
   }
 }

@@ -196,8 +196,8 @@ export function appsOf(serviceList: Iterable<Service>, nodes: Iterable<SwarmNode
   const allNodes = [...nodes]
   return services
     .flatMap((service): App[] => {
-      const found = readAppRecord(service.labels)
-      if (found === null) return []
+      const appRecord = readAppRecord(service.labels)
+      if (appRecord === null) return []
       const { id, name, image, labels, ports, running, desired } = service
       const route = readAppAddress(name, labels)
       const isSecure = labels[`traefik.http.routers.${name}.tls`] === 'true'
@@ -210,7 +210,7 @@ export function appsOf(serviceList: Iterable<Service>, nodes: Iterable<SwarmNode
             : (portAddress(port, allNodes)?.url ?? null)
       const preview = readPreviewMark(labels)
       const live = { serviceId: id, current: image, url, running, desired, next: canaryOf(service) }
-      return [{ ...found, ...live, name, ...(preview && { preview }) }]
+      return [{ ...appRecord, ...live, name, ...(preview && { preview }) }]
     })
     .sort((a, b) => a.name.localeCompare(b.name))
 }

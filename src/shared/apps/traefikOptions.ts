@@ -55,6 +55,6 @@ const DEFAULT_CONFIG_PATHS = folders.flatMap((folder) =>
 
 /** The paths that Traefik searches for its configuration file, in order. */
 export function getConfigPaths(args: readonly string[], env: readonly string[]): readonly string[] {
-  const named = parseTraefikArgs(args).get('configfile') ?? parseTraefikEnv(env).get('configfile')
-  return named === undefined ? DEFAULT_CONFIG_PATHS : [named, ...DEFAULT_CONFIG_PATHS]
+  const explicitPath = parseTraefikArgs(args).get('configfile') ?? parseTraefikEnv(env).get('configfile')
+  return explicitPath === undefined ? DEFAULT_CONFIG_PATHS : [explicitPath, ...DEFAULT_CONFIG_PATHS]
 }

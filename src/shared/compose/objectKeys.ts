@@ -14,12 +14,12 @@ import {
 } from './schemaShapes.ts'
 
 const externalDoc = 'Whether the resource already exists and is managed outside this stack.'
-const external = (open: boolean) =>
+const external = (allowsUnknownKeys: boolean) =>
   either(
     flag,
     map(
       [key('name', text, 'The name in the swarm. Deprecated: set “name” next to “external: true” instead.')],
-      open ? { allowsUnknownSince: 0 } : {},
+      allowsUnknownKeys ? { allowsUnknownSince: 0 } : {},
     ),
   )
 const driverOpts = recordOf(textOrNumber)

@@ -11,9 +11,9 @@ export function setYamlValue(text: string, map: YAMLMap, key: string, value: str
       : text.slice(0, from) + value + text.slice(to)
   }
   const first = map.items[0]?.key
-  const at = isScalar(first) ? first.range?.[0] : undefined
-  if (at === undefined) return null
-  const indent = text.slice(text.lastIndexOf('\n', at - 1) + 1, at)
-  const after = map.flow === true ? ', ' : `${text.includes('\r\n') ? '\r\n' : '\n'}${indent}`
-  return `${text.slice(0, at)}${key}: ${value}${after}${text.slice(at)}`
+  const offset = isScalar(first) ? first.range?.[0] : undefined
+  if (offset === undefined) return null
+  const indent = text.slice(text.lastIndexOf('\n', offset - 1) + 1, offset)
+  const separator = map.flow === true ? ', ' : `${text.includes('\r\n') ? '\r\n' : '\n'}${indent}`
+  return `${text.slice(0, offset)}${key}: ${value}${separator}${text.slice(offset)}`
 }

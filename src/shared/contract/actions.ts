@@ -55,10 +55,10 @@ export const actionsContract = {
           .map((each) => operationFor(each, access)),
       }),
       stacks: {
-        show: (change, own) => ({
+        show: (change, scope) => ({
           ...change,
           operations: change.operations.filter((each) =>
-            own.has(each.connectionId, getAffectedResources([each.action])),
+            scope.has(each.connectionId, getAffectedResources([each.action])),
           ),
         }),
       },
@@ -75,8 +75,8 @@ export const actionsContract = {
       clusters: 'none',
       show: (entries, access) => entries.filter(({ connectionId }) => canSeeCluster(access, connectionId)),
       stacks: {
-        show: (entries, own, { limit }) =>
-          entries.filter((each) => own.has(each.connectionId, auditEntryResources(each))).slice(0, limit),
+        show: (entries, scope, { limit }) =>
+          entries.filter((each) => scope.has(each.connectionId, auditEntryResources(each))).slice(0, limit),
       },
     },
   ),

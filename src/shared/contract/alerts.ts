@@ -21,7 +21,9 @@ export const alertsContract = {
     // Alerts about Swarmdeck itself can reveal other hosts, so they are hidden from tokens that are limited
     // to specific clusters.
     show: (all, access) => all.filter(({ connectionId }) => canSeeCluster(access, connectionId)),
-    stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, alertResources(each))) },
+    stacks: {
+      show: (all, scope) => all.filter((each) => scope.has(each.connectionId, alertResources(each))),
+    },
   }),
   /**
    * Emits the notification text whenever an alert opens or is resolved on any cluster except the demo.

@@ -74,8 +74,8 @@ export const automationContract = {
         }
       },
       stacks: {
-        show: (all, own) => {
-          const rules = all.rules.filter((rule) => own.has(rule.connectionId, ruleResources(rule)))
+        show: (all, scope) => {
+          const rules = all.rules.filter((rule) => scope.has(rule.connectionId, ruleResources(rule)))
           const ids = new Set(rules.map(({ id }) => id))
           return { ...all, rules, runs: all.runs.filter(({ ruleId }) => ids.has(ruleId)) }
         },

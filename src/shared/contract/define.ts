@@ -1,7 +1,7 @@
 // Building blocks for contracts. A method is a query (reads), a command (writes) or a stream (many responses).
 import type { z } from 'zod'
 import type { Access, FindRequirement, AccessRequirement } from '../access/access.ts'
-import type { OwnStacks, StackResources } from '../access/stackScope.ts'
+import type { TokenStackScope, StackResources } from '../access/stackScope.ts'
 
 type Schema = z.ZodType
 
@@ -20,7 +20,7 @@ interface StackInputRule<I extends Schema> {
 }
 interface StackOutputRule<I extends Schema, O extends Schema> {
   /** Filters the response down to the token's stacks. */
-  show(response: z.output<O>, scope: OwnStacks, input: z.output<I>): z.output<O>
+  show(response: z.output<O>, scope: TokenStackScope, input: z.output<I>): z.output<O>
 }
 /** Defines who may call a method, and which parts of the response a token may see. */
 export interface Rules<I extends Schema = Schema, O extends Schema = Schema>

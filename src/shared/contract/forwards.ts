@@ -16,7 +16,8 @@ export const forwardsContract = {
     clusters: 'none',
     show: (all, access) => all.filter(({ connectionId }) => canSeeCluster(access, connectionId)),
     stacks: {
-      show: (all, own) => all.filter(({ connectionId, name }) => own.has(connectionId, serviceOfTask(name))),
+      show: (all, scope) =>
+        all.filter(({ connectionId, name }) => scope.has(connectionId, serviceOfTask(name))),
     },
   }),
   /** The ports that the container's image exposes. */

@@ -9,17 +9,17 @@ import {
 } from '../model/metrics.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
-import { toStackResources, type OwnStacks } from '../access/stackScope.ts'
+import { toStackResources, type TokenStackScope } from '../access/stackScope.ts'
 
 /** Keeps only the metrics of the token's stacks. Node metrics are removed because they include other stacks. */
 function filterMetrics(
   all: ClusterMetrics,
-  own: OwnStacks,
+  scope: TokenStackScope,
   { connectionId }: { readonly connectionId: string },
 ): ClusterMetrics {
-  const isOwn = ({ serviceId }: { readonly serviceId: string }) =>
-    own.has(connectionId, toStackResources('service', serviceId))
-  return { ...all, nodes: [], services: all.services.filter(isOwn), tasks: all.tasks.filter(isOwn) }
+  const isInScope = ({ serviceId }: { readonly serviceId: string }) =>
+    scope.has(connectionId, toStackResources('service', serviceId))
+  return { ...all, nodes: [], services: all.services.filter(isInScope), tasks: all.tasks.filter(isInScope) }
 }
 
 /** Task metrics are included only for the service or node given in `tasksOf`. */

@@ -16,10 +16,12 @@ export const networksContract = {
   get: query(onConnection.extend({ network: z.string().min(1) }), networkDetails, {
     stacks: {
       ...scopedByField('network'),
-      show: (network, own, { connectionId }) => ({
+      show: (network, scope, { connectionId }) => ({
         ...network,
-        services: network.services.filter(({ id }) => own.has(connectionId, toStackResources('service', id))),
-        containers: network.containers.filter(({ name }) => own.has(connectionId, serviceOfTask(name))),
+        services: network.services.filter(({ id }) =>
+          scope.has(connectionId, toStackResources('service', id)),
+        ),
+        containers: network.containers.filter(({ name }) => scope.has(connectionId, serviceOfTask(name))),
       }),
     },
   }),

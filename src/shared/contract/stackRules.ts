@@ -1,11 +1,11 @@
 // Common access rules for stack-scoped tokens (`Rules.stacks`).
 import type { SwarmObject } from '../model/swarmObject.ts'
 import {
-  isIn,
+  isInStackScope,
   canUseResource,
   ownersByBase,
   toStackResources,
-  type OwnStacks,
+  type TokenStackScope,
   type StackResource,
 } from '../access/stackScope.ts'
 
@@ -31,24 +31,24 @@ export const scopedById = (kind: StackResource['kind']) => ({
 
 /** For methods that return a list of items with a `stack` field. */
 export const filterByStack = {
-  show: <T extends { readonly stack: string | null }>(all: T[], scope: OwnStacks): T[] =>
-    all.filter((each) => isIn(scope, each)),
+  show: <T extends { readonly stack: string | null }>(all: T[], scope: TokenStackScope): T[] =>
+    all.filter((each) => isInStackScope(scope, each)),
 }
 
 /** Removes other stacks' services from the list of services that use a secret or config. */
 export const filterObjectUsers = (
   object: SwarmObject,
-  scope: OwnStacks,
+  scope: TokenStackScope,
   { connectionId }: OnConnection,
 ): SwarmObject => ({
   ...object,
-  users: object.users.filter((user) => isIn(scope, user)),
+  users: object.users.filter((user) => isInStackScope(scope, user)),
   rollbacks: object.rollbacks.filter((name) => scope.has(connectionId, toStackResources('service', name))),
 })
 
 /** Keeps only the secrets or configs that the token's stacks created or use. */
 export const filterObjects = {
-  show: (all: SwarmObject[], scope: OwnStacks, input: OnConnection): SwarmObject[] => {
+  show: (all: SwarmObject[], scope: TokenStackScope, input: OnConnection): SwarmObject[] => {
     const owners = ownersByBase(all)
     return all
       .filter(({ base }) => canUseResource(scope, owners.get(base) ?? [], 'see'))

@@ -1,7 +1,7 @@
 // Terminals in tasks and on nodes. The backend holds each terminal and its scrollback, so a terminal survives
 // a page reload.
 import { z } from 'zod'
-import { mayAct, canSeeCluster, type Access, type Role } from '../access/access.ts'
+import { hasRequiredRole, canSeeCluster, type Access, type Role } from '../access/access.ts'
 import {
   terminal,
   terminalSize,
@@ -23,7 +23,7 @@ const terminalAccess: Needs<typeof byId> & { readonly stacks: ReturnType<typeof 
 export const terminalRole = ({ kind }: Pick<TerminalTarget, 'kind'>): Role =>
   kind === 'node' ? 'admin' : 'operator'
 export const mayOpenTaskTerminal = ({ role }: Pick<Access, 'role'>): boolean =>
-  mayAct(role, terminalRole({ kind: 'task' }))
+  hasRequiredRole(role, terminalRole({ kind: 'task' }))
 export const terminalResources = ({ target, name }: Pick<Terminal, 'target' | 'name'>): StackResources =>
   target.kind === 'task' ? serviceOfTask(name) : null
 const shell = z
@@ -45,9 +45,11 @@ export const terminalsContract = {
     show: (all, access) =>
       all.filter(
         ({ connectionId, target }) =>
-          canSeeCluster(access, connectionId) && mayAct(access.role, terminalRole(target)),
+          canSeeCluster(access, connectionId) && hasRequiredRole(access.role, terminalRole(target)),
       ),
-    stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, terminalResources(each))) },
+    stacks: {
+      show: (all, scope) => all.filter((each) => scope.has(each.connectionId, terminalResources(each))),
+    },
   }),
   /**
    * Returns without waiting for the shell to start. Use `terminals.watch` to get the outcome. Can throw

@@ -6,7 +6,13 @@ import { failedMount, volumeInventory, type VolumeInventory } from '../model/vol
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 import { scopedByField } from './stackRules.ts'
-import { isIn, canUseResource, ownersOf, toStackResources, type OwnStacks } from '../access/stackScope.ts'
+import {
+  isInStackScope,
+  canUseResource,
+  ownersOf,
+  toStackResources,
+  type TokenStackScope,
+} from '../access/stackScope.ts'
 
 const name = z.string().trim().min(1, 'Enter a name.').max(100)
 
@@ -16,18 +22,18 @@ const name = z.string().trim().min(1, 'Enter a name.').max(100)
  */
 function filterVolumes(
   all: VolumeInventory,
-  own: OwnStacks,
+  scope: TokenStackScope,
   { connectionId }: { readonly connectionId: string },
 ): VolumeInventory {
-  const isOwn = ({ service }: { readonly service: string | null }): boolean =>
-    service !== null && own.has(connectionId, toStackResources('service', service))
+  const isInScope = ({ service }: { readonly service: string | null }): boolean =>
+    service !== null && scope.has(connectionId, toStackResources('service', service))
   const volumes = all.volumes
-    .filter((each) => canUseResource(own, ownersOf(each, each.services), 'see'))
+    .filter((each) => canUseResource(scope, ownersOf(each, each.services), 'see'))
     .map((each) => ({
       ...each,
-      on: each.on.map((onNode) => ({ ...onNode, users: onNode.users.filter(isOwn) })),
-      services: each.services.filter((service) => isIn(own, service)),
-      failures: each.failures.filter(isOwn),
+      on: each.on.map((onNode) => ({ ...onNode, users: onNode.users.filter(isInScope) })),
+      services: each.services.filter((service) => isInStackScope(scope, service)),
+      failures: each.failures.filter(isInScope),
     }))
   return { ...all, volumes }
 }

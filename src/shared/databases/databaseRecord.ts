@@ -76,23 +76,27 @@ export interface AppDatabase extends DatabaseRecord {
 export const databasesOf = (app: string, services: Iterable<Service>): AppDatabase[] =>
   [...services]
     .flatMap((service) => {
-      const found = readDatabaseRecord(service.labels)
-      return found?.app === app ? [{ ...found, service }] : []
+      const record = readDatabaseRecord(service.labels)
+      return record?.app === app ? [{ ...record, service }] : []
     })
     .sort((a, b) => a.service.name.localeCompare(b.service.name))
 
-type Access = Pick<DatabaseRecord, 'engine' | 'prefix' | 'passwordAs'>
+type ConnectionSettings = Pick<DatabaseRecord, 'engine' | 'prefix' | 'passwordAs'>
 
 /**
  * Returns the environment variables that an app needs to connect to a database.
  * @param name the name of the database service
  */
-export function connectionVariables(name: string, access: Access, password: string): Record<string, string> {
+export function connectionVariables(
+  name: string,
+  access: ConnectionSettings,
+  password: string,
+): Record<string, string> {
   const { engine, prefix } = access
   const { scheme, port } = engines[engine]
-  const isPlain = access.passwordAs === 'variable'
+  const isPasswordInVariable = access.passwordAs === 'variable'
   const isRedis = engine === 'redis'
-  const credentials = `${isRedis ? 'default' : databaseUser}${isPlain ? `:${encodeURIComponent(password)}` : ''}`
+  const credentials = `${isRedis ? 'default' : databaseUser}${isPasswordInVariable ? `:${encodeURIComponent(password)}` : ''}`
   const path = isRedis ? '' : `/${databaseUser}${engine === 'mongodb' ? '?authSource=admin' : ''}`
   const url = `${scheme}://${credentials}@${name}:${port}${path}`
   const values = {
@@ -101,12 +105,13 @@ export function connectionVariables(name: string, access: Access, password: stri
     HOST: name,
     PORT: String(port),
     ...(!isRedis && { NAME: databaseUser, USER: databaseUser }),
-    ...(isPlain ? { PASSWORD: password } : { PASSWORD_FILE: passwordFile(name) }),
+    ...(isPasswordInVariable ? { PASSWORD: password } : { PASSWORD_FILE: passwordFile(name) }),
   }
   return Object.fromEntries(Object.entries(values).map(([suffix, value]) => [`${prefix}_${suffix}`, value]))
 }
 
-export const variableNames = (access: Access): string[] => Object.keys(connectionVariables('', access, ''))
+export const variableNames = (access: ConnectionSettings): string[] =>
+  Object.keys(connectionVariables('', access, ''))
 
 export const sharesNetwork = (
   service: Pick<Service, 'networks'>,
@@ -146,10 +151,13 @@ export function findPinnedNode(
  */
 export const sortNodesByFreeSpace = (
   nodes: Iterable<SwarmNode>,
-  free: ReadonlyMap<string, number>,
+  freeBytes: ReadonlyMap<string, number>,
 ): SwarmNode[] =>
   [...nodes]
     .filter(
       ({ state, availability, os }) => state === 'ready' && availability === 'active' && os !== 'windows',
     )
-    .sort((a, b) => (free.get(b.id) ?? -1) - (free.get(a.id) ?? -1) || a.hostname.localeCompare(b.hostname))
+    .sort(
+      (a, b) =>
+        (freeBytes.get(b.id) ?? -1) - (freeBytes.get(a.id) ?? -1) || a.hostname.localeCompare(b.hostname),
+    )

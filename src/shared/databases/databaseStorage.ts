@@ -203,15 +203,15 @@ export function databaseStorage(
     targets: mounts.map(({ target }) => target),
   }
   const { folder, volumes, marker } = dataLayout(kind, settings)
-  const anonymous = (imageConfig?.volumes ?? volumes).map((path) => ({
+  const anonymousVolumes = (imageConfig?.volumes ?? volumes).map((path) => ({
     type: 'volume',
     source: '',
     target: cleanPath(path),
   }))
-  const holder = findContainingMount(folder, [...mounts, ...anonymous])
-  const mount = holder === undefined || holder.source === '' ? null : holder
-  const mountAt = holder?.target ?? folder
-  const hidden =
+  const containingMount = findContainingMount(folder, [...mounts, ...anonymousVolumes])
+  const mount = containingMount === undefined || containingMount.source === '' ? null : containingMount
+  const mountAt = containingMount?.target ?? folder
+  const shadowedMount =
     mount === null
       ? findContainingMount(
           folder,
@@ -228,13 +228,13 @@ export function databaseStorage(
     folder,
     mount,
     mountAt,
-    hiddenMount: hidden ?? null,
+    hiddenMount: shadowedMount ?? null,
     whyNoMount:
       mount !== null
         ? null
-        : hidden === undefined
+        : shadowedMount === undefined
           ? `No named volume holds the data folder ${folder}. Mount a named volume at ${mountAt}.`
-          : `${hidden.source} is mounted at ${hidden.target}, but the data is in an anonymous volume at ${mountAt}, which is lost with the task. Mount ${hidden.source} at ${mountAt}.`,
+          : `${shadowedMount.source} is mounted at ${shadowedMount.target}, but the data is in an anonymous volume at ${mountAt}, which is lost with the task. Mount ${shadowedMount.source} at ${mountAt}.`,
     marker: `${folder}/${marker}`.slice(mountAt.length + 1),
   }
 }

@@ -91,13 +91,13 @@ function problemStatus(code: ErrorCode): ConnectionStatus {
 /** For example, `2 healthy, 1 degraded, 1 unreachable`. */
 export function formatStatusCounts(summaries: readonly ConnectionSummary[]): string {
   const count = (test: (summary: ConnectionSummary) => boolean) => summaries.filter(test).length
-  const isLive = (summary: ConnectionSummary) => summary.link.state === 'connected'
+  const isConnected = (summary: ConnectionSummary) => summary.link.state === 'connected'
   const counts: readonly (readonly [number, string])[] = [
-    [count((each) => isLive(each) && each.overall === 'healthy' && each.problem === null), 'healthy'],
-    [count((each) => isLive(each) && each.overall === 'degraded' && each.problem === null), 'degraded'],
-    [count((each) => isLive(each) && each.overall === 'critical' && each.problem === null), 'critical'],
-    [count((each) => isLive(each) && each.problem !== null), 'without a cluster'],
-    [count((each) => each.link.state === 'asking' || isWaiting(each)), 'waiting for you'],
+    [count((each) => isConnected(each) && each.overall === 'healthy' && each.problem === null), 'healthy'],
+    [count((each) => isConnected(each) && each.overall === 'degraded' && each.problem === null), 'degraded'],
+    [count((each) => isConnected(each) && each.overall === 'critical' && each.problem === null), 'critical'],
+    [count((each) => isConnected(each) && each.problem !== null), 'without a cluster'],
+    [count((each) => each.link.state === 'asking' || isWaitingForInput(each)), 'waiting for you'],
     [count(({ link }) => linkStatus(link).word === 'Failed'), 'failed'],
     [count(({ link }) => ['Reconnecting', 'Unreachable'].includes(linkStatus(link).word)), 'unreachable'],
     [count(({ link }) => isOffline(link)), 'offline'],
@@ -109,5 +109,5 @@ export function formatStatusCounts(summaries: readonly ConnectionSummary[]): str
     .join(', ')
 }
 
-const isWaiting = ({ link }: ConnectionSummary): boolean =>
+const isWaitingForInput = ({ link }: ConnectionSummary): boolean =>
   link.state === 'failed' && needsUserInput(link.error)

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { action } from '../actions/index.ts'
 
-const named = z.object({ id: z.string(), name: z.string() })
+const idAndName = z.object({ id: z.string(), name: z.string() })
 
 export const exposureFinding = z.object({
   /** The value of `kind`. If the problem concerns a service, `:` and the service ID are appended. */
@@ -23,8 +23,8 @@ export const exposureFinding = z.object({
   reason: z.string(),
   fix: z.string(),
   action: z.object({ label: z.string(), action }).nullable(),
-  service: named.nullable(),
-  nodes: z.array(named),
+  service: idAndName.nullable(),
+  nodes: z.array(idAndName),
   dismissed: z.boolean(),
 })
 export type ExposureFinding = z.infer<typeof exposureFinding>
@@ -33,7 +33,7 @@ export const exposureReview = z.object({
   /** Serious findings come first. */
   findings: z.array(exposureFinding),
   /** Nodes that could not be fully checked. They may have problems that are not listed. */
-  unchecked: z.array(named.extend({ reason: z.string() })),
+  unchecked: z.array(idAndName.extend({ reason: z.string() })),
   /** Whether node checks are running. */
   checking: z.boolean(),
   /** The time of the oldest node check. */

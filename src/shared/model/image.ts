@@ -16,7 +16,7 @@ export const imageUse = z.object({
   /** The service name, or the container name for a standalone container. */
   name: z.string(),
 })
-export type ImageNeed = z.infer<typeof imageUse>
+export type NodeImageUse = z.infer<typeof imageUse>
 
 /** A stopped container still holds on to its image, logs and writable layer. */
 export const stoppedContainer = z.object({

@@ -28,13 +28,13 @@ export const failureCause = z.object({
 })
 export type FailureCause = z.infer<typeof failureCause>
 
-const named = z.object({ id: z.string(), name: z.string() })
+const idAndName = z.object({ id: z.string(), name: z.string() })
 
 export const singlePoint = z.object({
   /** The affected service. Null if all services are affected. */
-  service: named.nullable(),
+  service: idAndName.nullable(),
   /** A failure of any one of these nodes causes the outage. */
-  nodes: z.array(named),
+  nodes: z.array(idAndName),
   /** `down` lasts until the node recovers. `interrupted` lasts until Docker reschedules the service. */
   outcome: z.enum(['down', 'interrupted']),
   /** A clause, such as `auth_db runs on node4 only`. */
@@ -47,7 +47,7 @@ export const singlePoint = z.object({
 export type SinglePoint = z.infer<typeof singlePoint>
 
 export const nodeFailure = z.object({
-  node: named,
+  node: idAndName,
   /** True if the managers would lose their majority. Without a quorum, no tasks are rescheduled. */
   quorumLost: z.boolean(),
   /** Names of services that would have no running tasks until the node recovers. */
@@ -66,7 +66,7 @@ export const nodeFailure = z.object({
       detail: z.string(),
       remedies: z.array(z.string()),
       action: failureCause.shape.action,
-      service: named.nullable(),
+      service: idAndName.nullable(),
     }),
   ),
 })

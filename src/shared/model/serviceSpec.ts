@@ -197,19 +197,19 @@ export const serviceDraft = z
           'A per-node limit applies only to replicated services. A global service runs one task on each node.',
       })
     }
-    const taken = new Set<string>()
+    const publishedPorts = new Set<string>()
     for (const [index, port] of draft.ports.entries()) {
       if (port.published === null) continue
       // Docker identifies a port by its number and protocol, regardless of the mode.
       const key = `${port.published}/${port.protocol}`
-      if (taken.has(key)) {
+      if (publishedPorts.has(key)) {
         context.addIssue({
           code: 'custom',
           path: ['ports', index, 'published'],
           message: `Port ${port.published}/${port.protocol} is published twice.`,
         })
       }
-      taken.add(key)
+      publishedPorts.add(key)
     }
     const targets = new Set<string>()
     for (const [index, mount] of draft.mounts.entries()) {

@@ -131,8 +131,10 @@ export const withoutMachineSecrets = (choices: SetupChoices): SetupChoices => {
     },
     machines: choices.machines.map((machine) => {
       if (machine.way.kind !== 'own') return machine
-      const own = withoutSecrets(machine.way.endpoint)
-      return own.kind === 'ssh' ? { ...machine, way: { kind: 'own', endpoint: own } } : machine
+      const strippedEndpoint = withoutSecrets(machine.way.endpoint)
+      return strippedEndpoint.kind === 'ssh'
+        ? { ...machine, way: { kind: 'own', endpoint: strippedEndpoint } }
+        : machine
     }),
   }
 }

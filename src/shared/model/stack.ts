@@ -60,7 +60,9 @@ export function lastReadFromGit(
   if (latest.readAt !== undefined) return latest
   // Older releases did not record `readAt`, so use the newest revision that is not a rollback. A revision
   // counts as a rollback if an older revision has the same commit.
-  return origins.find(({ commit }, at) => origins.slice(at + 1).every((older) => older.commit !== commit))
+  return origins.find(({ commit }, index) =>
+    origins.slice(index + 1).every((older) => older.commit !== commit),
+  )
 }
 
 /** Everything that is needed to load a stack. No other files or environment variables are read. */

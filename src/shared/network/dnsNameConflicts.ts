@@ -8,7 +8,7 @@ export interface NamedService {
   readonly aliases: Readonly<Record<string, readonly string[]>>
 }
 
-export interface SharedName {
+export interface DnsNameConflict {
   readonly network: string
   readonly name: string
   /** Service names. */
@@ -19,10 +19,10 @@ export interface SharedName {
  * Ignores names that are shared within a single stack, because the stack file must have declared them on purpose.
  * @param idOf resolves a network to its ID, since services can also refer to it by name
  */
-export function sharedNames(
+export function findDnsNameConflicts(
   services: Iterable<NamedService>,
   idOf: (network: string) => string = (network) => network,
-): SharedName[] {
+): DnsNameConflict[] {
   const byNetwork = new Map<string, Map<string, NamedService[]>>()
   for (const service of services) {
     for (const [target, aliases] of Object.entries(service.aliases)) {
@@ -30,9 +30,9 @@ export function sharedNames(
       const names = byNetwork.get(network) ?? new Map<string, NamedService[]>()
       byNetwork.set(network, names)
       for (const name of new Set([service.name, ...aliases])) {
-        const known = names.get(name)
-        if (known === undefined) names.set(name, [service])
-        else known.push(service)
+        const servicesWithName = names.get(name)
+        if (servicesWithName === undefined) names.set(name, [service])
+        else servicesWithName.push(service)
       }
     }
   }

@@ -19,10 +19,10 @@ export function findRoutePort(
   routerHasTls: boolean,
   { ports, entryPoints = [] }: ProxyPorts = {},
 ): { readonly hasTls: boolean; readonly port: number | null } {
-  const known = entryPoints.length > 0 ? entryPoints : CONVENTIONAL_ENTRY_POINTS
+  const availableEntryPoints = entryPoints.length > 0 ? entryPoints : CONVENTIONAL_ENTRY_POINTS
   const names = label?.split(',').map((name) => name.trim().toLowerCase())
-  const hasDefaults = known.some(({ isDefault }) => isDefault)
-  const candidates = known
+  const hasDefaults = availableEntryPoints.some(({ isDefault }) => isDefault)
+  const candidates = availableEntryPoints
     // The entry point "traefik" is reserved for the dashboard.
     .filter(({ name, isDefault }) => names?.includes(name) ?? (hasDefaults ? isDefault : name !== 'traefik'))
     .flatMap((entry) => {

@@ -50,9 +50,9 @@ export function parseAddress(input: string): ParsedAddress | string {
 /** Parses `[ssh://]user@host:port`, with or without brackets around IPv6. Returns an error message if invalid. */
 export function parseTarget(input: string): ParsedHop | string {
   const text = input.replace(/^ssh:\/\//i, '').replace(/\/+$/, '')
-  const at = text.lastIndexOf('@')
-  const user = at < 0 ? null : text.slice(0, at)
-  const rest = text.slice(at + 1)
+  const index = text.lastIndexOf('@')
+  const user = index < 0 ? null : text.slice(0, index)
+  const rest = text.slice(index + 1)
   if (user !== null) {
     const problem = validate(sshUser, user)
     if (problem !== null) return problem
@@ -108,8 +108,8 @@ function parseSshCommand(words: readonly string[]): ParsedAddress | string {
     i: 'identityfile',
     J: 'proxyjump',
   }
-  for (let at = 0; at < words.length; at += 1) {
-    const word = words[at] ?? ''
+  for (let index = 0; index < words.length; index += 1) {
+    const word = words[index] ?? ''
     if (!word.startsWith('-')) {
       if (host !== null) break
       const target = parseTarget(word)
@@ -125,8 +125,8 @@ function parseSshCommand(words: readonly string[]): ParsedAddress | string {
       .find((each) => optionsWithArgument.includes(each))
     if (letter === undefined) continue
     const inlineValue = word.slice(word.indexOf(letter) + 1)
-    if (inlineValue === '') at += 1
-    const value = inlineValue === '' ? words[at] : inlineValue
+    if (inlineValue === '') index += 1
+    const value = inlineValue === '' ? words[index] : inlineValue
     if (value === undefined) return `-${letter} requires a value.`
     const [option = '', setting = ''] =
       letter === 'o' ? value.split(/\s*=\s*|\s+/, 2) : [optionNames[letter] ?? '', value]

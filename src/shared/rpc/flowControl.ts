@@ -93,7 +93,7 @@ async function deliverMerged<T>(
   const stop = new AbortController()
   const combinedSignal = AbortSignal.any([signal, stop.signal])
   let waiting: { readonly item: T } | null = null
-  let ended: { readonly failure?: unknown } | null = null
+  let outcome: { readonly failure?: unknown } | null = null
   let wake = (): void => {}
 
   const read = async (): Promise<void> => {
@@ -104,20 +104,20 @@ async function deliverMerged<T>(
         waiting = { item: waiting === null ? next.value : source.merge(waiting.item, next.value) }
         wake()
       }
-      ended = {}
+      outcome = {}
     } catch (failure) {
-      ended = { failure }
+      outcome = { failure }
     }
     wake()
   }
   // `read` changes these variables while `write` is waiting. TypeScript cannot see that and would narrow their
   // types incorrectly, so `write` reads them through functions.
   const getWaiting = (): { readonly item: T } | null => waiting
-  const getEnded = (): { readonly failure?: unknown } | null => ended
+  const getOutcome = (): { readonly failure?: unknown } | null => outcome
 
   const write = async (): Promise<void> => {
     for (;;) {
-      while (getWaiting() === null && getEnded() === null) {
+      while (getWaiting() === null && getOutcome() === null) {
         await abortable(new Promise<void>((resolve) => (wake = resolve)), signal)
       }
       if (getWaiting() === null) break
@@ -129,7 +129,7 @@ async function deliverMerged<T>(
       credit.spend()
       send(item)
     }
-    const last = getEnded()
+    const last = getOutcome()
     if (last !== null && 'failure' in last) throw last.failure
   }
 

@@ -75,7 +75,7 @@ const failure = (promise: Promise<unknown>): Promise<AppError> =>
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
 const invalid = (value: unknown): never => value as never
 
-async function settled(): Promise<void> {
+async function flushMessages(): Promise<void> {
   for (let i = 0; i < 20; i++) await tick()
 }
 
@@ -201,10 +201,10 @@ describe('a call', () => {
     const responses: string[] = []
     clientSide.onMessage((frame) => responses.push(frame))
     clientSide.send(encodeFrame({ kind: 'call', id: 1, method, input: null }))
-    await settled()
+    await flushMessages()
     expect(JSON.parse(responses[0]!)).toMatchObject({ kind: 'error', error: { code: 'rpc.unknownMethod' } })
     clientSide.send(encodeFrame({ kind: 'call', id: 5, method: 'shop.owner', input: undefined }))
-    await settled()
+    await flushMessages()
     expect(JSON.parse(responses[1]!)).toMatchObject({ kind: 'result', id: 5 })
     expect(client).toBeDefined()
   })
@@ -215,7 +215,7 @@ describe('a call', () => {
     clientSide.onMessage((frame) => responses.push(JSON.parse(frame)))
     clientSide.send(encodeFrame({ kind: 'call', id: 1, method: 'shop.receipts', input: undefined }))
     clientSide.send(encodeFrame({ kind: 'listen', id: 2, method: 'shop.owner', input: undefined, credit: 1 }))
-    await settled()
+    await flushMessages()
     responses.sort((a, b) => a.id - b.id)
     expect(responses).toMatchObject([
       { id: 1, error: { code: 'rpc.unknownMethod' } },
@@ -237,11 +237,11 @@ describe('cancellation', () => {
     clientSide.onMessage((frame) => responses.push(frame))
     const abort = new AbortController()
     const asked = client.close(undefined, { signal: abort.signal })
-    await settled()
+    await flushMessages()
     expect(seen[0]?.signal.aborted).toBe(false)
     abort.abort()
     expect((await failure(asked)).code).toBe('cancelled')
-    await settled()
+    await flushMessages()
     expect(seen[0]?.signal.aborted).toBe(true)
     expect(responses).toEqual([])
   })
@@ -250,7 +250,7 @@ describe('cancellation', () => {
     const seen: HandlerContext[] = []
     const { client } = open({ close: hanging(seen) })
     expect((await failure(client.close(undefined, { signal: AbortSignal.abort() }))).code).toBe('cancelled')
-    await settled()
+    await flushMessages()
     expect(seen).toEqual([])
   })
 
@@ -268,7 +268,7 @@ describe('cancellation', () => {
       expect(receipt).toBe(1)
       break
     }
-    await settled()
+    await flushMessages()
     expect(source.returned).toBe(true)
     expect(seen[0]?.signal.aborted).toBe(true)
   })
@@ -278,10 +278,10 @@ describe('cancellation', () => {
     const { client } = open({ receipts: () => source })
     const abort = new AbortController()
     const next = client.receipts(undefined, { signal: abort.signal })[Symbol.asyncIterator]().next()
-    await settled()
+    await flushMessages()
     abort.abort()
     expect((await failure(next)).code).toBe('cancelled')
-    await settled()
+    await flushMessages()
     expect(source.returned).toBe(true)
   })
 
@@ -290,10 +290,10 @@ describe('cancellation', () => {
     const { client } = open({ receipts: () => source })
     const iterator = client.receipts()[Symbol.asyncIterator]()
     const next = iterator.next()
-    await settled()
+    await flushMessages()
     await iterator.return?.()
     expect(await next).toEqual({ done: true, value: undefined })
-    await settled()
+    await flushMessages()
     expect(source.returned).toBe(true)
   })
 
@@ -303,11 +303,11 @@ describe('cancellation', () => {
     const { client, near: clientSide } = open({ close: hanging(seen), temperature: () => source })
     const call = failure(client.close())
     const item = failure(client.temperature()[Symbol.asyncIterator]().next())
-    await settled()
+    await flushMessages()
     clientSide.close('gone')
     expect((await call).code).toBe('rpc.disconnected')
     expect((await item).code).toBe('rpc.disconnected')
-    await settled()
+    await flushMessages()
     expect(seen[0]?.signal.aborted).toBe(true)
     expect(source.returned).toBe(true)
     expect((await failure(client.owner())).code).toBe('rpc.disconnected')
@@ -338,10 +338,10 @@ describe('a lossless stream', () => {
     const { client } = open({ receipts: () => endless() })
     const iterator = client.receipts()[Symbol.asyncIterator]()
     await iterator.next()
-    await settled()
+    await flushMessages()
     expect(pulled).toBe(33)
     await iterator.next()
-    await settled()
+    await flushMessages()
     expect(pulled).toBe(34)
     await iterator.return?.()
   })
@@ -354,7 +354,7 @@ describe('a lossless stream', () => {
     }
     const { client } = open({ receipts: () => broken() })
     const iterator = client.receipts()[Symbol.asyncIterator]()
-    await settled()
+    await flushMessages()
     expect(await iterator.next()).toEqual({ done: false, value: 1 })
     expect((await failure(iterator.next())).code).toBe('link.lost')
     expect(await iterator.next()).toEqual({ done: true, value: undefined })
@@ -364,7 +364,7 @@ describe('a lossless stream', () => {
     const receipts = vi.fn(() => numbers(2))
     const { client } = open({ receipts })
     const stream = client.receipts()
-    await settled()
+    await flushMessages()
     expect(receipts).not.toHaveBeenCalled()
     for (let i = 0; i < 2; i++) for await (const _ of stream) continue
     expect(receipts).toHaveBeenCalledTimes(2)
@@ -391,7 +391,7 @@ describe('a slow reader', () => {
     const later: Record<string, number>[] = [{ tea: 2 }, { milk: 5 }, { tea: 3 }, { salt: 1 }]
     for (const item of later) {
       source.push(item)
-      await settled()
+      await flushMessages()
     }
     const seen = [(await iterator.next()).value, (await iterator.next()).value]
     expect(seen).toEqual([{ tea: 2 }, { milk: 5, tea: 3, salt: 1 }])
@@ -406,7 +406,7 @@ describe('a slow reader', () => {
     expect((await iterator.next()).value).toBe(1)
     for (const degrees of [2, 3, 4, 5]) {
       source.push(degrees)
-      await settled()
+      await flushMessages()
     }
     expect([(await iterator.next()).value, (await iterator.next()).value]).toEqual([2, 5])
     await iterator.return?.()
@@ -421,7 +421,7 @@ describe('a slow reader', () => {
     const { client } = open({ temperature: () => ends() })
     const iterator = client.temperature()[Symbol.asyncIterator]()
     const first = await iterator.next()
-    await settled()
+    await flushMessages()
     expect(first.done).toBe(false)
     const rest: unknown[] = []
     const error = await failure(
@@ -441,10 +441,10 @@ describe('a slow reader', () => {
     await iterator.next()
     for (const n of [2, 3]) {
       source.push(n)
-      await settled()
+      await flushMessages()
     }
     await iterator.return?.()
-    await settled()
+    await flushMessages()
     expect(source.returned).toBe(true)
   })
 
@@ -472,7 +472,7 @@ describe('a bad frame', () => {
     const reasons: string[] = []
     clientSide.onClose((reason) => reasons.push(reason))
     clientSide.send(frame)
-    await settled()
+    await flushMessages()
     expect(reasons).toEqual(['a malformed frame'])
     expect((await failure(client.owner())).code).toBe('rpc.disconnected')
     expect(await open().client.owner()).toEqual({ name: 'Ada' })
@@ -492,7 +492,7 @@ describe('a bad frame', () => {
     const frame = encodeFrame({ kind: 'call', id: 3, method: 'shop.owner', input: undefined })
     clientSide.send(frame)
     clientSide.send(frame)
-    await settled()
+    await flushMessages()
     expect(reasons).toEqual(['a duplicate request ID'])
   })
 

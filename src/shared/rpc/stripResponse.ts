@@ -34,32 +34,33 @@ const cleanItems = new WeakMap<Method, WeakSet<object>>()
  * list is frozen, its items are assumed to be immutable, and items that have already passed are skipped.
  */
 export async function stripResponseInBatches(
-  named: NamedMethod,
+  namedMethod: NamedMethod,
   response: unknown,
   signal: AbortSignal,
 ): Promise<unknown> {
-  const { method } = named
+  const { method } = namedMethod
   if (!(method.output instanceof z.ZodArray) || !Array.isArray(response))
-    return stripResponse(named, response)
-  const known = Object.isFrozen(response) ? (cleanItems.get(method) ?? new WeakSet()) : null
-  if (known !== null) cleanItems.set(method, known)
+    return stripResponse(namedMethod, response)
+  const verifiedItems = Object.isFrozen(response) ? (cleanItems.get(method) ?? new WeakSet()) : null
+  if (verifiedItems !== null) cleanItems.set(method, verifiedItems)
   const list = [...listOf(response)]
   const pending = list.flatMap((item, position) =>
-    isObject(item) && known?.has(item) === true ? [] : position,
+    isObject(item) && verifiedItems?.has(item) === true ? [] : position,
   )
   for (let from = 0; from < pending.length; from += BATCH_SIZE) {
     if (from > 0) await pause(0, signal)
     const positions = pending.slice(from, from + BATCH_SIZE)
-    const copies = listOf(
+    const strippedItems = listOf(
       stripResponse(
-        named,
+        namedMethod,
         positions.map((position) => list[position]),
       ),
     )
     for (const [index, position] of positions.entries()) {
       const item = list[position]
-      if (known !== null && isObject(item) && isDeepEqual(copies[index], item)) known.add(item)
-      else list[position] = copies[index]
+      if (verifiedItems !== null && isObject(item) && isDeepEqual(strippedItems[index], item))
+        verifiedItems.add(item)
+      else list[position] = strippedItems[index]
     }
   }
   return list

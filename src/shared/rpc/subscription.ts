@@ -39,7 +39,7 @@ export function openSubscription(channel: SubscriptionChannel): AsyncIterator<un
     end = { error }
     channel.unregister()
     channel.signal?.removeEventListener('abort', abort)
-    settle()
+    resolvePulls()
   }
   const stop = (error: AppError | null): void => {
     if (end === null && started) channel.cancel()
@@ -49,7 +49,7 @@ export function openSubscription(channel: SubscriptionChannel): AsyncIterator<un
   const abort = (): void => stop(new AppError('cancelled', 'The request was canceled.'))
 
   /** Resolves pending `next()` calls. If the stream failed, one call is rejected and later calls return `done`. */
-  const settle = (): void => {
+  const resolvePulls = (): void => {
     while (pulls.length > 0 && (items.length > 0 || end !== null)) {
       const pull = pulls.shift()
       if (items.length > 0) {
@@ -67,7 +67,7 @@ export function openSubscription(channel: SubscriptionChannel): AsyncIterator<un
   const receive = (frame: ServerFrame): void => {
     if (frame.kind === 'item') {
       items.push(frame.value)
-      settle()
+      resolvePulls()
     } else if (frame.kind === 'end') finish(null)
     else if (frame.kind === 'error') finish(AppError.fromData(frame.error))
     else channel.onMalformed()
@@ -85,7 +85,7 @@ export function openSubscription(channel: SubscriptionChannel): AsyncIterator<un
       new Promise((resolve, reject) => {
         pulls.push({ resolve, reject })
         if (!started && end === null) start()
-        settle()
+        resolvePulls()
       }),
     return: () => {
       stop(null)

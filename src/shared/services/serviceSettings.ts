@@ -175,10 +175,10 @@ export function withSetting(spec: Json, change: ServiceChange, names: SpecNames)
     case 'mounts': {
       const current = listOf(getPath(spec, ...listPaths.mounts))
       const toRaw = (mount: MountSetting): Json => {
-        const origin = current.find(
+        const originalMount = current.find(
           (each) => mount.was !== undefined && getPath(each, 'Target') === mount.was,
         )
-        return rawMount(recordOf(origin), mount)
+        return rawMount(recordOf(originalMount), mount)
       }
       return setList('mounts', mergeItems(current, mountOf, change.to ?? [], toRaw))
     }
@@ -295,11 +295,11 @@ function mountOf(raw: unknown): MountSetting[] {
 const optionKeys = { volume: 'VolumeOptions', bind: 'BindOptions', tmpfs: 'TmpfsOptions' } as const
 
 /** @param origin the mount before the edit. Options that do not apply to the new mount type are dropped. */
-function rawMount(origin: Json, { type, source, target, readOnly, sizeBytes }: MountSetting): Json {
+function rawMount(originalMount: Json, { type, source, target, readOnly, sizeBytes }: MountSetting): Json {
   const key = optionKeys[type]
-  const others = without(origin, 'Type', 'Source', 'ReadOnly', ...Object.values(optionKeys))
-  const kept = without(recordOf(origin[key]), 'SizeBytes')
-  const options = type === 'tmpfs' && sizeBytes !== null ? { ...kept, SizeBytes: sizeBytes } : kept
+  const others = without(originalMount, 'Type', 'Source', 'ReadOnly', ...Object.values(optionKeys))
+  const preserved = without(recordOf(originalMount[key]), 'SizeBytes')
+  const options = type === 'tmpfs' && sizeBytes !== null ? { ...preserved, SizeBytes: sizeBytes } : preserved
   return {
     ...others,
     Type: type,
@@ -362,8 +362,8 @@ export function getUneditableFields(spec: Json): Json {
   ]) {
     rest = put(rest, path, null)
   }
-  const retain = (path: readonly string[], kept: readonly unknown[]): void => {
-    rest = put(rest, path, kept.length === 0 ? null : kept)
+  const retain = (path: readonly string[], preserved: readonly unknown[]): void => {
+    rest = put(rest, path, preserved.length === 0 ? null : preserved)
   }
   retain(
     pairPaths.env,
@@ -409,8 +409,8 @@ function getExtraFields(raw: unknown, id: string, known: readonly string[]): rea
 function pruneEmpty(value: unknown): unknown {
   if (!isRecord(value)) return value
   const entries = Object.entries(value).flatMap(([key, each]) => {
-    const kept = pruneEmpty(each)
-    return kept === undefined || kept === null ? [] : [[key, kept] as const]
+    const preserved = pruneEmpty(each)
+    return preserved === undefined || preserved === null ? [] : [[key, preserved] as const]
   })
   return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }

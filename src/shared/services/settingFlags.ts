@@ -92,14 +92,14 @@ export function settingFlags(change: ServiceChange): string[] {
 function listFlags<Item>(
   { from, to }: { readonly from?: readonly Item[] | null | undefined; readonly to: readonly Item[] | null },
   flag: string,
-  added: (item: Item) => string,
-  removed: (item: Item) => string,
+  formatAdded: (item: Item) => string,
+  formatRemoved: (item: Item) => string,
 ): string[] {
   const difference = (items: readonly Item[], others: readonly Item[]): readonly Item[] =>
     items.filter((each) => !others.some((other) => isSameValue([each], [other])))
   return [
-    ...difference(from ?? [], to ?? []).flatMap((each) => [`${flag}-rm`, removed(each)]),
-    ...difference(to ?? [], from ?? []).flatMap((each) => [`${flag}-add`, added(each)]),
+    ...difference(from ?? [], to ?? []).flatMap((each) => [`${flag}-rm`, formatRemoved(each)]),
+    ...difference(to ?? [], from ?? []).flatMap((each) => [`${flag}-add`, formatAdded(each)]),
   ]
 }
 

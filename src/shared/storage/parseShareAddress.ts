@@ -62,9 +62,9 @@ function parseDevice(text: string): ParsedShare | null {
   }
   const smb = SMB.exec(text.startsWith('\\\\') ? text.replaceAll('\\', '/') : text)
   if (smb !== null) {
-    const [, scheme, login = '', host = '', port, share = ''] = smb
+    const [, scheme, credentials = '', host = '', port, share = ''] = smb
     const read = scheme === undefined ? (part: string) => part : decode
-    const [, domain, user, password] = /^(?:([^;:]*);)?([^:]+)(?::(.*))?$/.exec(login) ?? []
+    const [, domain, user, password] = /^(?:([^;:]*);)?([^:]+)(?::(.*))?$/.exec(credentials) ?? []
     return {
       kind: 'cifs',
       server: unbracket(host),

@@ -1,6 +1,6 @@
 // Decides what a prune removes from each node, and why. The dialog and the backend use the same plan.
 import { assertNever } from '../errors.ts'
-import type { StoppedContainer, ImageNeed, ImageInventory, NodeImage, NodeSpace } from '../model/image.ts'
+import type { StoppedContainer, NodeImageUse, ImageInventory, NodeImage, NodeSpace } from '../model/image.ts'
 import { shellLine } from '../text/shellQuote.ts'
 
 export interface PruneOptions {
@@ -169,8 +169,10 @@ function decideImage(
 ): Decision {
   const [need] = image.needs
   if (need !== undefined) return keep(describeImageNeed(need))
-  const holder = image.endedContainers.map((id) => keptContainers.get(id)).find((name) => name !== undefined)
-  if (holder !== undefined) return keep(`used by exited container ${holder}`)
+  const containerName = image.endedContainers
+    .map((id) => keptContainers.get(id))
+    .find((name) => name !== undefined)
+  if (containerName !== undefined) return keep(`used by exited container ${containerName}`)
   const { lastUsedAt, createdAt, references } = image
   if (isWithin(lastUsedAt, options.keepHours, now)) return keep(`used ${formatAge(lastUsedAt, now)} ago`)
   if (options.images === 'none') return keep('images are not selected')
@@ -186,7 +188,7 @@ function decideImage(
   return remove(`unused for ${formatAge(lastUsedAt, now)}`)
 }
 
-export function describeImageNeed({ kind, name }: ImageNeed): string {
+export function describeImageNeed({ kind, name }: NodeImageUse): string {
   switch (kind) {
     case 'running':
       return `in use by ${name}`

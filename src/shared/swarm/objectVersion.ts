@@ -22,8 +22,8 @@ export function versionOf(name: string): ObjectVersion {
  */
 export function nextVersionName(name: string, names: readonly string[]): string {
   const { base } = versionOf(name)
-  const taken = names.map(versionOf).filter((each) => each.base === base)
-  const newest = Math.max(versionOf(name).version, ...taken.map(({ version }) => version))
+  const existingVersions = names.map(versionOf).filter((each) => each.base === base)
+  const newest = Math.max(versionOf(name).version, ...existingVersions.map(({ version }) => version))
   const separator = name === base ? '_' : name.charAt(base.length)
   return `${base}${separator}v${newest + 1}`
 }

@@ -193,7 +193,7 @@ function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
   /** A node that does not report its CPU or memory capacity is assumed to have enough. */
   const rule = (
     label: string,
-    wanted: string,
+    reserved: string,
     free: (node: SwarmNode, load: Load) => { readonly isEnough: boolean; readonly text: () => string },
   ): PlacementRule => ({
     obstacle: 'resources',
@@ -202,7 +202,7 @@ function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
       const { isEnough, text } = free(node, load)
       if (isEnough) return null
       const has = text()
-      return { has, why: `${node.hostname} has ${has} free, ${name} reserves ${wanted}` }
+      return { has, why: `${node.hostname} has ${has} free, ${name} reserves ${reserved}` }
     },
   })
   const { nanoCpus, memoryBytes, generic } = needs
@@ -223,10 +223,10 @@ function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
             text: () => `${formatPreciseBytes(Math.max(0, node.memoryBytes - load.memoryBytes))} of memory`,
           })),
         ]),
-    ...Object.entries(generic).map(([kind, wanted]) =>
-      rule(`${wanted} ${kind}`, String(wanted), (node, load) => {
+    ...Object.entries(generic).map(([kind, reserved]) =>
+      rule(`${reserved} ${kind}`, String(reserved), (node, load) => {
         const left = Math.max(0, (node.generic[kind] ?? 0) - (load.generic.get(kind) ?? 0))
-        return { isEnough: wanted <= left, text: () => `${left === 0 ? 'no' : left} ${kind}` }
+        return { isEnough: reserved <= left, text: () => `${left === 0 ? 'no' : left} ${kind}` }
       }),
     ),
   ]

@@ -147,7 +147,7 @@ function suggestRemedies(
     service: name,
     changes: [...changes],
   })
-  const found: PlacementRemedy[] = []
+  const remedies: PlacementRemedy[] = []
 
   const volumes = service.data.localVolumes.filter((volume) => service.data.written.includes(volume))
   const hasData = mode.kind === 'replicated' && volumes.length > 0
@@ -161,7 +161,7 @@ function suggestRemedies(
   if (hasData && isNodeLost) {
     const lostNode = allowed[0]?.node.id ?? pinnedNode
     if (allowed.length <= 1 && lostNode !== undefined)
-      found.push({
+      remedies.push({
         title: `Restore everything from ${allowed[0]?.node.hostname ?? lostNode}`,
         detail:
           'If the node is permanently lost, restore its newest backups on another node and move its services there.',
@@ -170,7 +170,7 @@ function suggestRemedies(
           does: { kind: 'cluster.rebuild', scope: { kind: 'node', node: lostNode } },
         },
       })
-    found.push({
+    remedies.push({
       title: 'Restore the service’s data on another node',
       detail: `The volume ${volumes.join(', ')} stays on its original node. Restore a backup on another node to move the service there.`,
       button: { label: 'Restore on another node…', does: { open: 'restore', name } },
@@ -179,7 +179,7 @@ function suggestRemedies(
 
   const inactive = first('inactive')?.node
   if (inactive !== undefined) {
-    found.push({
+    remedies.push({
       title: `Make ${inactive.hostname} active again`,
       detail: 'The node can run the task immediately, and will also accept tasks from other services.',
       button: {
@@ -198,7 +198,7 @@ function suggestRemedies(
   if (unlabeled !== undefined && key !== null) {
     const wanted = onlyFailedRule(unlabeled)?.constraint?.split('==')[1]?.trim() ?? ''
     const { node } = unlabeled
-    found.push({
+    remedies.push({
       title: `Label ${node.hostname} with ${key}=${wanted}`,
       detail: `Other services may rely on this label, so add it only if it describes the node correctly.${startsEmpty}`,
       button: {
@@ -214,7 +214,7 @@ function suggestRemedies(
   }
   const down = first('down')?.node
   if (down !== undefined) {
-    found.push({
+    remedies.push({
       title: `Start ${down.hostname} again`,
       detail: 'The node meets all other requirements, and will run the task as soon as it is ready.',
       button: { label: `Open ${down.hostname}`, does: { open: 'node', name: down.id } },
@@ -223,7 +223,7 @@ function suggestRemedies(
   const full = first('full')
   if (full !== undefined) {
     const more = needs.maxPerNode + 1
-    found.push({
+    remedies.push({
       title: `Allow ${more} per node`,
       detail: `${full.node.hostname} can take another replica. If that node fails, ${more} replicas fail with it.`,
       button: {
@@ -232,28 +232,28 @@ function suggestRemedies(
       },
     })
   }
-  const taken = first('hostPort')
-  if (taken !== undefined) {
+  const nodeWithPortConflict = first('hostPort')
+  if (nodeWithPortConflict !== undefined) {
     const label =
-      onlyFailedRule(taken)
+      onlyFailedRule(nodeWithPortConflict)
         ?.label.replace(/ free$/, '')
         .toLowerCase() ?? 'the port'
-    const holders = findPortHolders(service, taken.node, services, tasks)
-    found.push({
-      title: `Free ${label} on ${taken.node.hostname}`,
+    const holders = findServicesUsingPort(service, nodeWithPortConflict.node, services, tasks)
+    remedies.push({
+      title: `Free ${label} on ${nodeWithPortConflict.node.hostname}`,
       detail: `${holders.length === 0 ? 'Another service' : holders.join(', ')} publishes this port on the node.`,
       button: openService(holders[0] ?? name),
     })
   }
-  const lacking = first('resources')
-  const shortage = lacking === undefined ? undefined : shortageOf(service, lacking)
-  if (lacking !== undefined && shortage !== undefined) {
+  const nodeWithShortage = first('resources')
+  const shortage = nodeWithShortage === undefined ? undefined : shortageOf(service, nodeWithShortage)
+  if (nodeWithShortage !== undefined && shortage !== undefined) {
     const { field, free, step, format } = shortage
     const holders = shortage.heldBy(services)
     const left = Math.floor(Math.max(0, free) / step) * step
-    found.push({
-      title: field === null ? `Free up resources on ${lacking.node.hostname}` : 'Reserve less',
-      detail: `${onlyFailedRule(lacking)?.fails(lacking.node, lacking.load)?.why ?? ''}. ${describeReservations(holders, format)}Reserved resources count even if they are not in use.`,
+    remedies.push({
+      title: field === null ? `Free up resources on ${nodeWithShortage.node.hostname}` : 'Reserve less',
+      detail: `${onlyFailedRule(nodeWithShortage)?.fails(nodeWithShortage.node, nodeWithShortage.load)?.why ?? ''}. ${describeReservations(holders, format)}Reserved resources count even if they are not in use.`,
       button:
         field === null
           ? openService(holders[0]?.name ?? name)
@@ -264,7 +264,7 @@ function suggestRemedies(
     })
   }
   if (mode.kind === 'replicated' && running > 0 && running < mode.replicas) {
-    found.push({
+    remedies.push({
       title: `Run ${running} ${running === 1 ? 'replica' : 'replicas'}`,
       detail:
         'Scales the service down to the replicas that are already running. Those replicas are not affected.',
@@ -280,7 +280,7 @@ function suggestRemedies(
   const constraint = unmet === undefined ? undefined : onlyFailedRule(unmet)?.constraint
   if (unmet !== undefined && constraint !== undefined) {
     const rest = candidates.filter((each) => onlyFailedRule(each)?.constraint === constraint).length
-    found.push({
+    remedies.push({
       title: 'Remove the constraint',
       detail: `Without ${constraint}, ${rest === 1 ? unmet.node.hostname : `${rest} nodes`} can run the task.${startsEmpty}`,
       button: {
@@ -293,7 +293,7 @@ function suggestRemedies(
       },
     })
   }
-  return found
+  return remedies
 }
 
 const openService = (name: string): PlacementRemedy['button'] => ({
@@ -301,7 +301,7 @@ const openService = (name: string): PlacementRemedy['button'] => ({
   does: { open: 'service', name },
 })
 
-interface Holder {
+interface Reservation {
   readonly name: string
   readonly amount: number
 }
@@ -315,7 +315,7 @@ interface Shortage {
   readonly step: number
   readonly format: (amount: number) => string
   /** The services that reserve this resource on the node, largest first. */
-  readonly heldBy: (services: ReadonlyMap<string, Service>) => readonly Holder[]
+  readonly heldBy: (services: ReadonlyMap<string, Service>) => readonly Reservation[]
 }
 
 /** Finds the first resource that the node is short of. */
@@ -323,14 +323,14 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
   const shortage = (
     field: Shortage['field'],
     total: number,
-    held: number,
+    reserved: number,
     step: number,
     format: Shortage['format'],
     getAmount: (needs: Service['needs']) => number,
   ): Shortage => ({
     field,
     wanted: getAmount(needs),
-    free: total - held,
+    free: total - reserved,
     step,
     format,
     heldBy: (services) =>
@@ -373,19 +373,19 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
 }
 
 /** For example, `On this node, db reserves 3 GiB and cache 512 MiB. ` */
-function describeReservations(held: readonly Holder[], format: Shortage['format']): string {
-  const named = held
+function describeReservations(reserved: readonly Reservation[], format: Shortage['format']): string {
+  const descriptions = reserved
     .slice(0, 3)
     .map(({ name, amount }, index) => `${name}${index === 0 ? ' reserves' : ''} ${format(amount)}`)
-  const more = held.length - named.length
-  const items = more > 0 ? [...named, `${more} more services reserve the rest`] : named
+  const more = reserved.length - descriptions.length
+  const items = more > 0 ? [...descriptions, `${more} more services reserve the rest`] : descriptions
   const last = items.pop()
   if (last === undefined) return ''
   return `On this node, ${items.length === 0 ? last : `${items.join(', ')} and ${last}`}. `
 }
 
 /** The services that already use one of the requested host ports on the node. */
-function findPortHolders(
+function findServicesUsingPort(
   service: Service,
   node: SwarmNode,
   services: ReadonlyMap<string, Service>,

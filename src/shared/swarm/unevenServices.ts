@@ -24,11 +24,11 @@ export function unevenServices(
   services: Iterable<Service>,
   tasks: Iterable<Task>,
 ): UnevenService[] {
-  const all = [...nodes]
+  const allNodes = [...nodes]
   const servicesById = new Map([...services].map((each) => [each.id, each]))
-  const live = [...tasks]
-  const loads = loadsOf(live, servicesById)
-  const byService = Map.groupBy(live, ({ serviceId }) => serviceId)
+  const allTasks = [...tasks]
+  const loads = loadsOf(allTasks, servicesById)
+  const byService = Map.groupBy(allTasks, ({ serviceId }) => serviceId)
   return (
     [...servicesById.values()]
       .filter(
@@ -39,7 +39,7 @@ export function unevenServices(
       )
       // A shortcut for large swarms: a service with at most one task per node is already balanced.
       .filter(({ id }) => hasColocatedTasks(byService.get(id) ?? []))
-      .map((service) => spreadOf(service, all, byService.get(service.id) ?? [], loads))
+      .map((service) => spreadOf(service, allNodes, byService.get(service.id) ?? [], loads))
       .filter(({ moves }) => moves > 0)
       .sort((a, b) => b.moves - a.moves || a.service.name.localeCompare(b.service.name, 'en'))
   )

@@ -31,7 +31,7 @@ const labeledLevelPattern = new RegExp(`(?:level|lvl|severity)"?\\s*[=:]\\s*"?($
 const bareLevelPattern = new RegExp(
   `(?:^|[\\s|\\]])(?:\\[(${names})\\]|(${names.toUpperCase()})(?=[\\s:\\]|]))`,
 )
-const bracketed = new RegExp(`\\[(${names})\\]`, 'i')
+const bracketedLevelPattern = new RegExp(`\\[(${names})\\]`, 'i')
 /** Matches a level at the start of the line, as in `Error: no such file`. */
 const leadingLevelPattern = new RegExp(`^(${names}):\\s`, 'i')
 /** The pino and bunyan loggers write levels as numbers, from 10 (trace) to 60 (fatal). */
@@ -41,9 +41,11 @@ const MAX_SCAN_LENGTH = 160
 /** @param text a log line without its line ending */
 export function logLevel(text: string): LogLevel {
   const head = text.length > MAX_SCAN_LENGTH ? text.slice(0, MAX_SCAN_LENGTH) : text
-  const named =
-    labeledLevelPattern.exec(head)?.[1] ?? bracketed.exec(head)?.[1] ?? leadingLevelPattern.exec(head)?.[1]
-  if (named !== undefined) return levelsByName[named.toLowerCase()] ?? 'none'
+  const levelName =
+    labeledLevelPattern.exec(head)?.[1] ??
+    bracketedLevelPattern.exec(head)?.[1] ??
+    leadingLevelPattern.exec(head)?.[1]
+  if (levelName !== undefined) return levelsByName[levelName.toLowerCase()] ?? 'none'
   const number = numericLevelPattern.exec(head)?.[1]
   if (number !== undefined) return fromNumber(Number(number))
   const match = bareLevelPattern.exec(head)

@@ -25,10 +25,10 @@ export function terminalLine(raw: string): TerminalLine {
     else if (final === 'm') color = applySgr(color, parameters)
     else if (final === 'G') cursor = Math.min(text.length, Math.max(0, Number(parameters || 1) - 1))
     else if (final === 'K') {
-      const kept = parameters === '2' ? 0 : cursor
-      text = text.slice(0, kept)
-      charColors = charColors.slice(0, kept)
-      cursor = kept
+      const remainingLength = parameters === '2' ? 0 : cursor
+      text = text.slice(0, remainingLength)
+      charColors = charColors.slice(0, remainingLength)
+      cursor = remainingLength
     } else if (!token.startsWith('\u001B')) {
       const end = cursor + token.length
       text = text.slice(0, cursor) + token + text.slice(end)
@@ -36,12 +36,12 @@ export function terminalLine(raw: string): TerminalLine {
       cursor = end
     }
   }
-  const colours = [...charColors.matchAll(/([0-9a-f])\1*/g)].flatMap(({ 0: run, 1: digit = '0', index }) => [
+  const colors = [...charColors.matchAll(/([0-9a-f])\1*/g)].flatMap(({ 0: run, 1: digit = '0', index }) => [
     index,
     index + run.length,
     Number.parseInt(digit, 16),
   ])
-  return { text, colours }
+  return { text, colours: colors }
 }
 
 /** Applies an ANSI color sequence (SGR). Only the 16 basic colors are supported. Others reset the color. */
@@ -55,8 +55,8 @@ function applySgr(before: string, parameters: string): string {
     else if (code >= 90 && code <= 97) color = (code - 82).toString(16)
     else if (code === 38 || code === 48) {
       const isIndexed = codes[index + 1] === 5
-      const chosen = codes[index + 2] ?? 16
-      if (code === 38) color = isIndexed && chosen < 16 ? chosen.toString(16) : ' '
+      const paletteIndex = codes[index + 2] ?? 16
+      if (code === 38) color = isIndexed && paletteIndex < 16 ? paletteIndex.toString(16) : ' '
       index += isIndexed ? 2 : 4
     }
   }

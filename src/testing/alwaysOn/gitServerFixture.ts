@@ -9,13 +9,13 @@ import { buffer } from 'node:stream/consumers'
 import { labNet } from '../lab/labMachines.ts'
 
 /** @param credentials the credentials that clients must send, as `USER:TOKEN` */
-export async function startGitServer(login: string) {
+export async function startGitServer(credentials: string) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-served-'))
   const git = (...args: string[]): void =>
     void execFileSync('git', ['-C', folder, '-c', 'user.name=mia', '-c', 'user.email=mia@localhost', ...args])
   git('init', '-q')
   const server = createServer((request, response) => {
-    if (request.headers.authorization !== `Basic ${btoa(login)}`) {
+    if (request.headers.authorization !== `Basic ${btoa(credentials)}`) {
       response.writeHead(401, { 'www-authenticate': 'Basic' }).end()
       return
     }

@@ -43,8 +43,8 @@ export async function startGitea(program: string, users: readonly string[]): Pro
   const run = (...args: string[]) => execFileSync(program, ['-c', settings, ...args], options)
   run('migrate')
   for (const user of users) {
-    const login = ['--username', user, '--password', password, '--email', `${user}@example.com`]
-    run('admin', 'user', 'create', ...login, '--must-change-password=false')
+    const accountFlags = ['--username', user, '--password', password, '--email', `${user}@example.com`]
+    run('admin', 'user', 'create', ...accountFlags, '--must-change-password=false')
   }
   const server = spawn(program, ['-c', settings, 'web'], { ...options, stdio: 'ignore' })
   const exited = once(server, 'exit')

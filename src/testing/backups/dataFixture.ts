@@ -8,7 +8,7 @@ import { requirementsOf, byId, manager, serviceOf, taskOf } from '../services/sw
 import { groupVolumes } from '../../main/features/storage/groupVolumes.ts'
 import { groupByVolume, volumeMounts } from '../../main/features/storage/serviceMounts.ts'
 import type { Inventory } from '../../main/features/backups/backupPlan.ts'
-import { otherMounts } from '../../main/features/backups/readDataInventory.ts'
+import { parseOtherMounts } from '../../main/features/backups/readDataInventory.ts'
 
 export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
 
@@ -94,6 +94,6 @@ export function inventory(
       return { nodeId: id, hostname, state: error === null ? 'read' : 'failed', error }
     }),
     volumes: groupVolumes(volumes, groupByVolume(services.flatMap(({ raw }) => volumeMounts(raw))), state),
-    mounts: services.flatMap(({ raw }) => otherMounts(raw)),
+    mounts: services.flatMap(({ raw }) => parseOtherMounts(raw)),
   }
 }

@@ -17,18 +17,18 @@ export function createFlakyShell(program = 'sh'): FlakyShell {
   let failuresLeft = 0
   let failAfterBytes = 0
   const ran: string[] = []
-  const lost = (): AppError => new AppError('link.lost', 'The connection was lost.')
-  const breaks = (): boolean => failuresLeft > 0 && failuresLeft-- > 0
+  const connectionLostError = (): AppError => new AppError('link.lost', 'The connection was lost.')
+  const shouldFail = (): boolean => failuresLeft > 0 && failuresLeft-- > 0
   const host = fakeHost({
     run: (script, _, { input }) => {
       ran.push(script)
       const [command = 'sh', ...flags] = program.split(' ')
-      const done = spawnSync(command, [...flags, '-c', script], {
+      const result = spawnSync(command, [...flags, '-c', script], {
         input: Buffer.from(input, 'latin1'),
         encoding: 'latin1',
         maxBuffer: 64 * 1024 * 1024,
       })
-      return { code: done.status, stdout: done.stdout, stderr: done.stderr }
+      return { code: result.status, stdout: result.stdout, stderr: result.stderr }
     },
   })
   return {
@@ -41,19 +41,19 @@ export function createFlakyShell(program = 'sh'): FlakyShell {
       const real = await host.shell(signal)
       return {
         run: async (script, options) => {
-          if (breaks()) throw lost()
+          if (shouldFail()) throw connectionLostError()
           return real.run(script, options)
         },
         runOrThrow: async (script, options) => {
-          if (breaks()) throw lost()
+          if (shouldFail()) throw connectionLostError()
           return real.runOrThrow(script, options)
         },
         bytes: async function* (script, options) {
-          const broken = breaks()
+          const broken = shouldFail()
           for await (const bytes of real.bytes(script, options)) {
             yield broken ? bytes.subarray(0, failAfterBytes) : bytes
           }
-          if (broken) throw lost()
+          if (broken) throw connectionLostError()
         },
       }
     },

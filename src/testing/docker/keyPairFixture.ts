@@ -13,12 +13,12 @@ interface KeyPair {
  */
 export function keyPair(type: 'ed25519' | 'ecdsa' = 'ed25519', passphrase?: string): KeyPair {
   for (;;) {
-    const pair = make(type, passphrase)
+    const pair = generateKeyPair(type, passphrase)
     if (!(ssh2.utils.parseKey(pair.private, passphrase) instanceof Error)) return pair
   }
 }
 
-function make(type: 'ed25519' | 'ecdsa', passphrase: string | undefined): KeyPair {
+function generateKeyPair(type: 'ed25519' | 'ecdsa', passphrase: string | undefined): KeyPair {
   if (type === 'ecdsa') return ssh2.utils.generateKeyPairSync('ecdsa', { bits: 256 })
   if (passphrase === undefined) return ssh2.utils.generateKeyPairSync('ed25519')
   return ssh2.utils.generateKeyPairSync('ed25519', { passphrase, cipher: 'aes256-ctr', rounds: 4 })

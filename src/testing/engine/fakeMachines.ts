@@ -129,13 +129,13 @@ export class FakeMachines {
     if (fault) return fault.response
     return {
       status: method === 'POST' && path.endsWith('create') ? 201 : 200,
-      body: typeof result === 'string' && path.startsWith('/exec') ? framed(result) : result,
+      body: typeof result === 'string' && path.startsWith('/exec') ? toStdoutFrame(result) : result,
     }
   }
 }
 
 /** Wraps text in a stdout frame of Docker's multiplexed stream. */
-function framed(text: string): Buffer {
+function toStdoutFrame(text: string): Buffer {
   const head = Buffer.alloc(8)
   head[0] = 1
   head.writeUInt32BE(Buffer.byteLength(text), 4)

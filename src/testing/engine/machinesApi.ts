@@ -372,8 +372,13 @@ export class MachinesApi {
   #networks(machine: FakeMachine, id: string | undefined, query: URLSearchParams): unknown {
     const isManager = machine.swarm?.nodes.get(machine.nodeId ?? '')?.role === 'manager'
     const created = isManager ? [...this.#swarm(machine).networks.values()] : []
-    const mesh = { Name: 'ingress', Labels: {}, Ingress: true, Peers: machine.lacksOverlays ? null : [{}] }
-    const all = [{ id: 'net-ingress', spec: mesh }, ...created].map(({ id: networkId, spec }) => ({
+    const ingressSpec = {
+      Name: 'ingress',
+      Labels: {},
+      Ingress: true,
+      Peers: machine.lacksOverlays ? null : [{}],
+    }
+    const all = [{ id: 'net-ingress', spec: ingressSpec }, ...created].map(({ id: networkId, spec }) => ({
       Id: networkId,
       Driver: 'overlay',
       ...spec,
@@ -403,8 +408,8 @@ export class MachinesApi {
     const filters = taskFilters.parse(JSON.parse(query.get('filters') ?? '{}'))
     // This fake has no scheduler, so filtering tasks by node always returns an empty list.
     if (filters.node !== undefined) return []
-    const wanted = filters.service?.[0] ?? ''
-    const network = services.get(wanted)?.spec.TaskTemplate.Networks?.[0]?.Target ?? ''
+    const serviceId = filters.service?.[0] ?? ''
+    const network = services.get(serviceId)?.spec.TaskTemplate.Networks?.[0]?.Target ?? ''
     return [...nodes.values()]
       .filter((node) => this.#isUp(node))
       .map((node, index) => ({

@@ -17,7 +17,7 @@ import { openStore } from '../../main/core/store/store.ts'
 import { createProbes } from '../../main/features/setup/probe/createProbes.ts'
 import { createCheckedDraft, type SetupApp } from '../setup/appFixture.ts'
 import { setupTable } from '../../main/features/setup/setupTable.ts'
-import { Setups } from '../../main/features/setup/setups.ts'
+import { SetupManager } from '../../main/features/setup/setupManager.ts'
 
 export interface SetupInstance extends SetupApp {
   readonly clusters: Clusters
@@ -48,7 +48,7 @@ export async function startSetupInstance(
   const clusters = new Clusters(store, transportDeps)
   const open = openHost(transportDeps)
   const nodeLinks = new AllNodeLinks({ clusters, store, openHost: open, transportDeps })
-  const setups = new Setups({
+  const setups = new SetupManager({
     table: setupTable(store.database, () => {}),
     secrets: store.secrets,
     run: (connectionId, action, by) => operations.run(connectionId, action, by),

@@ -29,8 +29,8 @@ const defaultBodies: Readonly<Record<string, unknown>> = {
 export const respondWith =
   (bodies: Readonly<Record<string, unknown>> = {}) =>
   ({ path }: { readonly path: string }): { readonly body: unknown } | undefined => {
-    const known = { ...defaultBodies, ...bodies }
-    return path in known ? { body: known[path] } : undefined
+    const allBodies = { ...defaultBodies, ...bodies }
+    return path in allBodies ? { body: allBodies[path] } : undefined
   }
 
 export interface LeakTestApp {

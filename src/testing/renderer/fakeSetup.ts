@@ -31,12 +31,12 @@ const applyUpdate = (setup: Setup, changes: Partial<Setup>): Setup => ({
 export function createFakeSetupBackend(initial: Setup, handlers: FakeHandlers = {}): FakeSetupBackend {
   const calls: { readonly name: string; readonly input: unknown }[] = []
   let current = initial
-  let broken: AppError | null = null
-  const wakes = new Set<() => void>()
+  let streamError: AppError | null = null
+  const waiters = new Set<() => void>()
   const operations = liveValue<readonly Operation[]>([])
   const set = (changes: Partial<Setup>): Setup => {
     current = applyUpdate(current, changes)
-    for (const wake of wakes) wake()
+    for (const wake of waiters) wake()
     return current
   }
   const defaults: FakeHandlers = {
@@ -61,15 +61,15 @@ export function createFakeSetupBackend(initial: Setup, handlers: FakeHandlers = 
       const emitted = current
       yield emitted
       if (emitted !== current) continue
-      if (broken !== null) throw broken
+      if (streamError !== null) throw streamError
       await new Promise<void>((resolve) => {
         const wake = () => {
-          wakes.delete(wake)
+          waiters.delete(wake)
           resolve()
         }
-        wakes.add(wake)
+        waiters.add(wake)
       })
-      if (broken !== null) throw broken
+      if (streamError !== null) throw streamError
     }
   }
   const client = buildTypedClient(contract, {
@@ -111,8 +111,8 @@ export function createFakeSetupBackend(initial: Setup, handlers: FakeHandlers = 
     updateSetup: (changes) => void set(changes),
     emitOperation: (operation) => operations.set([operation]),
     failStream: (error) => {
-      broken = error
-      for (const wake of wakes) wake()
+      streamError = error
+      for (const wake of waiters) wake()
     },
   }
 }

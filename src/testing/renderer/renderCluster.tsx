@@ -210,14 +210,14 @@ function Path({ onPath }: { readonly onPath: (path: string) => void }) {
   return null
 }
 
-const voids: readonly string[] = [
+const voidMethods: readonly string[] = [
   'swarm.removeBackup',
   'connections.connect',
   'connections.connectAll',
   'connections.trustHostKey',
   'desktop.showDownload',
 ]
-const isVoid = (name: string): boolean => voids.includes(name)
+const isVoid = (name: string): boolean => voidMethods.includes(name)
 const isIterable = (value: unknown): value is AsyncIterable<unknown> | Iterable<unknown> =>
   typeof value === 'object' && value !== null && (Symbol.asyncIterator in value || Symbol.iterator in value)
 

@@ -35,9 +35,9 @@ Object.defineProperty(window, 'matchMedia', {
 
 // jsdom lacks `document.fonts`, which autosizing inputs need, and range measurements, which CodeMirror needs.
 Object.defineProperty(document, 'fonts', { value: new EventTarget(), configurable: true })
-const none = { x: 0, y: 0, width: 0, height: 0, top: 0, left: 0, right: 0, bottom: 0, toJSON: () => '' }
+const emptyRect = { x: 0, y: 0, width: 0, height: 0, top: 0, left: 0, right: 0, bottom: 0, toJSON: () => '' }
 Range.prototype.getClientRects = () => Object.assign([], { item: () => null })
-Range.prototype.getBoundingClientRect = () => none
+Range.prototype.getBoundingClientRect = () => emptyRect
 
 Element.prototype.scrollIntoView = vi.fn()
 Element.prototype.scrollTo = vi.fn()

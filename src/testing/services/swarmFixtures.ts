@@ -3,7 +3,7 @@ import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import { sampleNode, sampleService, sampleTask } from '../shared/samples.ts'
 import type { Task } from '../../shared/model/task.ts'
-import { specFacts, type SpecFacts } from '../../main/features/services/specSummary.ts'
+import { summarizeSpec, type SpecSummary } from '../../main/features/services/specSummary.ts'
 
 export const nodeOf = (hostname: string, overrides: Partial<SwarmNode> = {}): SwarmNode =>
   sampleNode({ id: `id-${hostname}`, hostname, address: `${hostname}.lab`, ...overrides })
@@ -51,4 +51,5 @@ export function requirementsOf(
 export const factsOf = (
   template: Record<string, unknown> = {},
   overrides: Record<string, unknown> = {},
-): SpecFacts => specFacts({ TaskTemplate: { ContainerSpec: { Image: 'web:1' }, ...template }, ...overrides })
+): SpecSummary =>
+  summarizeSpec({ TaskTemplate: { ContainerSpec: { Image: 'web:1' }, ...template }, ...overrides })

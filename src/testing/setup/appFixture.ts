@@ -22,7 +22,7 @@ import type { Probes } from '../../main/features/setup/probe/probes.ts'
 import { fakeProbes, healthyFacts } from './probesFixture.ts'
 import { setupTable } from '../../main/features/setup/setupTable.ts'
 import type { SetupDeps } from '../../main/features/setup/setupDeps.ts'
-import { Setups } from '../../main/features/setup/setups.ts'
+import { SetupManager } from '../../main/features/setup/setupManager.ts'
 
 export const caller = { via: 'desktop', user: 'ana' } as const
 
@@ -34,7 +34,7 @@ export interface CrashPoint {
 
 /** An app instance that runs setups on fake or real servers. */
 export interface SetupApp {
-  readonly setups: Setups
+  readonly setups: SetupManager
   readonly operations: Operations
   readonly store: Store
   /** True once the instance has crashed or closed and its work has stopped. */
@@ -127,7 +127,7 @@ async function openFakeApp(
   options: AppOptions,
 ): Promise<FakeSetupApp> {
   const store = await openStore({ dataDir: folder, secrets, log: () => {} })
-  const all = new Clusters(store, localDeps(folder))
+  const realClusters = new Clusters(store, localDeps(folder))
   const links = fakeNodeLinks(
     Object.fromEntries(
       [...machines.machines.values()].flatMap(({ name, nodeId }) =>
@@ -143,31 +143,33 @@ async function openFakeApp(
   const table = setupTable(store.database, () => {})
   const connected = options.connected
   const clusters: SetupDeps['clusters'] = {
-    all: () => all.all(),
-    connection: (id) => all.connection(id),
-    get: (id) => all.get(id),
-    snapshot: (id) => all.snapshot(id),
-    add: (draft) => all.add(draft),
-    update: (id, patch) => all.update(id, patch),
-    remove: (id) => all.remove(id),
-    savedAs: (endpoint) => all.savedAs(endpoint),
-    findOtherConnections: (id, swarmId) => all.findOtherConnections(id, swarmId),
+    all: () => realClusters.all(),
+    connection: (id) => realClusters.connection(id),
+    get: (id) => realClusters.get(id),
+    snapshot: (id) => realClusters.snapshot(id),
+    add: (draft) => realClusters.add(draft),
+    update: (id, patch) => realClusters.update(id, patch),
+    remove: (id) => realClusters.remove(id),
+    savedAs: (endpoint) => realClusters.savedAs(endpoint),
+    findOtherConnections: (id, swarmId) => realClusters.findOtherConnections(id, swarmId),
     // Do not connect, because the fake servers' addresses do not exist.
     connect: () => {},
-    disconnect: (id) => all.disconnect(id),
+    disconnect: (id) => realClusters.disconnect(id),
     engine: (id, signal) =>
-      connected === undefined ? all.engine(id, signal) : machines.host(connected, alive).engine(signal),
+      connected === undefined
+        ? realClusters.engine(id, signal)
+        : machines.host(connected, alive).engine(signal),
   }
-  const setups = new Setups({
+  const setups = new SetupManager({
     table: {
       ...table,
       change: (id, patch) => {
         if (dead) throw new Error('the process has exited')
         writes += 1
-        const dies =
+        const crashTiming =
           crashPoint !== null && writes === crashPoint.from + crashPoint.at ? crashPoint.when : null
-        if (dies !== 'before') table.change(id, patch)
-        if (dies === null) return
+        if (crashTiming !== 'before') table.change(id, patch)
+        if (crashTiming === null) return
         dead = true
         throw new Error('the process has exited')
       },
@@ -189,7 +191,7 @@ async function openFakeApp(
     gossipMs: options.gossipMs ?? 0,
   })
   const operations = new Operations({
-    clusters: all,
+    clusters: realClusters,
     audit: store.audit,
     log: () => {},
     tools: (connection, by) =>
@@ -214,7 +216,7 @@ async function openFakeApp(
       closed = true
       operations.close()
       await setups.close()
-      await all.close()
+      await realClusters.close()
       store.close()
     },
   }

@@ -7,8 +7,8 @@ import type { FakeMachine } from '../engine/machinesApi.ts'
 const folder = join(import.meta.dirname, '../data')
 const read = (...path: readonly string[]): string => readFileSync(join(folder, ...path), 'utf8')
 /** A recorded manager certificate and the swarm ID that it contains. */
-const ours = { swarmId: 'yk86uy2rbzbn24ii5jo02bdqy', output: linesOf('debian12Manager.txt') }
-const foreign = read('raft', 'locked-node.crt').replaceAll(/^/gm, 'certificate ')
+const sampleCertificate = { swarmId: 'yk86uy2rbzbn24ii5jo02bdqy', output: linesOf('debian12Manager.txt') }
+const foreignCertificate = read('raft', 'locked-node.crt').replaceAll(/^/gm, 'certificate ')
 
 function linesOf(fixture: string): string {
   const lines = read('machines', fixture).split('\n')
@@ -17,12 +17,13 @@ function linesOf(fixture: string): string {
 
 /** Makes new swarms use the swarm ID from the sample certificate. */
 export function matchCertificate(machines: Iterable<FakeMachine>): void {
-  for (const machine of machines) machine.newSwarmId = ours.swarmId
+  for (const machine of machines) machine.newSwarmId = sampleCertificate.swarmId
 }
 
 /** Simulates a Docker restart that leaves the node locked, with a certificate that root can read. */
 export function restartLocked(machine: FakeMachine): void {
-  const certificate = machine.swarm?.id === ours.swarmId ? ours.output : foreign
+  const certificate =
+    machine.swarm?.id === sampleCertificate.swarmId ? sampleCertificate.output : foreignCertificate
   Object.assign(machine, {
     state: 'locked',
     shell: async (script: string) => (script.includes('swarm-node.crt') ? certificate : ''),

@@ -8,16 +8,16 @@ export function createMemoryTransportPair(): readonly [RpcTransport, RpcTranspor
   return [createEnd(left, right), createEnd(right, left)]
 }
 
-function createEnd(own: TransportListeners, other: TransportListeners): RpcTransport {
+function createEnd(local: TransportListeners, remote: TransportListeners): RpcTransport {
   return {
     send: (frame) => {
-      if (!own.closed) queueMicrotask(() => other.emitMessage(frame))
+      if (!local.closed) queueMicrotask(() => remote.emitMessage(frame))
     },
-    onMessage: (listener) => own.onMessage(listener),
-    onClose: (listener) => own.onClose(listener),
+    onMessage: (listener) => local.onMessage(listener),
+    onClose: (listener) => local.onClose(listener),
     close: (reason = 'closed') => {
-      own.emitClose(reason)
-      queueMicrotask(() => other.emitClose(reason))
+      local.emitClose(reason)
+      queueMicrotask(() => remote.emitClose(reason))
     },
   }
 }

@@ -6,7 +6,7 @@ import type { ClusterState } from '../state/clusterState.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
-import type { SiteGuard } from './siteGuard.ts'
+import type { SiteGuard } from './siteCheckAfterDeploy.ts'
 
 /** Cluster access for multi-step actions. Both methods throw if the cluster is unavailable. */
 export interface StepTools {

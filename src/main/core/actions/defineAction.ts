@@ -4,7 +4,7 @@ import type { Action, ActionKind, ActionOf } from '../../../shared/actions/index
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { AcceptedAction } from './acceptedAction.ts'
-import type { ActionTools } from './tools.ts'
+import type { ActionTools } from './actionTools.ts'
 
 export interface ActionContext<Tools = ActionTools> {
   readonly engine: Engine

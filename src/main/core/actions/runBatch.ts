@@ -62,8 +62,10 @@ export async function* runBatch(
   }
   try {
     for await (const status of runSteps(steps, summary, tools, signal)) {
-      const ended = status.steps.filter(({ state }) => state !== 'waiting' && state !== 'running').length
-      yield { ...status, progress: { done: ended, total: items.length } }
+      const finishedCount = status.steps.filter(
+        ({ state }) => state !== 'waiting' && state !== 'running',
+      ).length
+      yield { ...status, progress: { done: finishedCount, total: items.length } }
     }
   } catch (error) {
     if (!(error instanceof AppError) || errors.length < 2) throw error

@@ -9,7 +9,7 @@ import type { Task } from '../../../shared/model/task.ts'
 import { findCompletedTasks } from '../state/health/completedTasks.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { formatTimeout, STALL_TIMEOUT_MS } from './timeouts.ts'
-import { StallTimer, type FollowStatus } from './follower.ts'
+import { StallTimer, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 
 /** The result of one poll: the service and the tasks of its current spec. */
@@ -39,7 +39,7 @@ const MIN_STABLE_MS = 3000
 const MIN_STABLE_AFTER_FAILURE_MS = 10_000
 const MANUAL_ROLLBACK = /manually requested rollback/i
 
-type TaskCounts = Pick<FollowStatus, 'progress' | 'log'> & {
+type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
   readonly why: string | null
   readonly settled: boolean
   /** Time since the last progress. */
@@ -52,7 +52,7 @@ type TaskCounts = Pick<FollowStatus, 'progress' | 'log'> & {
 }
 
 /**
- * If this returns true, the caller must load all of the service's tasks into `allTasks`. They are needed to
+ * If this returns true, the caller must load all of the service's tasks into `tried`. They are needed to
  * explain the failure, because the failed task may have a different spec than the service has now.
  */
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
@@ -62,8 +62,8 @@ export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boole
 export class ServiceConvergence {
   readonly #rollback: boolean
   #spec: unknown = undefined
-  #settledSince: number | null = null
-  #settledTasks = ''
+  #stableSince: number | null = null
+  #stableTaskIds = ''
   readonly #stall = new StallTimer()
   #abandonedSince: number | null = null
   readonly #earlierFailures = new Set<string>()
@@ -78,10 +78,10 @@ export class ServiceConvergence {
   /** Call after a lost connection, so that the outage does not count as time without progress. */
   resume(nowMs: number): void {
     this.#stall.skipTo(nowMs)
-    this.#settledSince = null
+    this.#stableSince = null
   }
 
-  check(snapshot: ServiceSnapshot): FollowStatus {
+  check(snapshot: ServiceSnapshot): PollStatus {
     if (this.#spec === undefined) this.#init(snapshot)
     const counts = this.#count(snapshot)
     const status = this.#evaluate(snapshot, counts)
@@ -94,7 +94,7 @@ export class ServiceConvergence {
     )
   }
 
-  #evaluate(snapshot: ServiceSnapshot, counts: TaskCounts): FollowStatus {
+  #evaluate(snapshot: ServiceSnapshot, counts: TaskCounts): PollStatus {
     const { state, message } = snapshot.service.update
     const isAutoRollback = state.startsWith('rollback') && !this.#rollback && !MANUAL_ROLLBACK.test(message)
     if (!isAutoRollback && !isDeepStrictEqual(this.#spec, snapshot.spec)) {
@@ -143,20 +143,20 @@ export class ServiceConvergence {
     for (const task of snapshot.tasks) if (task.phase === 'failed') this.#earlierFailures.add(task.id)
   }
 
-  #checkTasks(snapshot: ServiceSnapshot, counts: TaskCounts): FollowStatus {
+  #checkTasks(snapshot: ServiceSnapshot, counts: TaskCounts): PollStatus {
     const { state } = snapshot.service.update
     if (counts.settled) {
       // If a task was replaced since the last poll, the service is not stable yet, so restart the stability timer.
-      if (this.#settledTasks !== counts.runningTasks) this.#settledSince = null
-      this.#settledTasks = counts.runningTasks
-      this.#settledSince ??= snapshot.nowMs
+      if (this.#stableTaskIds !== counts.runningTasks) this.#stableSince = null
+      this.#stableTaskIds = counts.runningTasks
+      this.#stableSince ??= snapshot.nowMs
       const confirmed = state === 'completed' || state === 'rollback_completed'
       const stableMs = Math.max(
         snapshot.monitorMs,
         this.#failed.size > 0 ? MIN_STABLE_AFTER_FAILURE_MS : MIN_STABLE_MS,
       )
       const remainingMs =
-        confirmed || counts.runningTasks === '' ? 0 : stableMs - (snapshot.nowMs - this.#settledSince)
+        confirmed || counts.runningTasks === '' ? 0 : stableMs - (snapshot.nowMs - this.#stableSince)
       const isUpdating = state === 'updating' || state === 'rollback_started'
       if (remainingMs <= 0 && !isUpdating)
         return finalStatus('converged', counts, describeConverged(snapshot, counts))
@@ -167,7 +167,7 @@ export class ServiceConvergence {
         : `All tasks ${counts.stateLabel}; waiting ${Math.ceil(remainingMs / 1000)} s to verify that they are stable`
       return runningStatus(counts, monitoringMessage)
     }
-    this.#settledSince = null
+    this.#stableSince = null
     const failure = this.#failure(snapshot, counts)
     if (failure !== null) return finalStatus('failed', counts, failure)
     return runningStatus(
@@ -266,7 +266,7 @@ function describeStall(snapshot: ServiceSnapshot, { why, settled }: TaskCounts):
   return `Docker has not finished the update${down === null ? '' : `; ${down}`}`
 }
 
-const runningStatus = ({ progress, log }: TaskCounts, detail: string): FollowStatus => ({
+const runningStatus = ({ progress, log }: TaskCounts, detail: string): PollStatus => ({
   state: 'running',
   progress,
   detail,
@@ -274,10 +274,10 @@ const runningStatus = ({ progress, log }: TaskCounts, detail: string): FollowSta
 })
 
 const finalStatus = (
-  state: FollowStatus['state'],
+  state: PollStatus['state'],
   { progress, log }: TaskCounts,
   detail: string,
-): FollowStatus => ({
+): PollStatus => ({
   state,
   progress,
   detail,

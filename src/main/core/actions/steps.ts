@@ -3,8 +3,8 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { OperationStep } from '../../../shared/model/operation.ts'
 import { RETRY_TIMEOUT_MS, unreachableError } from './timeouts.ts'
-import { isTransientError, runFollower } from './follow.ts'
-import type { Follower, FollowStatus } from './follower.ts'
+import { isTransientError, runPoller } from './pollProgress.ts'
+import type { ProgressPoller, PollStatus } from './progressPoller.ts'
 import type { Engine } from '../docker/engine.ts'
 import { delayAbort } from '../platform/delayAbort.ts'
 import type { StepStatus, StepTools } from './acceptedAction.ts'
@@ -84,13 +84,13 @@ export async function* runSteps(
   signal: AbortSignal,
 ): AsyncGenerator<StepStatus> {
   const tracker = new StepTracker(steps, summary, signal)
-  let open = 0
+  let runningCount = 0
   for (;;) {
     if (signal.aborted && tracker.isWaiting) tracker.end ??= stoppedByUser
     for (const index of tracker.ready().slice(0, MAX_PARALLEL_STEPS - tracker.busy)) {
-      open += 1
+      runningCount += 1
       void runStep(tracker, index, tools).finally(() => {
-        open -= 1
+        runningCount -= 1
         tracker.wake()
       })
     }
@@ -98,14 +98,17 @@ export async function* runSteps(
     if (next !== null) {
       yield next.status
       next.acknowledge()
-    } else if (open === 0) break
+    } else if (runningCount === 0) break
     else await tracker.changed()
   }
   tracker.skipRemaining()
   const { end } = tracker
   if (end === null) {
-    const closed = summary.done()
-    const result = typeof closed === 'string' ? { state: 'converged' as const, detail: closed } : closed
+    const summaryResult = summary.done()
+    const result =
+      typeof summaryResult === 'string'
+        ? { state: 'converged' as const, detail: summaryResult }
+        : summaryResult
     const { detail } = result
     yield { ...tracker.toStatus(detail, tracker.isLastDetail(detail) ? [] : [detail]), ...result }
     return
@@ -132,8 +135,9 @@ async function runStep(tracker: StepTracker, index: number, tools: StepTools): P
       ? delayAbort(tracker.stop, CLEANUP_TIMEOUT_MS)
       : { signal: tracker.stop, end: () => {} }
   try {
-    const before = (await step.checkDone?.(tools, limit.signal)) ?? null
-    const outcome = before === null ? await consumeStep(tracker, index, tools, limit.signal) : done(before)
+    const doneDetail = (await step.checkDone?.(tools, limit.signal)) ?? null
+    const outcome =
+      doneDetail === null ? await consumeStep(tracker, index, tools, limit.signal) : done(doneDetail)
     if (outcome.state === 'stopped') {
       tracker.mark(
         index,
@@ -199,7 +203,7 @@ interface QueuedUpdate {
  */
 class StepTracker {
   readonly #steps: readonly Step[]
-  readonly #closing: StepsSummary
+  readonly #summary: StepsSummary
   readonly #halting = new AbortController()
   readonly #list: OperationStep[]
   /** For each step, the indexes of its dependencies. */
@@ -219,7 +223,7 @@ class StepTracker {
 
   constructor(steps: readonly Step[], summary: StepsSummary, signal: AbortSignal) {
     this.#steps = steps
-    this.#closing = summary
+    this.#summary = summary
     this.stop = AbortSignal.any([signal, this.#halting.signal])
     this.#list = steps.map(({ title }) => ({ title, state: 'waiting', detail: '' }))
     const indexes = new Map(
@@ -242,9 +246,11 @@ class StepTracker {
     return this.#list.flatMap(({ state }, index) => {
       if (state !== 'waiting') return []
       const isAlways = this.step(index).always === true
-      if (isAlways) return this.#isOver(index, isEnding) ? [index] : []
+      if (isAlways) return this.#areDependenciesFinished(index, isEnding) ? [index] : []
       const isBlocked = isEnding || this.#blocked.has(index)
-      return !isBlocked && this.#needs[index]?.every((each) => this.#isSettled(each)) === true ? [index] : []
+      return !isBlocked && this.#needs[index]?.every((each) => this.#canDependentsStart(each)) === true
+        ? [index]
+        : []
     })
   }
 
@@ -301,7 +307,7 @@ class StepTracker {
         this.#lastLine = line
         return isNew
       })
-    const detail = (last.isUnreachable === true ? null : this.#closing.now?.()) ?? last.detail
+    const detail = (last.isUnreachable === true ? null : this.#summary.now?.()) ?? last.detail
     return {
       status: this.toStatus(detail, log),
       acknowledge: () => {
@@ -336,11 +342,11 @@ class StepTracker {
   }
 
   toStatus(detail: string, log: readonly string[] = []): StepStatus {
-    return { state: 'running', progress: this.#sum(), detail, log, steps: [...this.#list] }
+    return { state: 'running', progress: this.#getTotalProgress(), detail, log, steps: [...this.#list] }
   }
 
   /** Returns the total progress of parallel steps, or the latest progress of sequential steps. */
-  #sum(): StepStatus['progress'] {
+  #getTotalProgress(): StepStatus['progress'] {
     const counts = [...this.#progress.values()].filter((each) => each !== null)
     if (!this.#steps.some(({ needs }) => needs !== undefined))
       return [...this.#progress.values()].at(-1) ?? null
@@ -349,20 +355,20 @@ class StepTracker {
     return { done: sum('done'), total: sum('total') }
   }
 
-  #isSettled(index: number): boolean {
+  #canDependentsStart(index: number): boolean {
     const state = this.#list[index]?.state
     if (state === 'running') return this.#accepted.has(index)
     return state === 'done' || state === 'skipped' || (state === 'failed' && !this.#blocked.has(index))
   }
 
   /** Whether each dependency of the step has either finished or will never start. */
-  #isOver(index: number, isEnding: boolean): boolean {
+  #areDependenciesFinished(index: number, isEnding: boolean): boolean {
     return (this.#needs[index] ?? []).every((each) => {
       const state = this.#list[each]?.state
       if (state === 'running') return false
       if (state !== 'waiting') return true
       const isSkipped = this.step(each).always !== true && (isEnding || this.#blocked.has(each))
-      return isSkipped && this.#isOver(each, isEnding)
+      return isSkipped && this.#areDependenciesFinished(each, isEnding)
     })
   }
 }
@@ -452,13 +458,13 @@ const persistentFailureError = (error: AppError): AppError =>
 export async function* watch(
   tools: StepTools,
   signal: AbortSignal,
-  follower: Follower,
-): AsyncGenerator<StepProgress, FollowStatus | null> {
+  follower: ProgressPoller,
+): AsyncGenerator<StepProgress, PollStatus | null> {
   const deps = {
     engine: (each: AbortSignal) => tools.engine(each),
     nodes: () => tools.state().nodes,
   }
-  for await (const status of runFollower(follower, deps, signal)) {
+  for await (const status of runPoller(follower, deps, signal)) {
     const { state, detail, progress, log, isUnreachable = false } = status
     // `runStep` logs the final result, so omit that line here to avoid a duplicate.
     const lines = state === 'running' ? log : log.filter((line) => !line.endsWith(detail))

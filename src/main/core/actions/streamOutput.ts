@@ -14,12 +14,12 @@ export async function* streamOutput<T>(
   work: (onLine: (line: string) => void) => Promise<T>,
 ): AsyncGenerator<StepProgress, T> {
   let buffered: string[] = []
-  const ended = new AbortController()
-  const working = work((line) => {
+  const finished = new AbortController()
+  const result = work((line) => {
     const text = sanitizeLine(line)
     if (text !== '') buffered.push(text)
-  }).finally(() => ended.abort())
-  working.catch(() => {})
+  }).finally(() => finished.abort())
+  result.catch(() => {})
   const flush = (): StepProgress | null => {
     const log = buffered.slice(-MAX_BATCH_LINES)
     const omitted = buffered.length - log.length
@@ -28,12 +28,12 @@ export async function* streamOutput<T>(
     if (detail === undefined) return null
     return { detail: detail.slice(0, 200), log: omitted > 0 ? [`… ${omitted} lines omitted …`, ...log] : log }
   }
-  while (!ended.signal.aborted) {
-    await pause(FLUSH_INTERVAL_MS, ended.signal)
+  while (!finished.signal.aborted) {
+    await pause(FLUSH_INTERVAL_MS, finished.signal)
     const progress = flush()
     if (progress !== null) yield progress
   }
-  return await working
+  return await result
 }
 
 /** Splits streamed text into lines. As on a terminal, `\r` also starts a line. */

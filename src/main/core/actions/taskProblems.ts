@@ -6,8 +6,8 @@ import type { Task } from '../../../shared/model/task.ts'
 import { describeTaskFailure } from '../state/health/taskFailure.ts'
 import { findUnresolvedFailures } from '../state/health/serviceReason.ts'
 import { describeSchedulingError } from '../state/health/schedulingError.ts'
-import { formatList } from './consequence.ts'
-import type { Nodes } from './follower.ts'
+import { formatList } from './previewText.ts'
+import type { Nodes } from './progressPoller.ts'
 
 export interface ProblemContext {
   readonly service: Pick<Service, 'constraints' | 'ports'>
@@ -36,14 +36,14 @@ export function explainTaskFailure(
   return withDockerMessage(describeTaskFailure(task, { node, ports: service.ports }), task.error ?? '')
 }
 
-type Placed = Pick<Task, 'nodeId'>
+type TaskPlacement = Pick<Task, 'nodeId'>
 
-const hostnames = (tasks: readonly Placed[], nodes: ProblemContext['nodes']): string[] => [
+const hostnames = (tasks: readonly TaskPlacement[], nodes: ProblemContext['nodes']): string[] => [
   ...new Set(tasks.flatMap(({ nodeId }) => nodes.get(nodeId ?? '')?.hostname ?? [])),
 ]
 
 /** Returns a suffix such as ` on node1 and node2`, or an empty string if no node is known. */
-export function onNodes(tasks: readonly Placed[], nodes: ProblemContext['nodes']): string {
+export function onNodes(tasks: readonly TaskPlacement[], nodes: ProblemContext['nodes']): string {
   const names = hostnames(tasks, nodes)
   return names.length === 0 ? '' : ` on ${formatList(names)}`
 }
@@ -52,13 +52,13 @@ export function onNodes(tasks: readonly Placed[], nodes: ProblemContext['nodes']
  * Returns a message such as `node3 is down` if any of these tasks is on a node that is down. Otherwise
  * returns null.
  */
-export function describeDownNodes(tasks: readonly Placed[], nodes: Nodes): string | null {
-  const lost = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state === 'down')
-  const names = hostnames(lost, nodes)
+export function describeDownNodes(tasks: readonly TaskPlacement[], nodes: Nodes): string | null {
+  const tasksOnDownNodes = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state === 'down')
+  const names = hostnames(tasksOnDownNodes, nodes)
   return names.length === 0 ? null : `${formatList(names)} ${names.length === 1 ? 'is' : 'are'} down`
 }
 
-function withDockerMessage(plain: string, engine: string): string {
-  const clause = plain.charAt(0).toLowerCase() + plain.slice(1)
-  return engine === '' ? clause : `${clause} (engine: ${engine})`
+function withDockerMessage(reason: string, dockerMessage: string): string {
+  const clause = reason.charAt(0).toLowerCase() + reason.slice(1)
+  return dockerMessage === '' ? clause : `${clause} (engine: ${dockerMessage})`
 }

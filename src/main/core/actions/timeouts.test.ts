@@ -4,14 +4,14 @@ import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import { getDrainStatus } from './watchDrain.ts'
 import { getRemovalStatus } from './watchRemoval.ts'
-import type { FollowStatus } from './follower.ts'
+import type { PollStatus } from './progressPoller.ts'
 import { retryRequest, runToEnd, watch } from './steps.ts'
 
 const MINUTE_MS = 60_000
 const signal = new AbortController().signal
 const tools = { engine: async () => engineAt('unused'), state: () => sampleState({}) }
 const lost = new AppError('link.lost', 'The connection is lost.')
-const waiting: FollowStatus = { state: 'running', progress: null, detail: 'Waiting for node3', log: [] }
+const waiting: PollStatus = { state: 'running', progress: null, detail: 'Waiting for node3', log: [] }
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }))
 afterEach(() => void vi.useRealTimers())
@@ -31,11 +31,11 @@ async function timeOut(work: (poll: () => number) => AsyncGenerator<unknown, unk
   await vi.runAllTimersAsync()
   return { error: await result, minute }
 }
-const follow = (getStatus: (minute: number) => FollowStatus) =>
+const follow = (getStatus: (minute: number) => PollStatus) =>
   timeOut((poll) => watch(tools, signal, { resume: () => {}, poll: async () => getStatus(poll()) }))
 const timeout = (text: string) => ({ code: 'timeout', message: expect.stringContaining(text) })
 
-const drain = (jobs: string[]): FollowStatus =>
+const drain = (jobs: string[]): PollStatus =>
   getDrainStatus(
     { name: 'node3', availability: 'drain', down: false, tasks: [{ id: 'a', phase: 'running' }], jobs },
     new Set(),

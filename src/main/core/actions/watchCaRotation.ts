@@ -1,14 +1,14 @@
 // Polls a root CA rotation until every node has a certificate from the new CA.
 import { isRenewed, readCaRotation, type CaRotation } from '../state/caRotation.ts'
-import { formatList } from './consequence.ts'
-import type { Follower, FollowStatus } from './follower.ts'
+import { formatList } from './previewText.ts'
+import type { ProgressPoller, PollStatus } from './progressPoller.ts'
 
 /**
  * Polls GET /swarm and GET /nodes.
  * @param round the value of the CAConfig.ForceRotate counter, which identifies this rotation
  * @param issuerBefore the certificate issuer before the rotation
  */
-export function watchCaRotation(round: number, issuerBefore: string): Follower {
+export function watchCaRotation(round: number, issuerBefore: string): ProgressPoller {
   let lastBlocker = ''
   return {
     resume: () => {},
@@ -24,7 +24,7 @@ export function watchCaRotation(round: number, issuerBefore: string): Follower {
 
 const BLOCKED_PREFIX = 'Waiting for '
 
-export function getCaRotationStatus(rotation: CaRotation, round: number, issuerBefore: string): FollowStatus {
+export function getCaRotationStatus(rotation: CaRotation, round: number, issuerBefore: string): PollStatus {
   const total = rotation.nodes.length
   if (rotation.round !== round) {
     return finalStatus('superseded', { done: 0, total }, 'Someone started another rotation')
@@ -55,6 +55,6 @@ export function getCaRotationStatus(rotation: CaRotation, round: number, issuerB
 
 const finalStatus = (
   state: 'converged' | 'superseded',
-  progress: FollowStatus['progress'],
+  progress: PollStatus['progress'],
   detail: string,
-): FollowStatus => ({ state, progress, detail, log: [detail] })
+): PollStatus => ({ state, progress, detail, log: [detail] })

@@ -2,13 +2,13 @@
 import type { Availability } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { formatList } from './consequence.ts'
+import { formatList } from './previewText.ts'
 import { JOB_TIMEOUT_MS, TASK_STOP_TIMEOUT_MS } from './timeouts.ts'
 import { getNode } from '../state/read/nodes.ts'
 import { listRawServices } from '../state/read/rawServices.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import { readTasks } from './readTasks.ts'
-import type { Follower, FollowStatus } from './follower.ts'
+import type { ProgressPoller, PollStatus } from './progressPoller.ts'
 
 interface DrainSnapshot {
   readonly name: string
@@ -20,7 +20,7 @@ interface DrainSnapshot {
 }
 
 /** Polls the node and its tasks. If a job is running on the node, its name is looked up once for the status. */
-export function watchDrain(nodeId: string): Follower {
+export function watchDrain(nodeId: string): ProgressPoller {
   const seen = new Set<string>()
   const jobNames = new Map<string, string>()
   return {
@@ -62,7 +62,7 @@ async function findActiveJobNames(
 export function getDrainStatus(
   { name, availability, down, tasks, jobs }: DrainSnapshot,
   seen: Set<string>,
-): FollowStatus {
+): PollStatus {
   const remaining = tasks.filter(
     ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'stopping',
   )

@@ -10,7 +10,7 @@ import { openLog } from '../logs/openLog.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from './timeouts.ts'
 import type { ServiceSnapshot } from './serviceConvergence.ts'
-import { StallTimer, type FollowStatus } from './follower.ts'
+import { StallTimer, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 
 /** If Docker does not replace a failed task within this time, the job counts as failed. */
@@ -43,7 +43,7 @@ export class JobRun {
     this.#abandonedSince = null
   }
 
-  check(snapshot: JobSnapshot): FollowStatus {
+  check(snapshot: JobSnapshot): PollStatus {
     const { service, tasks, nodes, nowMs } = snapshot
     const run = [snapshot.iteration, snapshot.spec]
     this.#run ??= run
@@ -52,11 +52,7 @@ export class JobRun {
     const total = countRuns(snapshot)
     const progress = { done: Math.min(done.size, total), total }
     const log: string[] = []
-    const end = (
-      state: FollowStatus['state'],
-      detail: string,
-      exitCode: number | null = null,
-    ): FollowStatus => ({
+    const end = (state: PollStatus['state'], detail: string, exitCode: number | null = null): PollStatus => ({
       state,
       progress,
       detail,
@@ -75,15 +71,15 @@ export class JobRun {
     const { mode } = service
     if (mode.kind === 'replicated-job' && total === 0) return end('converged', 'The job has no task to run')
     // During an update, Docker creates a global service's tasks one by one, so the total is not final yet.
-    const isGrowing = mode.kind === 'global' && service.update.state === 'updating'
-    if (total > 0 && done.size >= total && !isGrowing) return end('converged', 'The job is done', 0)
+    const mayGetMoreTasks = mode.kind === 'global' && service.update.state === 'updating'
+    if (total > 0 && done.size >= total && !mayGetMoreTasks) return end('converged', 'The job is done', 0)
 
     const reachable = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state !== 'down')
     const running = reachable.filter(({ phase }) => phase === 'running')
     const hasOpenTask = reachable.some(({ phase }) => ['running', 'starting', 'pending'].includes(phase))
     const failures = [...this.#failed.values()].filter((task) => !done.has(getSlotKey(task)))
     const last = failures.at(-1)
-    this.#abandonedSince = hasOpenTask || isGrowing ? null : (this.#abandonedSince ?? nowMs)
+    this.#abandonedSince = hasOpenTask || mayGetMoreTasks ? null : (this.#abandonedSince ?? nowMs)
     if (last !== undefined) {
       const attempts = failures.filter((task) => getSlotKey(task) === getSlotKey(last)).length
       const failure = `The job failed${attempts > 1 ? ` ${attempts} times, most recently` : ''}${describeExit(last, snapshot)}`
@@ -168,15 +164,15 @@ export async function readJobOutput(
   hasFailed: boolean,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const chosen = tasks
+  const outputTasks = tasks
     .filter(({ phase, containerId }) => containerId !== null && phase === (hasFailed ? 'failed' : 'complete'))
     .toSorted((a, b) => a.since.localeCompare(b.since))
     .slice(hasFailed ? -1 : -MAX_OUTPUT_TASKS)
-  const tail = Math.floor(MAX_OUTPUT_LINES / chosen.length)
+  const tail = Math.floor(MAX_OUTPUT_LINES / outputTasks.length)
   const outputs = await Promise.all(
-    chosen.map(async (task) => {
+    outputTasks.map(async (task) => {
       const lines = await readTaskOutput(engine, task, tail, signal)
-      return chosen.length === 1 ? lines : lines.map((line) => `${task.name} | ${line}`)
+      return outputTasks.length === 1 ? lines : lines.map((line) => `${task.name} | ${line}`)
     }),
   )
   return outputs.flat()

@@ -2,11 +2,11 @@
 import type { Task } from '../../../shared/model/task.ts'
 import { TASK_STOP_TIMEOUT_MS } from './timeouts.ts'
 import { readTasks } from './readTasks.ts'
-import type { Follower, FollowStatus } from './follower.ts'
+import type { ProgressPoller, PollStatus } from './progressPoller.ts'
 import { onNodes } from './taskProblems.ts'
 
 /** Filters GET /tasks by name prefix, because Docker cannot filter by a service that no longer exists. */
-export function watchRemoval(serviceId: string, name: string): Follower {
+export function watchRemoval(serviceId: string, name: string): ProgressPoller {
   let total = 0
   return {
     resume: () => {},
@@ -40,7 +40,7 @@ export function getRemovalStatus(
   total: number,
   unreachable: number,
   location = '',
-): FollowStatus {
+): PollStatus {
   const progress = { done: total - remaining, total }
   if (remaining > 0) {
     const detail = remaining === 1 ? '1 task is still stopping' : `${remaining} tasks are still stopping`

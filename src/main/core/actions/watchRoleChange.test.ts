@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { watchRoleChange } from './watchRoleChange.ts'
-import type { FollowStatus } from './follower.ts'
+import type { PollStatus } from './progressPoller.ts'
 
 const never = new AbortController().signal
 let fake: FakeEngine | undefined
@@ -27,7 +27,7 @@ async function followPromotion() {
   }))
   fake = engine
   const follower = watchRoleChange('id2', 'manager', false)
-  const after = (seconds: number): Promise<FollowStatus> => {
+  const after = (seconds: number): Promise<PollStatus> => {
     vi.setSystemTime(Date.now() + seconds * 1000)
     return follower.poll(engine.engine, new Map(), never)
   }

@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { getNode } from '../state/read/nodes.ts'
-import type { Follower, FollowStatus } from './follower.ts'
+import type { ProgressPoller, PollStatus } from './progressPoller.ts'
 
 type Role = SwarmNode['role']
 
@@ -17,7 +17,7 @@ const PROMOTION_STUCK_AFTER_MS = 120_000
  * trying to promote the node.
  * @param connected whether Swarmdeck is connected through this node
  */
-export function watchRoleChange(nodeId: string, role: Role, connected: boolean): Follower {
+export function watchRoleChange(nodeId: string, role: Role, isConnectedNode: boolean): ProgressPoller {
   let name = nodeId
   let readySince: number | null = null
   let isLogged = false
@@ -29,7 +29,7 @@ export function watchRoleChange(nodeId: string, role: Role, connected: boolean):
         name = node.hostname
         // A demoted node still responds to manager requests for a moment. Tell the user now to connect to
         // another manager, because later requests will fail.
-        if (connected && role === 'worker' && node.role === 'worker' && node.manager === null) {
+        if (isConnectedNode && role === 'worker' && node.role === 'worker' && node.manager === null) {
           return finalStatus('converged', describeSelfDemotion(name))
         }
         const status = getRoleStatus(node, role)
@@ -45,7 +45,7 @@ export function watchRoleChange(nodeId: string, role: Role, connected: boolean):
         if (error.code === 'engine.notFound')
           return finalStatus('superseded', `Someone removed ${name} during the role change`)
         // Only managers can inspect nodes, so this error confirms that the connected node is now a worker.
-        if (connected && role === 'worker' && error.code === 'swarm.notManager') {
+        if (isConnectedNode && role === 'worker' && error.code === 'swarm.notManager') {
           return finalStatus('converged', describeSelfDemotion(name))
         }
         throw error
@@ -57,7 +57,7 @@ export function watchRoleChange(nodeId: string, role: Role, connected: boolean):
 function getRoleStatus(
   { hostname, role, state, manager }: Pick<SwarmNode, 'hostname' | 'role' | 'state' | 'manager'>,
   desired: Role,
-): FollowStatus {
+): PollStatus {
   if (role !== desired) {
     return finalStatus('superseded', `Someone made ${hostname} a ${role} in the meantime`)
   }
@@ -86,22 +86,22 @@ function getRoleStatus(
 function describeBlockedPromotion({ hostname, state, manager }: SwarmNode): string {
   const symptom =
     state === 'ready' ? 'is not responding as a manager:' : `is ${state}: unless it is powered off,`
-  const remedy =
+  const advice =
     manager === null
       ? `and ${hostname} will become a manager automatically. It cannot be demoted until then`
       : `or demote ${hostname} again`
-  return `${hostname} ${symptom} the managers probably cannot reach its port 2377/tcp. Open that port, ${remedy}`
+  return `${hostname} ${symptom} the managers probably cannot reach its port 2377/tcp. Open that port, ${advice}`
 }
 
 const describeSelfDemotion = (name: string): string =>
   `${name} is now a worker; connect to another manager to manage the swarm`
-const runningStatus = (detail: string): FollowStatus => ({
+const runningStatus = (detail: string): PollStatus => ({
   state: 'running',
   progress: null,
   detail,
   log: [],
 })
-const finalStatus = (state: 'converged' | 'superseded', detail: string): FollowStatus => ({
+const finalStatus = (state: 'converged' | 'superseded', detail: string): PollStatus => ({
   state,
   progress: null,
   detail,

@@ -11,7 +11,7 @@ import { listRawServices } from '../state/read/rawServices.ts'
 import { JobRun, readJobOutput } from './watchJobRun.ts'
 import { readTasks } from './readTasks.ts'
 import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.ts'
-import type { Follower, Nodes } from './follower.ts'
+import type { ProgressPoller, Nodes } from './progressPoller.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** Docker's default for UpdateConfig.Monitor. */
@@ -33,7 +33,7 @@ type ServiceReader = (
   signal: AbortSignal,
 ) => Promise<ServiceWithTasks | undefined>
 
-interface FollowOptions {
+interface WatchOptions {
   readonly read?: ServiceReader
   /** If true, treat the service as a job, regardless of its mode. */
   readonly asJob?: boolean
@@ -45,8 +45,8 @@ interface FollowOptions {
 export function watchServiceUpdate(
   serviceId: string,
   rollback: boolean,
-  { read = readSingleService, asJob = false, skipJob = false }: FollowOptions = {},
-): Follower {
+  { read = readSingleService, asJob = false, skipJob = false }: WatchOptions = {},
+): ProgressPoller {
   const convergence = new ServiceConvergence(rollback)
   const job = new JobRun()
   // `ServiceConvergence` and `JobRun` enforce their own timeouts, so disable the generic timeout.
@@ -62,14 +62,14 @@ export function watchServiceUpdate(
         const detail = 'Someone removed the service in the meantime'
         return { state: 'superseded', progress: null, detail, log: [detail] }
       }
-      const { raw, ...seen } = reading
-      const snapshot = { ...seen, spec: raw.Spec, nodes, nowMs: Date.now() }
-      if (asJob || startsRun(seen.service)) {
+      const { raw, ...serviceState } = reading
+      const snapshot = { ...serviceState, spec: raw.Spec, nodes, nowMs: Date.now() }
+      if (asJob || startsRun(serviceState.service)) {
         if (skipJob)
           return { state: 'converged', progress: null, detail: 'The job is running again', log: [] }
         const run = job.check({ ...snapshot, iteration: iterationOf(raw['JobStatus']) })
         if (run.state !== 'converged' && run.state !== 'failed') return { ...run, timeoutMs }
-        const output = await readJobOutput(engine, seen.tasks, run.state === 'failed', signal)
+        const output = await readJobOutput(engine, serviceState.tasks, run.state === 'failed', signal)
         return { ...run, log: [...run.log, ...output] }
       }
       const policy = raw.Spec.UpdateConfig
@@ -120,14 +120,14 @@ export function createBatchReader(): ServiceReader {
         await pause(Math.max(0, requestedAt + BATCH_INTERVAL_MS - Date.now()), signal)
         next = null
         requestedAt = Date.now()
-        const limit = AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)])
+        const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)])
         const readAll = async (): Promise<ReadonlyMap<string, ServiceWithTasks>> => {
-          const found = await listRawServices(engine, [...ids], limit)
+          const found = await listRawServices(engine, [...ids], timeoutSignal)
           return withTasks(
             engine,
             found.map((each) => rawService.parse(each)),
             nodes,
-            limit,
+            timeoutSignal,
           )
         }
         // Docker rejects the whole task query if one service was removed after the services were listed. Retry
@@ -168,14 +168,14 @@ async function withTasks(
     ids.length === 0 ? [] : readTasks(engine, { service: ids, ...filters }, names, signal, isCurrentRun)
   const rolledBackIds = [...services.values()].filter(isPausedOrRolledBack).map(({ id }) => id)
   const tasks = await read([...services.keys()], { '_up-to-date': ['true'] })
-  const tried = await read(rolledBackIds, {})
+  const allTasks = await read(rolledBackIds, {})
   return new Map(
     found.flatMap((raw) => {
       const service = services.get(raw.ID)
       const forService = (all: readonly Task[]): Task[] => all.filter(({ serviceId }) => serviceId === raw.ID)
       return service === undefined
         ? []
-        : [[raw.ID, { raw, service, tasks: forService(tasks), tried: forService(tried) }]]
+        : [[raw.ID, { raw, service, tasks: forService(tasks), tried: forService(allTasks) }]]
     }),
   )
 }

@@ -58,8 +58,8 @@ function start(): Worker {
 
 /** The worker keeps the process alive only while a request is pending. */
 async function sendRequest(worker: Worker, request: LoadRequest): Promise<LoadResult> {
-  const settled = new AbortController()
-  const { signal } = settled
+  const listenerCleanup = new AbortController()
+  const { signal } = listenerCleanup
   const exited = once(worker, 'exit', { signal }).then(() => {
     throw new Error('The worker that loads stack files exited unexpectedly.')
   })
@@ -70,7 +70,7 @@ async function sendRequest(worker: Worker, request: LoadRequest): Promise<LoadRe
     // `exited` rejects if the worker throws or exits before it responds.
     return await Promise.race([response, exited])
   } finally {
-    settled.abort()
+    listenerCleanup.abort()
     exited.catch(() => {})
     worker.unref()
   }

@@ -8,7 +8,7 @@ import { fileObjectsOf, networksOf, volumesOf } from './load/topLevelObjects.ts'
 import type { Path, Problems } from './load/problems.ts'
 import { ValueReader } from './load/valueReader.ts'
 import { serviceOf } from './load/serviceFields.ts'
-import { at, entriesOf, type MapTree, type Span, type Tree } from './load/tree.ts'
+import { at, entriesOf, type MapTree, type Span, type Tree } from './load/yamlTree.ts'
 import { normalizeVersion, versionOf } from './load/version.ts'
 import { convertProblems } from './stackRequests.ts'
 import { warnAboutDaemonRejections } from './validate/daemonChecks.ts'
@@ -127,8 +127,8 @@ function checkSameVersion(versions: readonly string[], { trees, problems }: Load
  * exists.
  */
 function nearestSpanTo(trees: readonly MapTree[], path: Path): Span | null {
-  const known = path.findLastIndex((_, index) => spanAt(trees, path.slice(0, index + 1)) !== null)
-  return spanAt(trees, path.slice(0, known + 1))
+  const deepestIndex = path.findLastIndex((_, index) => spanAt(trees, path.slice(0, index + 1)) !== null)
+  return spanAt(trees, path.slice(0, deepestIndex + 1))
 }
 
 /** Returns the position of `path` in the last file that contains it. */

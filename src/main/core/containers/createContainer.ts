@@ -29,7 +29,9 @@ export async function createContainer(
   const query: Record<string, string> = name === undefined ? {} : { name }
   const request = { method: 'POST', path: '/containers/create', query, body, about } as const
   const create = async (): Promise<string> => {
-    const response = await finishRequest(signal, (limit) => engineRequest(engine, request, limit))
+    const response = await finishRequest(signal, (requestSignal) =>
+      engineRequest(engine, request, requestSignal),
+    )
     return parseRecord(createResponseSchema, response, about).Id
   }
   try {

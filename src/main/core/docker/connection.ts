@@ -38,11 +38,11 @@ export class EngineConnection {
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
   #attempts = 0
-  #retry: NodeJS.Timeout | null = null
-  #lastLiveAt: string | null = null
+  #retryTimer: NodeJS.Timeout | null = null
+  #lastSeenAt: string | null = null
   readonly #connectedBefore: boolean
   #lastError: AppError | null = null
-  #answer: ((answers: readonly string[] | null) => void) | null = null
+  #resolvePrompt: ((answers: readonly string[] | null) => void) | null = null
   #closed = false
 
   constructor(options: {
@@ -87,7 +87,7 @@ export class EngineConnection {
   /** Closes the connection, stops retrying and returns to `idle`. */
   async disconnect(): Promise<void> {
     this.#stop()
-    this.#lastLiveAt = null
+    this.#lastSeenAt = null
     this.#lastError = null
     this.#attempts = 0
     if (this.#state.state !== 'idle') this.#setState({ state: 'idle' })
@@ -117,7 +117,7 @@ export class EngineConnection {
    * nothing if `askId` belongs to an earlier prompt.
    */
   answer(askId: string, answers: readonly string[] | null): void {
-    if (this.#state.state === 'asking' && this.#state.askId === askId) this.#answer?.(answers)
+    if (this.#state.state === 'asking' && this.#state.askId === askId) this.#resolvePrompt?.(answers)
   }
 
   /** Closes the connection permanently. */
@@ -135,7 +135,7 @@ export class EngineConnection {
   #resume(): void {
     const startedAt = this.#attempt === null ? null : this.#attemptStartedAt
     const isStale = startedAt !== null && Date.now() - startedAt > STALE_ATTEMPT_MS
-    if (!isStale && this.#retry === null) return
+    if (!isStale && this.#retryTimer === null) return
     this.#stop()
     this.retryNow()
   }
@@ -149,7 +149,7 @@ export class EngineConnection {
       const link = await openLink(this.#endpoint, this.#secrets, this.#deps, {
         signal: attempt.signal,
         onStep: (step) => attempt.signal.aborted || this.#reportStep(step),
-        ask: (question) => this.#ask(question, attempt.signal),
+        ask: (question) => this.#promptUser(question, attempt.signal),
       })
       if (attempt.signal.aborted) link.close()
       else this.#handleConnected(link)
@@ -176,7 +176,7 @@ export class EngineConnection {
     const { certificateUntil } = link
     const certificate = certificateUntil === null ? {} : { certificateUntil }
     const since = now()
-    const show = (latencyMs: number | null): void =>
+    const reportConnected = (latencyMs: number | null): void =>
       this.#setState({
         state: 'connected',
         since,
@@ -186,27 +186,31 @@ export class EngineConnection {
         apiVersion,
         ...certificate,
       })
-    const lost = (error: AppError): void => {
+    const handleLost = (error: AppError): void => {
       if (this.#link === link) this.#handleLost(error)
     }
-    link.onLost(lost)
+    link.onLost(handleLost)
     let averageMs: number | null = null
     const stop = startHeartbeat(
       link,
       (latencyMs) => {
-        this.#lastLiveAt = now()
-        const shown = this.#state.state === 'connected' ? this.#state.latencyMs : null
+        this.#lastSeenAt = now()
+        const reportedLatencyMs = this.#state.state === 'connected' ? this.#state.latencyMs : null
         averageMs = averageMs === null ? latencyMs : averageMs + (latencyMs - averageMs) / 4
         const rounded = Math.round(averageMs * 10) / 10
         // Ignore small fluctuations in latency.
-        if (shown === null || Math.abs(rounded - shown) > Math.max(1, shown / 4)) show(rounded)
+        if (
+          reportedLatencyMs === null ||
+          Math.abs(rounded - reportedLatencyMs) > Math.max(1, reportedLatencyMs / 4)
+        )
+          reportConnected(rounded)
       },
-      lost,
+      handleLost,
       { onResume: this.#deps.onResume },
     )
     this.#stopHeartbeat = stop
-    this.#lastLiveAt = since
-    show(null)
+    this.#lastSeenAt = since
+    reportConnected(null)
   }
 
   #handleLost(error: AppError): void {
@@ -221,12 +225,12 @@ export class EngineConnection {
     this.#lastError = error
     if (this.#attempts > 0)
       this.#deps.log('info', 'could not connect', { to: addressOf(this.#endpoint), code: error.code })
-    const lastLiveAt = this.#lastLiveAt
+    const lastLiveAt = this.#lastSeenAt
     // Do not repeat an unanswered prompt automatically: each attempt may send a 2FA request to a phone.
     const isUnanswered = this.#state.state === 'asking'
     const retry = !isUnanswered && isWorthRetrying(error, this.#connectedBefore || lastLiveAt !== null)
     const delay = backoffMs(Math.max(1, this.#attempts))
-    if (retry) this.#retry = setTimeout(() => this.retryNow(), delay)
+    if (retry) this.#retryTimer = setTimeout(() => this.retryNow(), delay)
     const nextTryAt = retry ? new Date(Date.now() + delay).toISOString() : null
     if (retry && lastLiveAt !== null) this.#setReconnecting(nextTryAt, lastLiveAt, error)
     else
@@ -242,8 +246,8 @@ export class EngineConnection {
   #reportStep(step: string): void {
     // The state stays `reconnecting` during retries after a lost connection. Any other attempt changes it to
     // `connecting`, which makes callers of `ready` wait for the result.
-    if (this.#state.state === 'reconnecting' && this.#lastLiveAt !== null && this.#lastError)
-      this.#setReconnecting(null, this.#lastLiveAt, this.#lastError)
+    if (this.#state.state === 'reconnecting' && this.#lastSeenAt !== null && this.#lastError)
+      this.#setReconnecting(null, this.#lastSeenAt, this.#lastError)
     else this.#setState({ state: 'connecting', since: this.#since('connecting'), step })
   }
 
@@ -253,18 +257,18 @@ export class EngineConnection {
     this.#setState({ state: 'reconnecting', since, lastLiveAt, attempt, nextTryAt, error: error.toData() })
   }
 
-  #ask(question: AuthPrompt, signal: AbortSignal): Promise<readonly string[] | null> {
+  #promptUser(question: AuthPrompt, signal: AbortSignal): Promise<readonly string[] | null> {
     this.#attemptStartedAt = null
     return new Promise((resolve) => {
       const finish = (answers: readonly string[] | null): void => {
-        signal.removeEventListener('abort', giveUp)
-        this.#answer = null
+        signal.removeEventListener('abort', cancelPrompt)
+        this.#resolvePrompt = null
         if (!signal.aborted) this.#reportStep('Verifying your login')
         resolve(answers)
       }
-      const giveUp = (): void => finish(null)
-      signal.addEventListener('abort', giveUp, { once: true })
-      this.#answer = finish
+      const cancelPrompt = (): void => finish(null)
+      signal.addEventListener('abort', cancelPrompt, { once: true })
+      this.#resolvePrompt = finish
       this.#setState({
         state: 'asking',
         since: now(),
@@ -299,8 +303,8 @@ export class EngineConnection {
   }
 
   #clearRetry(): void {
-    if (this.#retry) clearTimeout(this.#retry)
-    this.#retry = null
+    if (this.#retryTimer) clearTimeout(this.#retryTimer)
+    this.#retryTimer = null
   }
 
   /**

@@ -25,9 +25,9 @@ export async function runAttempt<T>(
   work: (attempt: Attempt) => Promise<T>,
 ): Promise<T> {
   let step = firstStep
-  const stopped = new AbortController()
+  const timeoutController = new AbortController()
   const clock = startPausableTimer(ATTEMPT_TIMEOUT_MS, () => {
-    stopped.abort(
+    timeoutController.abort(
       new AppError(
         'timeout',
         `The connection timed out after ${ATTEMPT_TIMEOUT_MS / 1000} s while ${lowerFirst(step)}.`,
@@ -36,7 +36,7 @@ export async function runAttempt<T>(
   })
   const { ask } = options
   const attempt: Attempt = {
-    signal: AbortSignal.any([options.signal, stopped.signal]),
+    signal: AbortSignal.any([options.signal, timeoutController.signal]),
     tcpTimeoutMs: TCP_TIMEOUT_MS,
     onStep: (next) => {
       step = next

@@ -12,7 +12,7 @@ import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { configuredOptions, listNamedHosts, getOsUsername } from '../ssh/sshConfig.ts'
 
 type DiscoveryDeps = Pick<TransportDeps, 'homeDir' | 'env' | 'platform'>
-type SavedAs = (endpoint: Endpoint) => string | null
+type FindSavedConnection = (endpoint: Endpoint) => string | null
 
 /**
  * Lists existing local sockets first, then DOCKER_HOST, contexts and SSH hosts. Opens no connections.
@@ -20,7 +20,7 @@ type SavedAs = (endpoint: Endpoint) => string | null
  */
 export async function discoverEndpoints(
   deps: DiscoveryDeps,
-  savedAs: SavedAs,
+  savedAs: FindSavedConnection,
 ): Promise<DiscoveredEndpoint[]> {
   const [local, environment, contexts, hosts] = await Promise.all([
     findLocalEngines(deps, savedAs),
@@ -39,7 +39,10 @@ export async function discoverEndpoints(
   })
 }
 
-async function findLocalEngines(deps: DiscoveryDeps, savedAs: SavedAs): Promise<DiscoveredEndpoint[]> {
+async function findLocalEngines(
+  deps: DiscoveryDeps,
+  savedAs: FindSavedConnection,
+): Promise<DiscoveredEndpoint[]> {
   const runtime =
     deps.env['XDG_RUNTIME_DIR'] ??
     (deps.platform === 'linux' ? `/run/user/${process.getuid?.() ?? ''}` : null)
@@ -68,7 +71,10 @@ async function findLocalEngines(deps: DiscoveryDeps, savedAs: SavedAs): Promise<
  * Lists the hosts in the SSH config, except Git servers. Each endpoint stores the host's alias, but displays
  * the resolved address.
  */
-async function findSshHosts(deps: DiscoveryDeps, savedAs: SavedAs): Promise<DiscoveredEndpoint[]> {
+async function findSshHosts(
+  deps: DiscoveryDeps,
+  savedAs: FindSavedConnection,
+): Promise<DiscoveredEndpoint[]> {
   const endpoints: DiscoveredEndpoint[] = []
   for (const { alias, options } of await listNamedHosts(deps)) {
     const hop = await resolveHop(alias, deps)
@@ -76,15 +82,15 @@ async function findSshHosts(deps: DiscoveryDeps, savedAs: SavedAs): Promise<Disc
     const [jump = 'none'] = options.get('proxyjump') ?? []
     const jumps =
       jump.toLowerCase() === 'none' ? [] : jump.split(',').map((each) => resolveHop(each.trim(), deps))
-    const found = endpointSchema.safeParse({ kind: 'ssh', host: alias, user: hop.user })
-    const shown = endpointSchema.safeParse({ kind: 'ssh', ...hop, jump: await Promise.all(jumps) })
-    if (!found.success) continue
-    const { data } = shown.success ? shown : found
+    const byAlias = endpointSchema.safeParse({ kind: 'ssh', host: alias, user: hop.user })
+    const byAddress = endpointSchema.safeParse({ kind: 'ssh', ...hop, jump: await Promise.all(jumps) })
+    if (!byAlias.success) continue
+    const { data } = byAddress.success ? byAddress : byAlias
     endpoints.push({
-      ...toDiscovered('sshConfig', alias, found.data, savedAs),
+      ...toDiscovered('sshConfig', alias, byAlias.data, savedAs),
       address: addressOf(data),
       // Also match by address, because earlier releases saved the address instead of the alias.
-      savedAs: savedAs(found.data) ?? savedAs(data),
+      savedAs: savedAs(byAlias.data) ?? savedAs(data),
     })
   }
   return endpoints
@@ -108,7 +114,7 @@ const toDiscovered = (
   source: DiscoveredEndpoint['source'],
   name: string,
   endpoint: Endpoint,
-  savedAs: SavedAs,
+  savedAs: FindSavedConnection,
 ): DiscoveredEndpoint => ({
   source,
   name,

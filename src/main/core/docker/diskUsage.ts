@@ -9,12 +9,12 @@ import { retry } from '../jobs/waitUntil.ts'
 
 export type DiskUsageType = 'image' | 'container' | 'volume' | 'build-cache'
 
-const group = z.object({ Items: list(z.unknown()), TotalSize: numberOrZero }).nullish()
-const record = z.object({
-  ImageUsage: group,
-  ContainerUsage: group,
-  VolumeUsage: group,
-  BuildCacheUsage: group,
+const usageGroupSchema = z.object({ Items: list(z.unknown()), TotalSize: numberOrZero }).nullish()
+const diskUsageSchema = z.object({
+  ImageUsage: usageGroupSchema,
+  ContainerUsage: usageGroupSchema,
+  VolumeUsage: usageGroupSchema,
+  BuildCacheUsage: usageGroupSchema,
   // Docker API versions before 1.52 use the following fields instead.
   LayersSize: numberOrZero,
   Images: list(z.unknown()),
@@ -74,11 +74,11 @@ export function readDiskUsage(
 
 /** Retries while Docker is busy with another scan, including one started by another client. */
 async function scanWithRetry(engine: Engine, types: readonly DiskUsageType[]): Promise<DockerDiskUsage> {
-  const limit = AbortSignal.timeout(SCAN_TIMEOUT_MS)
-  return retry(() => requestDiskUsage(engine, types, limit), {
+  const timeoutSignal = AbortSignal.timeout(SCAN_TIMEOUT_MS)
+  return retry(() => requestDiskUsage(engine, types, timeoutSignal), {
     isRetryable: (error) => /disk usage operation is already running/i.test(String(error)),
     intervalMs: 500,
-    signal: limit,
+    signal: timeoutSignal,
     attemptAfterAbort: true,
   })
 }
@@ -95,7 +95,7 @@ async function requestDiskUsage(
   }
   const about = 'disk usage'
   const request: ReadRequest = { path: '/system/df', query, about, timeoutMs: SCAN_TIMEOUT_MS }
-  const response = parseRecord(record, await requestJson(engine, request, signal), about)
+  const response = parseRecord(diskUsageSchema, await requestJson(engine, request, signal), about)
   return {
     imageBytes: response.ImageUsage?.TotalSize ?? response.LayersSize,
     images: response.ImageUsage?.Items ?? response.Images,

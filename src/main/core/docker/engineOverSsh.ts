@@ -72,11 +72,11 @@ export async function connectEngineOverSsh(
 ): Promise<EngineLink> {
   attempt.onStep(`Looking for Docker on ${endpoint.host}`)
   const failures: unknown[] = []
-  for await (const route of listRoutes(ssh, endpoint.socket, sessions, attempt.signal)) {
+  for await (const method of listConnectionMethods(ssh, endpoint.socket, sessions, attempt.signal)) {
     try {
       return await createEngineLink(
         {
-          ...route,
+          ...method,
           bytesRead: () => ssh.bytesRead,
           onLost: (listener) => ssh.onLost(listener),
           close: () => {},
@@ -85,26 +85,26 @@ export async function connectEngineOverSsh(
       )
     } catch (error) {
       if (attempt.signal.aborted || error instanceof AppError) throw error
-      deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: route.via })
+      deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: method.via })
       failures.push(error)
     }
   }
   throw await diagnose(ssh, endpoint, failures, attempt.signal)
 }
 
-interface Route {
+interface ConnectionMethod {
   readonly via: LinkVia
   readonly dial: () => ChannelSocket
   readonly maxSockets?: number
 }
 
-async function* listRoutes(
+async function* listConnectionMethods(
   ssh: SshLink,
   configuredSocket: string,
   sessions: number,
   signal: AbortSignal,
-): AsyncGenerator<Route> {
-  const forwarded = (path: string): Route => ({
+): AsyncGenerator<ConnectionMethod> {
+  const forwarded = (path: string): ConnectionMethod => ({
     via: 'ssh-stream',
     dial: () => new ChannelSocket((stop) => ssh.streamLocal(path, stop)),
   })
@@ -146,7 +146,7 @@ const inShell = (script: string, ...args: readonly string[]): string =>
     .join(' ')
 
 // sshd does not report why it could not open the Docker socket. This script finds the reason on the server.
-const probe = `if [ ! -S "$1" ]; then echo engine-socket-missing
+const socketProbeScript = `if [ ! -S "$1" ]; then echo engine-socket-missing
 elif [ -r "$1" ] && [ -w "$1" ]; then echo engine-socket-open
 else echo engine-socket-denied; fi
 if command -v dockerd >/dev/null 2>&1 || command -v docker >/dev/null 2>&1; then echo engine-installed; else echo engine-absent; fi`
@@ -158,7 +158,7 @@ async function diagnose(
   signal: AbortSignal,
 ): Promise<AppError> {
   const { stdout, stderr: probeError } = await ssh
-    .run(inShell(probe, endpoint.socket), signal)
+    .run(inShell(socketProbeScript, endpoint.socket), signal)
     .catch(() => ({ stdout: '', stderr: '' }))
   if (isPasswordExpired(probeError)) return passwordExpiredError(hopName(endpoint))
   const stderr = failures

@@ -11,10 +11,10 @@ export async function finishRequest<T>(
   send: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   if (signal.aborted) return send(signal)
-  const limit = delayAbort(signal, FINISH_TIMEOUT_MS)
+  const delayedAbort = delayAbort(signal, FINISH_TIMEOUT_MS)
   try {
-    return await send(limit.signal)
+    return await send(delayedAbort.signal)
   } finally {
-    limit.end()
+    delayedAbort.end()
   }
 }

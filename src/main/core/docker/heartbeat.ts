@@ -79,7 +79,7 @@ async function pingWithWatchdog(
   signal: AbortSignal,
   timing: HeartbeatTiming,
 ): Promise<number> {
-  const silent = new AbortController()
+  const watchdog = new AbortController()
   const start = performance.now()
   let bytes = link.bytesRead()
   let lastDataAt = start
@@ -90,16 +90,16 @@ async function pingWithWatchdog(
       lastDataAt = now
     }
     if (now - lastDataAt >= timing.silenceMs || now - start >= timing.timeoutMs)
-      silent.abort(
+      watchdog.abort(
         new AppError('link.lost', `Docker has not responded for ${Math.round((now - lastDataAt) / 1000)} s.`),
       )
   }
   // Defer the check with setImmediate, so that a busy event loop reads pending socket data first.
   const timer = setInterval(() => setImmediate(check), Math.min(500, timing.silenceMs / 4))
   try {
-    return await link.ping(AbortSignal.any([signal, silent.signal]))
+    return await link.ping(AbortSignal.any([signal, watchdog.signal]))
   } catch (error) {
-    throw silent.signal.aborted ? silent.signal.reason : error
+    throw watchdog.signal.aborted ? watchdog.signal.reason : error
   } finally {
     clearInterval(timer)
   }

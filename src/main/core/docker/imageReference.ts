@@ -14,13 +14,13 @@ export interface ParsedImage {
  * As in Docker, the first segment is a registry if it is `localhost` or has a dot, colon or uppercase letter.
  */
 export function parseImage(reference: string): ParsedImage {
-  const [named = '', digest = null] = reference.split('@', 2)
-  const slash = named.indexOf('/')
-  const first = slash === -1 ? '' : named.slice(0, slash)
+  const [name = '', digest = null] = reference.split('@', 2)
+  const slash = name.indexOf('/')
+  const first = slash === -1 ? '' : name.slice(0, slash)
   const isRegistry = /[.:]/.test(first) || first === 'localhost' || first.toLowerCase() !== first
-  const given = isRegistry ? first : 'docker.io'
-  const registry = given === 'index.docker.io' ? 'docker.io' : given
-  const rest = isRegistry ? named.slice(slash + 1) : named
+  const registryHost = isRegistry ? first : 'docker.io'
+  const registry = registryHost === 'index.docker.io' ? 'docker.io' : registryHost
+  const rest = isRegistry ? name.slice(slash + 1) : name
   const colon = rest.lastIndexOf(':')
   const tag = colon === -1 ? null : rest.slice(colon + 1)
   const bare = colon === -1 ? rest : rest.slice(0, colon)
@@ -35,7 +35,7 @@ export const isImageId = (reference: string): boolean => /^[a-f\d]{64}$/.test(re
 export function toFamiliarImage(reference: string): string {
   if (isImageId(reference)) return reference
   const { registry, path, tag, digest } = parseImage(reference)
-  const named = registry === 'docker.io' ? path.replace(/^library\/([^/]+)$/, '$1') : `${registry}/${path}`
-  const tagged = tag !== null ? `:${tag}` : digest === null ? ':latest' : ''
-  return `${named}${tagged}${digest === null ? '' : `@${digest}`}`
+  const name = registry === 'docker.io' ? path.replace(/^library\/([^/]+)$/, '$1') : `${registry}/${path}`
+  const tagSuffix = tag !== null ? `:${tag}` : digest === null ? ':latest' : ''
+  return `${name}${tagSuffix}${digest === null ? '' : `@${digest}`}`
 }

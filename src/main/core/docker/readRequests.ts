@@ -49,7 +49,7 @@ export async function requestItems(
   engine: Engine,
   request: ReadRequest,
   signal: AbortSignal,
-  repeated?: ResponseComparer,
+  comparer?: ResponseComparer,
 ): Promise<AsyncIterable<readonly unknown[]>> {
   const idle = new AbortController()
   const deadline = AbortSignal.any([signal, idle.signal])
@@ -72,14 +72,14 @@ export async function requestItems(
     try {
       for await (const chunk of stream) {
         if (!Buffer.isBuffer(chunk)) continue
-        for (const part of repeated?.add(chunk) ?? [chunk]) {
-          const complete = items.add(part)
-          if (complete.length > 0) yield complete
+        for (const part of comparer?.add(chunk) ?? [chunk]) {
+          const parsedItems = items.add(part)
+          if (parsedItems.length > 0) yield parsedItems
         }
         idleTimer.refresh()
       }
-      for (const part of repeated?.end() ?? []) yield items.add(part)
-      if (repeated?.isSame === true) return
+      for (const part of comparer?.end() ?? []) yield items.add(part)
+      if (comparer?.isSame === true) return
       yield parseList(items.end(), request.about)
     } catch (error) {
       throw toRequestError(error, request, signal, deadline)

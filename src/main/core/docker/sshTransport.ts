@@ -71,13 +71,13 @@ export class SshLink {
   /** The listener is called once if the connection ends for any reason other than close(). */
   onLost(listener: (error: AppError) => void): void {
     let notified = false
-    const lost = (): void => {
+    const handleLoss = (): void => {
       if (notified || this.#closed) return
       notified = true
       this.close()
       listener(new AppError('link.lost', 'The SSH connection was closed.'))
     }
-    const stop = this.#session.onEnd(lost)
+    const stop = this.#session.onEnd(handleLoss)
     this.#stopListening.push(stop)
   }
 
@@ -188,12 +188,12 @@ export class SshLink {
     return channel
   }
 
-  #release(isSilent: boolean): void {
+  #release(isAbrupt: boolean): void {
     if (this.#closed) return
     this.#closed = true
     for (const stop of this.#stopListening) stop()
     if (this.#session.isShared) for (const end of this.#cleanups) end()
-    this.#session.release(isSilent)
+    this.#session.release(isAbrupt)
   }
 }
 

@@ -5,37 +5,40 @@
 import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from './toAppError.ts'
 
-export function toSwarmError(error: unknown, about: string): AppError {
+export function toSwarmError(error: unknown, subject: string): AppError {
   if (error instanceof AppError) return error
   const message = error instanceof Error ? error.message : ''
   if (/\bis ambiguous\b|\bmatches found\b/i.test(message)) {
-    return new AppError('input.invalid', `More than one object matches ${about}.`, {
+    return new AppError('input.invalid', `More than one object matches ${subject}.`, {
       hint: 'Use the full ID.',
       cause: error,
     })
   }
   if (/code = DeadlineExceeded/.test(message)) {
-    return new AppError('timeout', `Docker timed out on the request for ${about}.`, {
+    return new AppError('timeout', `Docker timed out on the request for ${subject}.`, {
       hint: 'Managers may not respond for a minute or two while they elect a leader. Check whether the change was applied, then try again.',
       cause: error,
     })
   }
-  const appError = toAppError(error, about.charAt(0).toUpperCase() + about.slice(1))
-  const extras = { cause: error, ...(appError.details === undefined ? {} : { details: appError.details }) }
+  const appError = toAppError(error, subject.charAt(0).toUpperCase() + subject.slice(1))
+  const errorOptions = {
+    cause: error,
+    ...(appError.details === undefined ? {} : { details: appError.details }),
+  }
   switch (appError.code) {
     case 'engine.notFound':
       // A list request returns 404 only if its filter names an object that does not exist.
       return new AppError(
         appError.code,
-        about === 'the tasks' ? 'The service or node no longer exists.' : `There is no ${about}.`,
-        extras,
+        subject === 'the tasks' ? 'The service or node no longer exists.' : `There is no ${subject}.`,
+        errorOptions,
       )
     case 'swarm.none':
-      return new AppError(appError.code, 'This server is not part of a swarm.', extras)
+      return new AppError(appError.code, 'This server is not part of a swarm.', errorOptions)
     case 'swarm.notManager':
-      return new AppError(appError.code, 'This node is a worker, not a manager.', extras)
+      return new AppError(appError.code, 'This node is a worker, not a manager.', errorOptions)
     case 'swarm.locked':
-      return new AppError(appError.code, 'This manager has been locked since Docker restarted.', extras)
+      return new AppError(appError.code, 'This manager has been locked since Docker restarted.', errorOptions)
     case 'swarm.noQuorum':
       return createNoQuorumError(message)
     default:

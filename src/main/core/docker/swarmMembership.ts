@@ -61,11 +61,11 @@ export interface SwarmMembership {
   readonly managers: ReadonlyArray<{ readonly nodeId: string; readonly address: string }>
 }
 
-const defaultListen = '0.0.0.0:2377'
+const DEFAULT_LISTEN_ADDRESS = '0.0.0.0:2377'
 const JOIN_TIMEOUT_MS = 60_000
 const POLL_INTERVAL_MS = 500
 
-const infoRecord = z.object({
+const infoSchema = z.object({
   ID: text,
   Name: text,
   Swarm: z
@@ -80,7 +80,7 @@ const infoRecord = z.object({
     })
     .nullish(),
 })
-const tokensRecord = z.object({ JoinTokens: z.object({ Worker: text, Manager: text }).nullish() })
+const joinTokensSchema = z.object({ JoinTokens: z.object({ Worker: text, Manager: text }).nullish() })
 
 /**
  * Reads the engine's swarm status from `GET /info`.
@@ -88,7 +88,7 @@ const tokensRecord = z.object({ JoinTokens: z.object({ Worker: text, Manager: te
  */
 export async function readMembership(engine: Engine, signal: AbortSignal): Promise<SwarmMembership> {
   const raw = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
-  const { ID, Name, Swarm } = parseRecord(infoRecord, raw, 'system information')
+  const { ID, Name, Swarm } = parseRecord(infoSchema, raw, 'system information')
   return {
     name: Name,
     engineId: ID,
@@ -112,7 +112,7 @@ export async function initSwarm(engine: Engine, options: InitOptions, signal: Ab
   const pools = options.defaultAddrPool ?? []
   const autolock = options.autolock ?? false
   const body = {
-    ListenAddr: options.listenAddr ?? defaultListen,
+    ListenAddr: options.listenAddr ?? DEFAULT_LISTEN_ADDRESS,
     AdvertiseAddr: options.advertiseAddr,
     DataPathAddr: options.dataPathAddr ?? '',
     DataPathPort: options.dataPathPort ?? 0,
@@ -175,7 +175,7 @@ export async function requestJoin(
   signal: AbortSignal,
 ): Promise<boolean> {
   const body = {
-    ListenAddr: options.listenAddr ?? defaultListen,
+    ListenAddr: options.listenAddr ?? DEFAULT_LISTEN_ADDRESS,
     AdvertiseAddr: options.advertiseAddr ?? '',
     DataPathAddr: options.dataPathAddr ?? '',
     RemoteAddrs: [...options.remoteAddrs],
@@ -235,7 +235,7 @@ export async function leaveSwarm(
  */
 export async function readJoinToken(engine: Engine, role: JoinRole, signal: AbortSignal): Promise<string> {
   const raw = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
-  const tokens = parseRecord(tokensRecord, raw, 'the swarm').JoinTokens
+  const tokens = parseRecord(joinTokensSchema, raw, 'the swarm').JoinTokens
   const token = role === 'manager' ? tokens?.Manager : tokens?.Worker
   if (!token) throw new AppError('engine.failed', `The swarm did not return a ${role} join token.`)
   return token

@@ -58,7 +58,7 @@ async function* readExactSize(
     throw new Error(`${path} changed while it was being read: ${length} of ${file.size} bytes`)
 }
 
-export function memoryFile(path: string, content: Uint8Array, mode = 0o644): TarEntry {
+export function createFileEntry(path: string, content: Uint8Array, mode = 0o644): TarEntry {
   return {
     path,
     mode,

@@ -6,7 +6,7 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openLink } from './openLink.ts'
 import { toAppError } from './toAppError.ts'
 
-const infoRecord = z.object({
+const infoSchema = z.object({
   Name: z.string().catch(''),
   Swarm: z
     .object({
@@ -38,7 +38,7 @@ export async function testConnection(
   try {
     const { docker, engineVersion, apiVersion } = link.engine
     const response: unknown = await docker.info()
-    const info = infoRecord.safeParse(response)
+    const info = infoSchema.safeParse(response)
     if (!info.success) throw new AppError('docker.notAnEngine', 'Docker returned invalid system information.')
     await link.ping(deadline) // The first ping is not timed, because it also opens the socket.
     const latencyMs = Math.round((await link.ping(deadline)) * 10) / 10
@@ -59,7 +59,7 @@ export async function testConnection(
   }
 }
 
-function getSwarmRole(swarm: z.infer<typeof infoRecord>['Swarm']): ConnectionTest['swarm'] {
+function getSwarmRole(swarm: z.infer<typeof infoSchema>['Swarm']): ConnectionTest['swarm'] {
   if (swarm?.LocalNodeState === 'locked') return 'locked'
   if (!swarm || swarm.LocalNodeState === 'inactive' || swarm.LocalNodeState === '') return 'none'
   return swarm.ControlAvailable ? 'manager' : 'worker'

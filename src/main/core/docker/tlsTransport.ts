@@ -6,7 +6,7 @@ import { isIP } from 'node:net'
 import tls from 'node:tls'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
-import { localNetworkHint } from '../platform/localNetwork.ts'
+import { localNetworkHint } from '../platform/localNetworkPermission.ts'
 import { expandPath } from '../platform/paths.ts'
 import { bareHost, hostAndPort } from '../endpoints/endpoint.ts'
 import { createEngineLink, type EngineLink } from './engineTransport.ts'
@@ -65,7 +65,7 @@ export async function openTlsConnection(
       {
         via: 'tls',
         dial,
-        certificateUntil: () => earliest(expiryDates),
+        certificateUntil: () => findEarliestDate(expiryDates),
         bytesRead: sockets.bytesRead,
         onLost: () => {},
         close: sockets.destroyAll,
@@ -82,7 +82,7 @@ export async function openTlsConnection(
 /**
  * Returns the earliest date as ISO 8601. The input has Node's certificate format: `Jan 31 10:00:00 2026 GMT`.
  */
-function earliest(dates: readonly (string | undefined)[]): string | null {
+function findEarliestDate(dates: readonly (string | undefined)[]): string | null {
   const times = dates.flatMap((date) => {
     const time = Date.parse(date ?? '')
     return Number.isNaN(time) ? [] : [time]

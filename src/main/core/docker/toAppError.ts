@@ -19,59 +19,59 @@ const modemErrorSchema = z.object({
  * @param subject the prefix of the message, for example `Scaling web` or `Service web`
  * @returns the same error if it is already an AppError. A converted Docker API error keeps Docker's message.
  */
-export function toAppError(error: unknown, about: string): AppError {
+export function toAppError(error: unknown, subject: string): AppError {
   if (error instanceof AppError) return error
   const modemError = modemErrorSchema.safeParse(error)
   if (modemError.success) {
     const { statusCode, json, reason, message } = modemError.data
     const text = (json?.message ?? message ?? reason ?? `HTTP status ${statusCode}`).trim()
-    const code = codeOf(statusCode, text)
+    const code = toErrorCode(statusCode, text)
     const isForbidden = code === 'engine.invalid' && (statusCode === 401 || statusCode === 403)
-    return new AppError(code, formatMessage(about, text), {
+    return new AppError(code, formatMessage(subject, text), {
       cause: error,
       details: { status: statusCode },
       ...(isForbidden ? { hint: forbiddenHint } : {}),
     })
   }
   if (!(error instanceof Error))
-    return new AppError('internal', formatMessage(about, String(error)), { cause: error })
+    return new AppError('internal', formatMessage(subject, String(error)), { cause: error })
   // An AppError may arrive wrapped: as the reason of an abort, or as the cause of a broken stream.
   if (error.cause instanceof AppError) return error.cause
   if (error.name === 'AbortError')
-    return new AppError('cancelled', formatMessage(about, 'the request was canceled'), { cause: error })
+    return new AppError('cancelled', formatMessage(subject, 'the request was canceled'), { cause: error })
   if (error.name === 'TimeoutError')
-    return new AppError('timeout', formatMessage(about, 'the request timed out'), { cause: error })
+    return new AppError('timeout', formatMessage(subject, 'the request timed out'), { cause: error })
   const code = 'code' in error ? String(error.code) : ''
   if (
     connectionLostCodes.has(code) ||
     isInterruptedDial(error) ||
     /socket hang up|^aborted$|Not connected|Channel open failure|No response from server/i.test(error.message)
   )
-    return new AppError('link.lost', formatMessage(about, 'the connection to Docker was lost'), {
+    return new AppError('link.lost', formatMessage(subject, 'the connection to Docker was lost'), {
       cause: error,
     })
   // `CommandEnded` means that `docker system dial-stdio` exited, which it does if it cannot connect to Docker.
   if (code === 'ENOENT' || code === 'ECONNREFUSED' || error instanceof CommandEnded)
-    return new AppError('docker.notRunning', formatMessage(about, 'Docker is not accepting connections'), {
+    return new AppError('docker.notRunning', formatMessage(subject, 'Docker is not accepting connections'), {
       cause: error,
     })
   if (code === 'EACCES' || code === 'EPERM')
     return new AppError(
       'docker.permission',
-      formatMessage(about, 'this account does not have permission to use Docker'),
+      formatMessage(subject, 'this account does not have permission to use Docker'),
       {
         cause: error,
       },
     )
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
-    return new AppError('docker.unreachable', formatMessage(about, 'the hostname cannot be resolved'), {
+    return new AppError('docker.unreachable', formatMessage(subject, 'the hostname cannot be resolved'), {
       cause: error,
     })
   if (code.startsWith('HPE_'))
-    return new AppError('docker.notAnEngine', formatMessage(about, 'the response is not HTTP'), {
+    return new AppError('docker.notAnEngine', formatMessage(subject, 'the response is not HTTP'), {
       cause: error,
     })
-  return new AppError('internal', formatMessage(about, error.message), { cause: error })
+  return new AppError('internal', formatMessage(subject, error.message), { cause: error })
 }
 
 const connectionLostCodes: ReadonlySet<string> = new Set([
@@ -95,7 +95,7 @@ const forbiddenHint =
   'If Docker is behind a socket proxy or an authorization plugin, allow this request there. Otherwise, fix the problem named in the error.'
 
 /** Docker's status codes are coarse, so swarm conditions are detected from moby/swarmkit error messages. */
-function codeOf(status: number, text: string): ErrorCode {
+function toErrorCode(status: number, text: string): ErrorCode {
   if (/swarm is encrypted|needs to be unlocked|swarm is locked/i.test(text)) return 'swarm.locked'
   if (/worker nodes can't be used|is not a swarm manager\. (?:worker|either)/i.test(text))
     return 'swarm.notManager'
@@ -115,5 +115,5 @@ function codeOf(status: number, text: string): ErrorCode {
   return 'engine.failed'
 }
 
-const formatMessage = (about: string, text: string): string =>
-  `${about}: ${text}${/[.!?]$/.test(text) ? '' : '.'}`
+const formatMessage = (subject: string, text: string): string =>
+  `${subject}: ${text}${/[.!?]$/.test(text) ? '' : '.'}`

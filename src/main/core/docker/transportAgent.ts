@@ -147,15 +147,15 @@ export class TransportAgent extends http.Agent {
       const isAborted = request.destroyed
       if (!isAborted && now - since < MAX_QUEUE_WAIT_MS) continue
       for (const waiting of Object.values(this.requests)) {
-        const at = waiting?.indexOf(request) ?? -1
-        if (at >= 0) waiting?.splice(at, 1)
+        const index = waiting?.indexOf(request) ?? -1
+        if (index >= 0) waiting?.splice(index, 1)
       }
-      const busy = `All ${this.maxSockets} channels of this connection have been busy for ${MAX_QUEUE_WAIT_MS / 1000} s.`
+      const busyMessage = `All ${this.maxSockets} channels of this connection have been busy for ${MAX_QUEUE_WAIT_MS / 1000} s.`
       failRequest(
         request,
         isAborted
           ? new DOMException('The operation was aborted.', 'AbortError')
-          : new AppError('timeout', busy, { hint: busyHint }),
+          : new AppError('timeout', busyMessage, { hint: busyHint }),
       )
     }
   }

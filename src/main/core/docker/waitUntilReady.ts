@@ -26,17 +26,17 @@ export function waitUntilReady(
   return new Promise((resolve, reject) => {
     const cleanUp = (): void => {
       clearTimeout(timer)
-      clearTimeout(grace)
+      clearTimeout(graceTimer)
       stopListening()
       signal.removeEventListener('abort', onAbort)
     }
-    const settle = (state: LinkState): void => {
+    const handleState = (state: LinkState): void => {
       if (state.state !== 'connected' && state.state !== 'failed' && state.state !== 'reconnecting') return
       if (state.state === 'reconnecting') {
         const remainingMs = Date.parse(state.since) + RECONNECT_GRACE_MS - Date.now()
         if (remainingMs > 0) {
-          clearTimeout(grace)
-          grace = setTimeout(() => settle(connection.state), remainingMs)
+          clearTimeout(graceTimer)
+          graceTimer = setTimeout(() => handleState(connection.state), remainingMs)
           return
         }
       }
@@ -66,14 +66,14 @@ export function waitUntilReady(
           : new AppError('timeout', `The connection timed out after ${timeoutMs / 1000} s.`),
       )
     }, timeoutMs)
-    let grace: NodeJS.Timeout | undefined
+    let graceTimer: NodeJS.Timeout | undefined
     let stopListening = (): void => {}
     signal.addEventListener('abort', onAbort, { once: true })
     if (signal.aborted) return onAbort()
     const { state } = connection.state
-    if (state === 'connected') return settle(connection.state)
-    stopListening = connection.onState(settle)
-    if (state === 'reconnecting') settle(connection.state)
+    if (state === 'connected') return handleState(connection.state)
+    stopListening = connection.onState(handleState)
+    if (state === 'reconnecting') handleState(connection.state)
     if (state === 'idle' || state === 'failed') connection.connect()
   })
 }

@@ -25,13 +25,13 @@ export async function completeClone(root: string, url: string, git: Git): Promis
       if ((await realpath(folder)) !== folder) throw new AppError('git.failed', `${path} is a symbolic link.`)
       if (isLocalRepository(address) && !isLocalRepository(url))
         throw new AppError('git.failed', `${address} is a local folder.`)
-      const checked = validateGitAddress(address)
+      const validatedUrl = validateGitAddress(address)
       await submoduleGit(['init', '-q'])
-      await submoduleGit(['fetch', '-q', '--depth', '1', '--', checked, commit])
+      await submoduleGit(['fetch', '-q', '--depth', '1', '--', validatedUrl, commit])
       await submoduleGit(['checkout', '-q', 'FETCH_HEAD', '--'])
       indexes.push(
         await readGitIndex(folder, submoduleGit),
-        ...(await completeClone(folder, checked, submoduleGit)),
+        ...(await completeClone(folder, validatedUrl, submoduleGit)),
       )
       await rm(join(folder, '.git'), { recursive: true, force: true })
     } catch (error) {

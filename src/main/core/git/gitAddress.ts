@@ -17,12 +17,12 @@ export const isLocalRepository = (url: string): boolean => isAbsoluteLocalPath(c
  */
 export function validateGitAddress(input: string, platform = process.platform): string {
   const url = cleanTypedPath(input)
-  const isKnown =
+  const isSupported =
     /^(https?|ssh|git):\/\/[^\s-][^\s]*$/i.test(url) ||
     /^[A-Za-z0-9_.][A-Za-z0-9_.-]*@[A-Za-z0-9][A-Za-z0-9.-]*:(?!:)[^\s]+$/.test(url) ||
     // Accept `C:\src` only on Windows. Elsewhere, Git would treat C as an SSH host.
     (isAbsoluteLocalPath(url, platform) && !/[\0\n]/.test(url))
-  if (isKnown && !url.includes('::')) return url
+  if (isSupported && !url.includes('::')) return url
   throw new AppError('git.failed', `${redactUrl(url)} is not an address that Swarmdeck can clone.`, {
     hint: 'Use a URL that starts with https://, http:// or ssh://, an address like git@host:team/stack.git, or an absolute path on this computer.',
     field: 'url',

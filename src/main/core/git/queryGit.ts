@@ -68,7 +68,7 @@ const parseCommitLog = (output: string): RepositoryCommit[] =>
  * a force push.
  * Throws the same errors as `getLatestCommit`.
  */
-export const commitsSince = (
+export const listCommitsSince = (
   commit: string,
   location: Pick<GitLocation, 'url' | 'ref'>,
   files: readonly string[],
@@ -96,7 +96,7 @@ export async function listRefs(
   if (await isPlainFolder(url)) return { head: '', branches: [], tags: [] }
   const git = createGitRunner(tmpdir(), deps, signal)
   const lines = (await git(['ls-remote', '--symref', '--', url], { url })).split('\n')
-  const named = (kind: string): string[] =>
+  const listRefNames = (kind: string): string[] =>
     lines.flatMap((line) => {
       const name = line.split(`\trefs/${kind}/`)[1]
       return name === undefined || name.endsWith('^{}') ? [] : [name]
@@ -104,8 +104,8 @@ export async function listRefs(
   const head = lines.find((line) => line.startsWith('ref: refs/heads/') && line.endsWith('\tHEAD'))
   return {
     head: head?.slice('ref: refs/heads/'.length, -'\tHEAD'.length) ?? '',
-    branches: named('heads'),
-    tags: named('tags').toReversed(),
+    branches: listRefNames('heads'),
+    tags: listRefNames('tags').toReversed(),
   }
 }
 

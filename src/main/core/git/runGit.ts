@@ -56,13 +56,13 @@ export interface RunOptions {
  */
 function getCredentialEnv(url: string, { env, gitLogin }: GitDeps): Record<string, string> {
   const server = gitServerOf(url)
-  const login = server === null ? null : (gitLogin?.(server) ?? null)
-  if (login === null) return {}
-  const at = Number(env['GIT_CONFIG_COUNT'] ?? 0)
+  const credentials = server === null ? null : (gitLogin?.(server) ?? null)
+  if (credentials === null) return {}
+  const configIndex = Number(env['GIT_CONFIG_COUNT'] ?? 0)
   return {
-    GIT_CONFIG_COUNT: String(at + 1),
-    [`GIT_CONFIG_KEY_${at}`]: `http.${server}/.extraHeader`,
-    [`GIT_CONFIG_VALUE_${at}`]: `Authorization: Basic ${Buffer.from(login).toString('base64')}`,
+    GIT_CONFIG_COUNT: String(configIndex + 1),
+    [`GIT_CONFIG_KEY_${configIndex}`]: `http.${server}/.extraHeader`,
+    [`GIT_CONFIG_VALUE_${configIndex}`]: `Authorization: Basic ${Buffer.from(credentials).toString('base64')}`,
   }
 }
 
@@ -165,19 +165,19 @@ export async function runGit(
  * the user can run in a terminal to answer them.
  */
 function getSshHint(stderr: string, url: string): { hint?: string } {
-  const test = `git ls-remote ${shellQuote(redactUrl(url))}`
-  const changed = /Host key for (\S+) has changed/.exec(stderr)?.[1]
-  if (changed !== undefined)
+  const testCommand = `git ls-remote ${shellQuote(redactUrl(url))}`
+  const changedHost = /Host key for (\S+) has changed/.exec(stderr)?.[1]
+  if (changedHost !== undefined)
     return {
-      hint: `Find out why the server’s key changed. If the change is expected, run this on the computer that runs Swarmdeck, then clone again: ssh-keygen -R ${shellQuote(changed)} && ${test}`,
+      hint: `Find out why the server’s key changed. If the change is expected, run this on the computer that runs Swarmdeck, then clone again: ssh-keygen -R ${shellQuote(changedHost)} && ${testCommand}`,
     }
   if (stderr.includes('Host key verification failed'))
     return {
-      hint: `Git does not trust this server’s host key yet. Run the following command on the computer that runs Swarmdeck, as the same user. Verify the fingerprint before you accept it: ${test}`,
+      hint: `Git does not trust this server’s host key yet. Run the following command on the computer that runs Swarmdeck, as the same user. Verify the fingerprint before you accept it: ${testCommand}`,
     }
   if (/Permission denied \(.*publickey/.test(stderr))
     return {
-      hint: `Add this computer’s public key to the Git server. If the key has a passphrase, load it with ssh-add. Then test it on this computer: ${test}`,
+      hint: `Add this computer’s public key to the Git server. If the key has a passphrase, load it with ssh-add. Then test it on this computer: ${testCommand}`,
     }
   return {}
 }
@@ -188,10 +188,12 @@ function parseFailureReason(stderr: string): string {
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => /[a-z]/i.test(line.replace(/^remote:/, '')))
-  const broken = all.findIndex((line) => line.includes('Could not read from remote repository'))
-  const lines = broken > 0 ? all.slice(0, broken) : all
+  const genericMessageIndex = all.findIndex((line) => line.includes('Could not read from remote repository'))
+  const lines = genericMessageIndex > 0 ? all.slice(0, genericMessageIndex) : all
   const line =
-    (broken > 0 ? undefined : lines.findLast((each) => /^(fatal|error|remote|ERROR)/.test(each))) ??
+    (genericMessageIndex > 0
+      ? undefined
+      : lines.findLast((each) => /^(fatal|error|remote|ERROR)/.test(each))) ??
     lines.at(-1) ??
     'Git gave no reason'
   return line

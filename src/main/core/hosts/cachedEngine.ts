@@ -76,12 +76,12 @@ export class CachedEngine {
  */
 async function isResponding(link: EngineLink, signal: AbortSignal): Promise<boolean> {
   const bytesBefore = link.bytesRead()
-  const limit = AbortSignal.timeout(PING_TIMEOUT_MS)
+  const timeoutSignal = AbortSignal.timeout(PING_TIMEOUT_MS)
   try {
-    await link.ping(AbortSignal.any([signal, limit]))
+    await link.ping(AbortSignal.any([signal, timeoutSignal]))
     return true
   } catch {
     signal.throwIfAborted()
-    return limit.aborted && link.inUse() && link.bytesRead() > bytesBefore
+    return timeoutSignal.aborted && link.inUse() && link.bytesRead() > bytesBefore
   }
 }

@@ -6,7 +6,7 @@ import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 import type { Shell, ShellOptions, ShellResult } from './host.ts'
 import { buildShellCommand, type ShellCommand } from './shellCommand.ts'
 import { skipPreamble } from './skipPreamble.ts'
-import { commandFailed, createNotStartedError } from './scriptFailure.ts'
+import { createCommandFailedError, createNotStartedError } from './scriptFailure.ts'
 import type { SudoPassword } from './sudoPassword.ts'
 
 export interface RunningCommand {
@@ -38,14 +38,14 @@ const MAX_OUTPUT_CHARS = 1024 * 1024
 const OUTPUT_GRACE_MS = 3000
 
 /** @param userAtHost the user and host for error messages, for example `ops@10.20.0.12` */
-export function createShell(login: string, start: StartCommand, sudo: SudoPassword): Shell {
+export function createShell(userAtHost: string, start: StartCommand, sudo: SudoPassword): Shell {
   const runScript = async (script: string, options: ShellOptions): Promise<ShellResult> => {
-    const session = await startSession(login, start, script, options, sudo)
+    const session = await startSession(userAtHost, start, script, options, sudo)
     try {
       const stdout = new OutputCollector('stdout', options)
       const stderr = new OutputCollector('stderr', options)
-      const all = Promise.all([stdout.read(session.stdout), stderr.read(session.stderr)])
-      const completed = all.then(() => session.ended)
+      const outputRead = Promise.all([stdout.read(session.stdout), stderr.read(session.stderr)])
+      const completed = outputRead.then(() => session.ended)
       const exitedAndQuiet = session.status.then(async (code) => {
         while (Math.max(stdout.lastOutputAt, stderr.lastOutputAt) + OUTPUT_GRACE_MS > performance.now())
           await pause(200)
@@ -71,12 +71,12 @@ export function createShell(login: string, start: StartCommand, sudo: SudoPasswo
     run,
     runOrThrow: async (script, options) => {
       const { code, stdout, stderr } = await run(script, options)
-      if (code !== 0) throw commandFailed(login, code, stderr)
+      if (code !== 0) throw createCommandFailedError(userAtHost, code, stderr)
       return stdout
     },
     bytes: async function* (script, options) {
       await verifySudo(options)
-      const session = await startSession(login, start, script, options, sudo)
+      const session = await startSession(userAtHost, start, script, options, sudo)
       try {
         const stderr = new OutputCollector('stderr', options)
         const stderrDone = stderr.read(session.stderr)
@@ -89,7 +89,7 @@ export function createShell(login: string, start: StartCommand, sudo: SudoPasswo
         }
         const [code] = await session.outcome(Promise.all([session.ended, stderrDone]))
         session.assertStarted()
-        if (code !== 0) throw commandFailed(login, code, stderr.text)
+        if (code !== 0) throw createCommandFailedError(userAtHost, code, stderr.text)
       } finally {
         session.close()
       }
@@ -110,7 +110,7 @@ interface Session {
 }
 
 async function startSession(
-  login: string,
+  userAtHost: string,
   start: StartCommand,
   script: string,
   options: ShellOptions,
@@ -123,13 +123,13 @@ async function startSession(
   const stop = (reason: unknown): void => stopped.abort(reason)
   const onAbort = (): void => stop(signal.reason)
   signal.addEventListener('abort', onAbort, { once: true })
-  const broken = new Promise<never>((_, reject) => {
+  const interruption = new Promise<never>((_, reject) => {
     stopped.signal.addEventListener('abort', () => {
       running.kill()
       reject(stopped.signal.reason instanceof Error ? stopped.signal.reason : new Error('stopped'))
     })
   })
-  const outcome = raceAgainst(broken)
+  const outcome = raceAgainst(interruption)
   if (signal.aborted) onAbort()
   running.ended.catch(stop)
   writeInput(running.stdin, command, stopped.signal).catch(stop)
@@ -143,7 +143,7 @@ async function startSession(
     outcome,
     assertStarted: () => {
       if (stdout.hasStarted()) return
-      const error = createNotStartedError(login, asRoot, stdout, stderr)
+      const error = createNotStartedError(userAtHost, asRoot, stdout, stderr)
       sudo.recordFailure(error)
       throw error
     },

@@ -21,7 +21,7 @@ import { openLocalTerminal } from './localTerminal.ts'
 import { SudoPassword, sudoPasswordOf, type RejectedPasswords } from './sudoPassword.ts'
 
 const INFO_TIMEOUT_MS = 5000
-const engineInfo = z.object({ Name: z.string(), KernelVersion: z.string() })
+const engineInfoSchema = z.object({ Name: z.string(), KernelVersion: z.string() })
 
 /**
  * A host that is not reached over SSH. Only a local endpoint provides a shell, using this computer's /bin/sh.
@@ -32,7 +32,7 @@ export class EngineHost implements Host {
   readonly #engine: CachedEngine
   readonly #env: TransportDeps['env']
   /** True if the engine runs directly on this computer. Null until the engine has responded. */
-  #isNode: boolean | null
+  #isEngineNative: boolean | null
   #closed = false
 
   constructor(
@@ -43,7 +43,7 @@ export class EngineHost implements Host {
   ) {
     this.address = hostAddress(endpoint)
     this.#env = deps.env
-    this.#isNode = endpoint.kind === 'local' && deps.platform === 'linux' ? null : false
+    this.#isEngineNative = endpoint.kind === 'local' && deps.platform === 'linux' ? null : false
     this.#engine = new CachedEngine((signal) =>
       openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null }),
     )
@@ -70,17 +70,17 @@ export class EngineHost implements Host {
 
   /** Whether Docker runs directly on this computer. Docker Desktop has a local socket but runs in a VM. */
   async #runsEngine(signal: AbortSignal): Promise<boolean> {
-    if (this.#isNode !== null) return this.#isNode
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(INFO_TIMEOUT_MS)])
+    if (this.#isEngineNative !== null) return this.#isEngineNative
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(INFO_TIMEOUT_MS)])
     try {
       const response = await requestJson(
-        await this.engine(limit),
+        await this.engine(deadline),
         { path: '/info', about: 'system information' },
-        limit,
+        deadline,
       )
-      const { Name, KernelVersion } = engineInfo.parse(response)
-      this.#isNode = Name === hostname() && KernelVersion === release()
-      return this.#isNode
+      const { Name, KernelVersion } = engineInfoSchema.parse(response)
+      this.#isEngineNative = Name === hostname() && KernelVersion === release()
+      return this.#isEngineNative
     } catch {
       signal.throwIfAborted()
       // Docker did not respond. Assume that it runs on this computer, so that the caller gets a shell to

@@ -5,12 +5,12 @@ import { classifySudoError } from './sudoPassword.ts'
 import { isPasswordExpired, passwordExpiredError } from '../ssh/expiredPassword.ts'
 
 export function createNotStartedError(
-  login: string,
+  userAtHost: string,
   asRoot: boolean,
   stdout: ScriptOutput,
   stderr: ScriptOutput,
 ): AppError {
-  if (!stdout.reachedShell() && isPasswordExpired(stderr.preamble())) return passwordExpiredError(login)
+  if (!stdout.reachedShell() && isPasswordExpired(stderr.preamble())) return passwordExpiredError(userAtHost)
   // Use only the last paragraph, because sudo may print a first-use warning before it prompts.
   const errorOutput = (stderr.preamble().trim().split('\n\n').at(-1) ?? '').slice(-500)
   if (stdout.reachedShell() && asRoot) {
@@ -18,21 +18,25 @@ export function createNotStartedError(
     return new AppError(
       'host.rootNeeded',
       sudo === 'refused'
-        ? `${login} cannot run commands as root: sudo rejected the password.`
-        : `${login} cannot run commands as root: ${errorOutput === '' ? 'sudo gave no reason' : firstLine(errorOutput)}.`,
+        ? `${userAtHost} cannot run commands as root: sudo rejected the password.`
+        : `${userAtHost} cannot run commands as root: ${errorOutput === '' ? 'sudo gave no reason' : firstLine(errorOutput)}.`,
       {
-        details: { login, said: errorOutput, ...(sudo === null ? {} : { sudo }) },
+        details: { login: userAtHost, said: errorOutput, ...(sudo === null ? {} : { sudo }) },
       },
     )
   }
-  return new AppError('host.noShell', `${login} can log in but cannot run commands.`, {
+  return new AppError('host.noShell', `${userAtHost} can log in but cannot run commands.`, {
     hint: 'Give this user a regular shell without a forced command, or log in as another user.',
-    details: { login, said: errorOutput },
+    details: { login: userAtHost, said: errorOutput },
   })
 }
 
 /** @param code the exit code, or null if the command was killed by a signal */
-export const commandFailed = (login: string, code: number | null, stderr: string): AppError => {
+export const createCommandFailedError = (
+  userAtHost: string,
+  code: number | null,
+  stderr: string,
+): AppError => {
   const errorOutput = stderr.trim().slice(-2000)
   const lines = errorOutput.split('\n')
   // The last line usually gives the cause. apt is an exception: the cause is in its first `E:` line.
@@ -40,9 +44,9 @@ export const commandFailed = (login: string, code: number | null, stderr: string
   const outcome = code === null ? 'was killed by a signal' : `exited with status ${code}`
   return new AppError(
     'host.commandFailed',
-    `A command on ${login} ${outcome}${cause === '' ? '.' : `: ${cause.replace(/\.$/, '')}.`}`,
+    `A command on ${userAtHost} ${outcome}${cause === '' ? '.' : `: ${cause.replace(/\.$/, '')}.`}`,
     {
-      details: { login, code, said: errorOutput },
+      details: { login: userAtHost, code, said: errorOutput },
     },
   )
 }

@@ -55,7 +55,10 @@ export function parseAddresses(lines: ScriptLines): Address[] {
       return [name, Number(mtu)] as const
     }),
   )
-  const routes = { 4: defaultInterfaces4(lines.all('route')), 6: defaultInterfaces6(lines.all('route6')) }
+  const routes = {
+    4: parseIpv4DefaultInterfaces(lines.all('route')),
+    6: parseIpv6DefaultInterfaces(lines.all('route6')),
+  }
   const found = parseIpOutput(lines.all('addr'))
   const rank = (each: InterfaceAddress): number => {
     const isIpv6 = each.address.includes(':')
@@ -94,7 +97,7 @@ function parseIpOutput(lines: readonly string[]): InterfaceAddress[] {
  * Returns the interfaces that have an IPv4 default route, lowest metric first. The lines come from
  * /proc/net/route, for example `eth0 00000000 0100520A 0003 0 0 100 00000000 …`.
  */
-const defaultInterfaces4 = (lines: readonly string[]): string[] =>
+const parseIpv4DefaultInterfaces = (lines: readonly string[]): string[] =>
   lines
     .map((line) => line.trim().split(/\s+/))
     .filter((columns) => columns[1] === '00000000' && columns[7] === '00000000')
@@ -102,7 +105,7 @@ const defaultInterfaces4 = (lines: readonly string[]): string[] =>
     .map((columns) => columns[0] ?? '')
 
 /** In /proc/net/ipv6_route, the metric is hexadecimal and the interface is the last column. */
-const defaultInterfaces6 = (lines: readonly string[]): string[] =>
+const parseIpv6DefaultInterfaces = (lines: readonly string[]): string[] =>
   lines
     .map((line) => line.trim().split(/\s+/))
     .toSorted((one, other) => Number.parseInt(one[5] ?? '0', 16) - Number.parseInt(other[5] ?? '0', 16))

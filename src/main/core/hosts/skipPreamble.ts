@@ -26,11 +26,11 @@ export function skipPreamble(
         continue
       }
       head = Buffer.concat([head, chunk])
-      const at = head.indexOf(`${scriptMarker}\n`)
-      if (at >= 0) {
+      const markerIndex = head.indexOf(`${scriptMarker}\n`)
+      if (markerIndex >= 0) {
         hasStarted = true
-        const rest = head.subarray(at + scriptMarker.length + 1)
-        head = head.subarray(0, at)
+        const rest = head.subarray(markerIndex + scriptMarker.length + 1)
+        head = head.subarray(0, markerIndex)
         if (rest.length > 0) yield rest
       } else if (head.length > MAX_PREAMBLE_BYTES) head = head.subarray(head.length - MAX_PREAMBLE_BYTES)
     }

@@ -17,12 +17,12 @@ export async function startSshCommand(
   name: string,
   command: ShellCommand,
   signal: AbortSignal,
-  silence: AbortSignal,
+  unresponsiveSignal: AbortSignal,
   release: () => void,
 ): Promise<RunningCommand> {
   let channel: Channel
   try {
-    channel = await ssh.exec(formatCommandLine(command), AbortSignal.any([signal, silence]))
+    channel = await ssh.exec(formatCommandLine(command), AbortSignal.any([signal, unresponsiveSignal]))
   } catch (cause) {
     release()
     if (signal.aborted) throw cause
@@ -45,11 +45,11 @@ export async function startSshCommand(
       release()
       reject(new AppError('link.lost', `The connection to ${name} was lost while a command was running.`))
     }
-    silence.addEventListener('abort', onLost, { once: true })
+    unresponsiveSignal.addEventListener('abort', onLost, { once: true })
     // Also read the exit code from 'close'. If a command fails immediately, 'exit' is emitted before the
     // listener above is attached.
     channel.on('close', (code?: number | null) => {
-      silence.removeEventListener('abort', onLost)
+      unresponsiveSignal.removeEventListener('abort', onLost)
       hasExited = true
       if (code === undefined) return onLost()
       release()

@@ -54,7 +54,7 @@ export class SshHostConnection {
   readonly #stopIdleCheck: () => void
   #stopHeartbeat = (): void => {}
   /** Aborts when the host stops responding. */
-  readonly #silence = new AbortController()
+  readonly #unresponsive = new AbortController()
   /** The streams of terminals and forwarded ports. */
   readonly #streams = new Set<Duplex>()
   /** Resolves when the connection closes. */
@@ -63,10 +63,10 @@ export class SshHostConnection {
   #isDraining = false
   #isClosed = false
   /** Counts the scripts (running or queued), terminals, port forwards and `engine()` calls in progress. */
-  #busy = 0
-  #usedAt = performance.now()
+  #activeCount = 0
+  #lastUsedAt = performance.now()
   #currentIdleTimeoutMs: number
-  #terminals = 0
+  #terminalCount = 0
 
   /**
    * @param onDrain called once, when the connection stops accepting new work
@@ -109,7 +109,7 @@ export class SshHostConnection {
 
   /** Throws `link.lost` if the command cannot start, or the abort reason if `signal` aborts. */
   async start(command: ShellCommand, signal: AbortSignal, longRunning = false): Promise<RunningCommand> {
-    const done = this.#use()
+    const done = this.#markInUse()
     try {
       const release = await (longRunning ? this.#longRunningSlots : this.#slots).acquire(signal)
       return await startSshCommand(
@@ -117,7 +117,7 @@ export class SshHostConnection {
         hopName(this.#endpoint),
         command,
         signal,
-        this.#silence.signal,
+        this.#unresponsive.signal,
         () => {
           release()
           done()
@@ -136,23 +136,23 @@ export class SshHostConnection {
   /** Throws `terminal.tooMany` or `link.lost`. If `signal` aborts, throws the abort reason. */
   async terminal(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
     const name = hopName(this.#endpoint)
-    if (this.#terminals >= this.#maxTerminals)
+    if (this.#terminalCount >= this.#maxTerminals)
       throw new AppError(
         'terminal.tooMany',
         `${formatShells(this.#maxTerminals)} open on ${name}: its SSH server allows a limited number of sessions.`,
       )
-    this.#terminals += 1
-    const done = this.#use()
+    this.#terminalCount += 1
+    const done = this.#markInUse()
     let release = (): void => {}
     const end = (): void => {
-      this.#terminals -= 1
+      this.#terminalCount -= 1
       release()
       done()
     }
     try {
-      const until = this.#untilSilent(signal)
-      release = await this.#slots.acquire(until)
-      const terminal = await openSshTerminal(this.#ssh, name, argv, size, until, end)
+      const openSignal = this.#abortWhenUnresponsive(signal)
+      release = await this.#slots.acquire(openSignal)
+      const terminal = await openSshTerminal(this.#ssh, name, argv, size, openSignal, end)
       this.#trackStream(terminal.stream)
       return terminal
     } catch (error) {
@@ -163,9 +163,9 @@ export class SshHostConnection {
 
   /** Throws `port.closed` if the connection fails, or the abort reason if `signal` aborts. */
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
-    const done = this.#use()
+    const done = this.#markInUse()
     try {
-      const channel = await this.#ssh.forward(address, port, this.#untilSilent(signal))
+      const channel = await this.#ssh.forward(address, port, this.#abortWhenUnresponsive(signal))
       channel.once('close', done)
       this.#trackStream(channel)
       return channel
@@ -187,9 +187,9 @@ export class SshHostConnection {
    * @throws AppError docker.*
    */
   async engine(signal: AbortSignal): Promise<Engine> {
-    const done = this.#use()
+    const done = this.#markInUse()
     try {
-      return await this.#engine.get(this.#untilSilent(signal))
+      return await this.#engine.get(this.#abortWhenUnresponsive(signal))
     } finally {
       done()
     }
@@ -200,7 +200,7 @@ export class SshHostConnection {
    * called.
    */
   async listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void> {
-    const done = this.#use()
+    const done = this.#markInUse()
     try {
       const stop = await this.#ssh.listen(port, onConnection)
       return () => {
@@ -252,7 +252,7 @@ export class SshHostConnection {
     if (this.#isClosed) return
     this.#log('info', 'host is not responding', { to: hopName(this.#endpoint) })
     this.drain()
-    this.#silence.abort(new AppError('link.lost', `${hopName(this.#endpoint)} is not responding.`))
+    this.#unresponsive.abort(new AppError('link.lost', `${hopName(this.#endpoint)} is not responding.`))
     this.#setSilent(true)
     // Give pending requests a tick to fail before checking whether the connection is still in use.
     setImmediate(() => this.#isInUse() || this.#end(true))
@@ -282,29 +282,29 @@ export class SshHostConnection {
     stream.once('close', () => this.#streams.delete(stream))
   }
 
-  #untilSilent(signal: AbortSignal): AbortSignal {
-    return AbortSignal.any([signal, this.#silence.signal])
+  #abortWhenUnresponsive(signal: AbortSignal): AbortSignal {
+    return AbortSignal.any([signal, this.#unresponsive.signal])
   }
 
-  #use(): () => void {
-    this.#busy += 1
+  #markInUse(): () => void {
+    this.#activeCount += 1
     this.#currentIdleTimeoutMs = this.#idleMs
     let isDone = false
     return () => {
       if (isDone) return
       isDone = true
-      this.#busy -= 1
-      this.#usedAt = performance.now()
+      this.#activeCount -= 1
+      this.#lastUsedAt = performance.now()
     }
   }
 
   #isInUse(): boolean {
-    return this.#busy > 0 || this.#engine.inUse
+    return this.#activeCount > 0 || this.#engine.inUse
   }
 
   #isIdle(): boolean {
-    if (this.#isInUse()) this.#usedAt = performance.now()
-    return performance.now() - this.#usedAt >= this.#currentIdleTimeoutMs
+    if (this.#isInUse()) this.#lastUsedAt = performance.now()
+    return performance.now() - this.#lastUsedAt >= this.#currentIdleTimeoutMs
   }
 
   #end(abrupt: boolean): void {

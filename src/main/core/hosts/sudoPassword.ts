@@ -12,8 +12,8 @@ const WRONG_PASSWORD_COOLDOWN_MS = 10 * 60_000
 
 /** Returns the sudo password, falling back to the SSH password. Null if unknown or not a single line. */
 export function sudoPasswordOf(endpoint: Endpoint, { sudo, hops }: EndpointSecrets): string | null {
-  const isByPassword = endpoint.kind === 'ssh' && endpoint.auth.kind === 'password'
-  const password = sudo ?? (isByPassword ? hops[0] : null) ?? null
+  const usesPasswordAuth = endpoint.kind === 'ssh' && endpoint.auth.kind === 'password'
+  const password = sudo ?? (usesPasswordAuth ? hops[0] : null) ?? null
   return password === null || /[\r\n\0]/.test(password) ? null : password
 }
 
@@ -39,17 +39,17 @@ export class RejectedPasswords {
   readonly #rejections = new Map<string, Rejection>()
 
   /** @param userAtHost for example `ops@10.20.0.12` */
-  get(login: string, password: string): Rejection | null {
-    return this.#rejections.get(this.#digest(login, password)) ?? null
+  get(userAtHost: string, password: string): Rejection | null {
+    return this.#rejections.get(this.#digest(userAtHost, password)) ?? null
   }
 
-  set(login: string, password: string, rejection: Rejection): void {
-    this.#rejections.set(this.#digest(login, password), rejection)
+  set(userAtHost: string, password: string, rejection: Rejection): void {
+    this.#rejections.set(this.#digest(userAtHost, password), rejection)
   }
 
-  #digest(login: string, password: string): string {
+  #digest(userAtHost: string, password: string): string {
     return createHmac('sha256', this.#key)
-      .update(JSON.stringify([login, password]))
+      .update(JSON.stringify([userAtHost, password]))
       .digest('base64')
   }
 }
@@ -60,18 +60,18 @@ export class RejectedPasswords {
  */
 export class SudoPassword {
   readonly #password: string | null
-  readonly #login: string
+  readonly #userAtHost: string
   readonly #rejectedPasswords: RejectedPasswords
   readonly #lock = new Semaphore(1)
   #isVerified = false
   #rejection: Rejection | null = null
 
   /** @param userAtHost for example `ops@10.20.0.12` */
-  constructor(password: string | null, login: string, rejectedPasswords: RejectedPasswords) {
+  constructor(password: string | null, userAtHost: string, rejectedPasswords: RejectedPasswords) {
     this.#password = password
-    this.#login = login
+    this.#userAtHost = userAtHost
     this.#rejectedPasswords = rejectedPasswords
-    this.#rejection = password === null ? null : rejectedPasswords.get(login, password)
+    this.#rejection = password === null ? null : rejectedPasswords.get(userAtHost, password)
   }
 
   /** Null if the password is unknown, or if sudo rejected it too recently to try it again. */
@@ -111,7 +111,7 @@ export class SudoPassword {
       error,
       until: performance.now() + (isWrong ? WRONG_PASSWORD_COOLDOWN_MS : COOLDOWN_MS),
     }
-    if (isWrong) this.#rejectedPasswords.set(this.#login, this.#password, this.#rejection)
+    if (isWrong) this.#rejectedPasswords.set(this.#userAtHost, this.#password, this.#rejection)
   }
 
   #getCooldownError(): AppError | null {

@@ -1,13 +1,13 @@
 // Parses image tags as versions and finds newer tags of the same variant.
 import type { NewerTag } from '../../../shared/model/image.ts'
 
-type Step = NonNullable<NewerTag['step']>
+type UpgradeLevel = NonNullable<NewerTag['step']>
 
 interface Version {
   readonly tag: string
   readonly numbers: readonly number[]
   /** The upgrade level (major, minor or patch) of each version component. Extra components count as patches. */
-  readonly steps: readonly Step[]
+  readonly steps: readonly UpgradeLevel[]
   /** The tag's format: prefix, component count and variant. Only tags with the same format are compared. */
   readonly kind: string
   /** The Alpine release, as in `-alpine3.22`. */
@@ -34,13 +34,13 @@ function parseVersion(tag: string, path = ''): Version | null {
   if (first === undefined) return null
   // Since PostgreSQL 10, the second number is the patch version.
   const isPostgres = /(?:^|\/)postgres(?:ql(?:-repmgr)?)?$/.test(path) && first >= 10
-  const fixed = variant.replace(ALPINE, '#').replaceAll(BUILD_COUNTER, '#')
+  const variantPattern = variant.replace(ALPINE, '#').replaceAll(BUILD_COUNTER, '#')
   return {
     tag,
     numbers,
     steps: postgis === null ? (isPostgres ? ['major'] : ['major', 'minor']) : ['major', 'major', 'minor'],
     // `first >= 1000` separates calendar versions, so that 2024.1 does not count as an upgrade from 3.1.
-    kind: `${prefix} ${numbers.length} ${first >= 1000} ${fixed}`,
+    kind: `${prefix} ${numbers.length} ${first >= 1000} ${variantPattern}`,
     alpine: toNumbers(ALPINE.exec(variant)?.[0]),
     builds: (variant.match(BUILD_COUNTER) ?? []).map(Number),
   }
@@ -48,19 +48,19 @@ function parseVersion(tag: string, path = ''): Version | null {
 
 export const looksLikeVersion = (tag: string): boolean => parseVersion(tag) !== null
 
-export const isNewerVersion = (tag: string, than: string): boolean =>
-  findNewerVersions(than, [tag], '').length > 0
+export const isNewerVersion = (tag: string, otherTag: string): boolean =>
+  findNewerVersions(otherTag, [tag], '').length > 0
 
 /**
  * Returns the tags to offer as upgrades, best first. If the current major version has a newer tag, returns
  * its newest tag. Otherwise, returns the newest tag of each later major version. The result is empty if
  * `tag` is not a version.
  */
-export function newestVersions(
+export function findUpgradeTags(
   tag: string,
   tags: readonly string[],
   path = '',
-): Array<{ tag: string; step: Step }> {
+): Array<{ tag: string; step: UpgradeLevel }> {
   const newer = findNewerVersions(tag, tags, path)
   const sameMajor = newer.find(({ step }) => step !== 'major')
   const found =
@@ -74,7 +74,7 @@ export function newestVersions(
  * Returns the newest patch upgrade, or also minor upgrade if `step` is `minor`. Returns `tag` if there is
  * none.
  */
-export const newestWithin = (
+export const findNewestTagWithin = (
   tag: string,
   tags: readonly string[],
   step: 'patch' | 'minor',
@@ -87,7 +87,7 @@ function findNewerVersions(
   tag: string,
   tags: readonly string[],
   path: string,
-): Array<Version & { readonly step: Step }> {
+): Array<Version & { readonly step: UpgradeLevel }> {
   const current = parseVersion(tag, path)
   if (current === null) return []
   return tags
@@ -95,7 +95,7 @@ function findNewerVersions(
       const version = parseVersion(each, path)
       if (version?.kind !== current.kind || compareVersions(version, current) <= 0) return []
       if (compare(version.alpine, current.alpine) < 0) return []
-      const changed = version.numbers.findIndex((number, at) => number !== current.numbers[at])
+      const changed = version.numbers.findIndex((number, position) => number !== current.numbers[position])
       return [{ ...version, step: current.steps[changed] ?? 'patch' }]
     })
     .sort((a, b) => compareVersions(b, a))
@@ -105,6 +105,6 @@ const compareVersions = (a: Version, b: Version): number =>
   compare(a.numbers, b.numbers) || compare(a.alpine, b.alpine) || compare(a.builds, b.builds)
 
 function compare(a: readonly number[], b: readonly number[]): number {
-  const index = a.findIndex((number, at) => number !== b[at])
+  const index = a.findIndex((number, position) => number !== b[position])
   return index === -1 ? 0 : (a[index] ?? 0) - (b[index] ?? 0)
 }

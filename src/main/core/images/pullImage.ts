@@ -2,7 +2,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest, parseJsonMessages } from '../docker/engineRequest.ts'
-import { getStreamError } from '../docker/streamFailure.ts'
+import { getStreamError } from '../docker/streamError.ts'
 import { parseImage } from '../docker/imageReference.ts'
 import type { RegistryAuthProvider } from './credentials.ts'
 
@@ -13,16 +13,16 @@ import type { RegistryAuthProvider } from './credentials.ts'
 export async function pullImage(
   engine: Engine,
   image: string,
-  logins: RegistryAuthProvider,
+  getRegistryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
-  const login = await logins(image)
+  const registryAuth = await getRegistryAuth(image)
   const request = {
     method: 'POST',
     path: '/images/create',
     // Without a tag, Docker pulls every tag.
     query: { fromImage: /[@:][^/]*$/.test(image) ? image : `${image}:latest` },
-    registryAuth: login ?? undefined,
+    registryAuth: registryAuth ?? undefined,
     about: `image ${image}`,
   } as const
   try {
@@ -33,10 +33,10 @@ export async function pullImage(
     signal.throwIfAborted()
     if (error instanceof AppError && error.code === 'link.lost') throw error
     const reason = errorMessage(error)
-    const isRefused = login === null && /unauthorized|denied|no basic auth/i.test(reason)
+    const needsCredentials = registryAuth === null && /unauthorized|denied|no basic auth/i.test(reason)
     throw new AppError('image.unresolved', `The image ${image} could not be pulled: ${reason}`, {
       cause: error,
-      ...(isRefused
+      ...(needsCredentials
         ? { hint: `Save credentials for ${parseImage(image).registry} in Settings ▸ Registries.` }
         : {}),
     })

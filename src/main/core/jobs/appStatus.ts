@@ -32,7 +32,7 @@ export function watchStatus(
 ) {
   const listeners = new Set<() => void>()
   let counts: Counts = { enabledRules: 0, monitoredClusters: 0, openAlerts: 0 }
-  let notified = counts
+  let lastNotifiedCounts = counts
   let isFrozen = false
 
   const refresh = (): void => {
@@ -61,8 +61,8 @@ export function watchStatus(
     run: () => {
       if (listeners.size === 0) return
       refresh()
-      if (isDeepStrictEqual(counts, notified)) return
-      notified = counts
+      if (isDeepStrictEqual(counts, lastNotifiedCounts)) return
+      lastNotifiedCounts = counts
       notify()
     },
   })

@@ -10,7 +10,7 @@ export interface RunningWork {
 export const formatWork = ({ title, clusterName }: RunningWork): string =>
   clusterName === null ? title : `${title} (${clusterName})`
 
-export const shuttingDown = (): AppError =>
+export const createShutdownError = (): AppError =>
   new AppError('cancelled', 'Swarmdeck is shutting down.', {
     hint: 'Try again after Swarmdeck has restarted.',
     details: { shutdown: true },
@@ -57,7 +57,7 @@ export class WorkTracker {
 
   /** Cancels all work. Resolves when all of it has finished, or after the timeout. */
   async cancelAll(timeoutMs: number): Promise<void> {
-    this.#shutdown.abort(shuttingDown())
+    this.#shutdown.abort(createShutdownError())
     const deadline = new AbortController()
     const timer = setTimeout(() => deadline.abort(), timeoutMs)
     for await (const _ of watchChanges((listener) => this.onChange(listener), deadline.signal))

@@ -5,7 +5,7 @@ import type { Contract } from '../../../shared/contract/define.ts'
 import type { CoalescedSource, HandlerContext, Handlers } from '../../../shared/contract/index.ts'
 import { findMethod } from '../../../shared/rpc/dispatch.ts'
 import { abortable } from '../../../shared/rpc/flowControl.ts'
-import { shuttingDown } from './runningWork.ts'
+import { createShutdownError } from './runningWork.ts'
 
 export interface ShutdownSignals {
   /** Aborts when shutdown starts. Queries and streams still work, so that the UI can show the progress. */
@@ -26,11 +26,11 @@ export function guardHandlers<C extends Contract>(
   setMaxListeners(0, finished)
   const guard = (name: string) => {
     const { method, handler } = findMethod(contract, handlers, name)
-    const refused = method.kind === 'command' && !ALLOWED_COMMANDS.has(name) ? started : finished
+    const cutoffSignal = method.kind === 'command' && !ALLOWED_COMMANDS.has(name) ? started : finished
     return (input: unknown, context: HandlerContext): unknown => {
       if (method.kind !== 'stream')
-        return refused.aborted ? Promise.reject(shuttingDown()) : handler(input, context)
-      if (refused.aborted) throw shuttingDown()
+        return cutoffSignal.aborted ? Promise.reject(createShutdownError()) : handler(input, context)
+      if (cutoffSignal.aborted) throw createShutdownError()
       const source = handler(input, { ...context, signal: AbortSignal.any([context.signal, finished]) })
       return isStream(source) ? endOnAbort(source, finished) : source
     }

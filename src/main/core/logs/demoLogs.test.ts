@@ -6,7 +6,7 @@ import type { LogQuery } from '../../../shared/contract/logs.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { LogItem, LogLine } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
-import { readLogs } from './logs.ts'
+import { readLogs } from './readLogs.ts'
 import { searchHistory } from './searchHistory.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 

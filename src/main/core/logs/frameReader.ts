@@ -12,13 +12,13 @@ export interface Frame {
 
 /** Accepts chunks split at any byte and returns complete frames. A truncated final frame is dropped. */
 export class FrameReader {
-  #rest: Buffer = Buffer.alloc(0)
+  #buffered: Buffer = Buffer.alloc(0)
   #isRaw: boolean | null = null
 
   push(chunk: Uint8Array): Frame[] {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength)
-    this.#rest = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes])
-    const [first] = this.#rest
+    this.#buffered = this.#buffered.length === 0 ? bytes : Buffer.concat([this.#buffered, bytes])
+    const [first] = this.#buffered
     if (first === undefined) return []
     this.#isRaw ??= first > 3
     return this.#isRaw ? this.#readRawLines() : this.#readFrames()
@@ -26,35 +26,38 @@ export class FrameReader {
 
   /** Call at the end of the response. Returns the last line of TTY output if it has no trailing line break. */
   end(): Frame[] {
-    const rest = this.#rest
-    this.#rest = Buffer.alloc(0)
+    const rest = this.#buffered
+    this.#buffered = Buffer.alloc(0)
     return this.#isRaw === true && rest.length > 0 ? [{ source: 'stdout', payload: rest }] : []
   }
 
   #readFrames(): Frame[] {
     const frames: Frame[] = []
-    let at = 0
-    while (this.#rest.length - at >= 8) {
-      const length = this.#rest.readUInt32BE(at + 4)
-      if (this.#rest.length - at - 8 < length) break
-      const payload = this.#rest.subarray(at + 8, at + 8 + length)
-      frames.push({ source: sourceOf(this.#rest[at]), payload })
-      at += 8 + length
+    let offset = 0
+    while (this.#buffered.length - offset >= 8) {
+      const length = this.#buffered.readUInt32BE(offset + 4)
+      if (this.#buffered.length - offset - 8 < length) break
+      const payload = this.#buffered.subarray(offset + 8, offset + 8 + length)
+      frames.push({ source: sourceOf(this.#buffered[offset]), payload })
+      offset += 8 + length
     }
-    this.#rest = this.#rest.subarray(at)
+    this.#buffered = this.#buffered.subarray(offset)
     return frames
   }
 
   #readRawLines(): Frame[] {
     const frames: Frame[] = []
     let from = 0
-    for (let end = this.#rest.indexOf(0x0a); end >= 0; end = this.#rest.indexOf(0x0a, from)) {
-      const text = this.#rest[end - 1] === 0x0d ? end - 1 : end
-      const payload = Buffer.concat([this.#rest.subarray(from, Math.max(from, text)), Buffer.from('\n')])
+    for (let end = this.#buffered.indexOf(0x0a); end >= 0; end = this.#buffered.indexOf(0x0a, from)) {
+      const textEnd = this.#buffered[end - 1] === 0x0d ? end - 1 : end
+      const payload = Buffer.concat([
+        this.#buffered.subarray(from, Math.max(from, textEnd)),
+        Buffer.from('\n'),
+      ])
       frames.push({ source: 'stdout', payload })
       from = end + 1
     }
-    this.#rest = this.#rest.subarray(from)
+    this.#buffered = this.#buffered.subarray(from)
     return frames
   }
 }

@@ -26,29 +26,29 @@ export type LineOrigin = Pick<Line, 'taskId' | 'serviceId' | 'nodeId'>
 
 /** Parses the frames of one response, in order. */
 export class LineReader {
-  readonly #writer: LineOrigin | null
+  readonly #origin: LineOrigin | null
   /**
    * Incomplete long lines, keyed by task and stream. All pieces of a line have the same timestamp, and only
    * the last piece ends with a line break.
    */
   readonly #unfinished = new Map<string, PartialLine>()
   /** Caches the parsed task, service and node IDs, keyed by the DETAILS field of the frame. */
-  readonly #writers = new Map<string, LineOrigin>()
+  readonly #originCache = new Map<string, LineOrigin>()
   /** The number of pieces read so far. Docker's `tail` option counts each piece of a long line as a line. */
   pieces = 0
 
-  constructor(writer: LineOrigin | null = null) {
-    this.#writer = writer
+  constructor(origin: LineOrigin | null = null) {
+    this.#origin = origin
   }
 
   push(frame: Frame): Line[] {
     if (frame.source === 'system') return []
-    const ended = frame.payload.at(-1) === 0x0a
-    const parsed = this.#parse(ended ? frame.payload.subarray(0, -1) : frame.payload)
+    const hasLineBreak = frame.payload.at(-1) === 0x0a
+    const parsed = this.#parse(hasLineBreak ? frame.payload.subarray(0, -1) : frame.payload)
     if (parsed === null) return []
     this.pieces += 1
     const stream = frame.source
-    if (ended && this.#unfinished.size === 0)
+    if (hasLineBreak && this.#unfinished.size === 0)
       return [toLine({ head: parsed, stream, pieces: [parsed.text], bytes: parsed.text.length })]
     const key = `${parsed.taskId}/${stream}`
     const lines: Line[] = []
@@ -57,14 +57,15 @@ export class LineReader {
       lines.push(toLine(line))
       line = undefined
     }
-    const continues = line !== undefined
+    const isContinuation = line !== undefined
     line ??= { head: parsed, stream, pieces: [], bytes: 0 }
     // Bytes beyond the limit are counted but not stored.
     if (line.bytes <= MAX_LINE_BYTES) line.pieces.push(parsed.text)
     line.bytes += parsed.text.length
     // Docker splits lines only at PIECE_BYTES. A shorter line without a line break was therefore not split,
     // and no further piece will follow.
-    if (!ended && (continues || parsed.text.length >= PIECE_BYTES)) this.#unfinished.set(key, line)
+    if (!hasLineBreak && (isContinuation || parsed.text.length >= PIECE_BYTES))
+      this.#unfinished.set(key, line)
     else {
       this.#unfinished.delete(key)
       lines.push(toLine(line))
@@ -83,32 +84,32 @@ export class LineReader {
     if (timeEnd < 0) return null
     const at = payload.toString('latin1', 0, timeEnd)
     if (!/^\d{4}-\d{2}-\d{2}T/.test(at)) return null
-    if (this.#writer !== null) return { at, ...this.#writer, text: joinPieces(payload, timeEnd + 1) }
+    if (this.#origin !== null) return { at, ...this.#origin, text: joinPieces(payload, timeEnd + 1) }
     let detailsEnd = payload.indexOf(0x20, timeEnd + 1)
     if (detailsEnd < 0) detailsEnd = payload.length
     const details = payload.toString('utf8', timeEnd + 1, detailsEnd)
-    const writer = this.#writers.get(details) ?? parseOrigin(details)
-    if (writer === null)
+    const origin = this.#originCache.get(details) ?? parseOrigin(details)
+    if (origin === null)
       return { at, taskId: '', serviceId: '', nodeId: '', text: payload.subarray(timeEnd + 1) }
-    this.#writers.set(details, writer)
-    return { at, ...writer, text: joinPieces(payload, detailsEnd + 1) }
+    this.#originCache.set(details, origin)
+    return { at, ...origin, text: joinPieces(payload, detailsEnd + 1) }
   }
 }
 
 /** Parses `com.docker.swarm.node.id=…,com.docker.swarm.service.id=…`. Returns null if there is no task ID. */
 function parseOrigin(details: string): LineOrigin | null {
-  const named = new Map(
+  const attributes = new Map(
     details.split(',').map((pair): [string, string] => {
       const cut = pair.indexOf('=')
       return [pair.slice(0, cut), pair.slice(cut + 1)]
     }),
   )
-  const taskId = named.get('com.docker.swarm.task.id')
+  const taskId = attributes.get('com.docker.swarm.task.id')
   if (taskId === undefined) return null
   return {
     taskId,
-    serviceId: named.get('com.docker.swarm.service.id') ?? '',
-    nodeId: named.get('com.docker.swarm.node.id') ?? '',
+    serviceId: attributes.get('com.docker.swarm.service.id') ?? '',
+    nodeId: attributes.get('com.docker.swarm.node.id') ?? '',
   }
 }
 

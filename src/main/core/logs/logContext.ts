@@ -56,14 +56,14 @@ export async function findTarget(
   if (target.kind === 'node') return { kind: 'node', id: target.id }
   if (target.kind === 'task') {
     const raw = await inspectTask(engine, target.id, signal)
-    const task = normalizeTask(raw, unnamed)
+    const task = normalizeTask(raw, NO_NAME_LOOKUP)
     if (task === null)
       throw new AppError('engine.notFound', `Task ${target.id} does not belong to a service.`)
     const service = toLogService(await inspectService(engine, task.serviceId, signal))
     return { kind: 'task', id: task.id, service: { ...service, driver: driverOfTask(raw) } }
   }
-  const wanted = target.kind === 'services' ? target.ids : [target.id]
-  const services = await Promise.all(wanted.map((each) => inspectService(engine, each, signal)))
+  const namesOrIds = target.kind === 'services' ? target.ids : [target.id]
+  const services = await Promise.all(namesOrIds.map((each) => inspectService(engine, each, signal)))
   return { kind: 'services', ids: [...new Set(services.map((raw) => normalizeService(raw).id))] }
 }
 
@@ -79,7 +79,7 @@ export async function readLogContext(
       service: () => target.service,
       nodeName: (id) => nodes.get(id)?.hostname,
     })
-    return { services: [target.service], tasks: task === null ? [] : [task].filter(hasOutput), nodes }
+    return { services: [target.service], tasks: task === null ? [] : [task].filter(hasContainer), nodes }
   }
   const services = await listTargetServices(engine, target, signal)
   // An idle node is a valid target, because it may receive tasks later.
@@ -88,12 +88,12 @@ export async function readLogContext(
       services.length === 0 ? new Map<string, Task[]>() : await listTasksOf(engine, services, nodes, signal)
     const nodeTasks = [...tasks.values()]
       .flat()
-      .filter((task) => task.nodeId === target.id && hasOutput(task))
+      .filter((task) => task.nodeId === target.id && hasContainer(task))
     return { services, tasks: nodeTasks, nodes }
   }
   if (services.length === 0) throw new AppError('engine.notFound', `${describeRemovedTarget(target)}.`)
   const tasks = await listTasksOf(engine, services, nodes, signal)
-  return { services, tasks: [...tasks.values()].flat().filter(hasOutput), nodes }
+  return { services, tasks: [...tasks.values()].flat().filter(hasContainer), nodes }
 }
 
 async function listTargetServices(
@@ -117,7 +117,7 @@ async function listTargetServices(
 async function listServiceIdsOnNode(engine: Engine, node: string, signal: AbortSignal): Promise<string[]> {
   const request = { path: '/tasks', query: { filters: { node: [node] } }, about: 'the tasks' }
   const tasks = parseList(await requestJson(engine, request, signal), 'the tasks')
-  return [...new Set(tasks.flatMap((raw) => normalizeTask(raw, unnamed)?.serviceId ?? []))]
+  return [...new Set(tasks.flatMap((raw) => normalizeTask(raw, NO_NAME_LOOKUP)?.serviceId ?? []))]
 }
 
 function toLogService(raw: unknown): LogService {
@@ -128,9 +128,9 @@ function toLogService(raw: unknown): LogService {
 const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
   requestJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: `task ${id}` }, signal)
 
-const unnamed = { service: () => undefined, nodeName: () => undefined }
+const NO_NAME_LOOKUP = { service: () => undefined, nodeName: () => undefined }
 
-const hasOutput = (task: Task): boolean => task.containerId !== null
+const hasContainer = (task: Task): boolean => task.containerId !== null
 
 export function describeRemovedTarget(target: LogTarget): string {
   if (target.kind === 'stack') return `Stack ${target.name} has no services`

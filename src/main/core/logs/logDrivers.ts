@@ -18,7 +18,7 @@ export interface LogDriverProblem {
   readonly command: string
 }
 
-const driverRecord = z
+const driverSchema = z
   .object({ Name: z.string(), Options: z.record(z.string(), z.string()).nullish() })
   .nullish()
   .transform((driver): LogDriver | null =>
@@ -26,19 +26,19 @@ const driverRecord = z
       ? null
       : { name: driver.Name, options: driver.Options ?? {} },
   )
-const serviceRecord = z.object({ Spec: z.object({ TaskTemplate: z.object({ LogDriver: driverRecord }) }) })
-const taskRecord = z.object({ Spec: z.object({ LogDriver: driverRecord }) })
-const swarmRecord = z.object({ Spec: z.object({ TaskDefaults: z.object({ LogDriver: driverRecord }) }) })
-const infoRecord = z.object({ LoggingDriver: z.string(), Swarm: z.object({ NodeID: z.string() }) })
+const serviceSchema = z.object({ Spec: z.object({ TaskTemplate: z.object({ LogDriver: driverSchema }) }) })
+const taskSchema = z.object({ Spec: z.object({ LogDriver: driverSchema }) })
+const swarmSchema = z.object({ Spec: z.object({ TaskDefaults: z.object({ LogDriver: driverSchema }) }) })
+const infoSchema = z.object({ LoggingDriver: z.string(), Swarm: z.object({ NodeID: z.string() }) })
 
 /**
  * Null if the service uses the default driver.
  * @param raw the service as Docker returns it
  */
 export const driverOfService = (raw: unknown): LogDriver | null =>
-  serviceRecord.safeParse(raw).data?.Spec.TaskTemplate.LogDriver ?? null
+  serviceSchema.safeParse(raw).data?.Spec.TaskTemplate.LogDriver ?? null
 export const driverOfTask = (raw: unknown): LogDriver | null =>
-  taskRecord.safeParse(raw).data?.Spec.LogDriver ?? null
+  taskSchema.safeParse(raw).data?.Spec.LogDriver ?? null
 
 /**
  * Returns the swarm's default log driver (GET /swarm). If the swarm has none, each node uses its own
@@ -51,9 +51,9 @@ export async function getDefaultDriver(
   signal: AbortSignal,
 ): Promise<LogDriver | null> {
   const swarm = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
-  const swarmDefault = swarmRecord.safeParse(swarm).data?.Spec.TaskDefaults.LogDriver ?? null
+  const swarmDefault = swarmSchema.safeParse(swarm).data?.Spec.TaskDefaults.LogDriver ?? null
   if (swarmDefault !== null) return swarmDefault
-  const info = infoRecord.safeParse(
+  const info = infoSchema.safeParse(
     await requestJson(engine, { path: '/info', about: 'system information' }, signal),
   ).data
   const runsOnConnectedNode =
@@ -105,10 +105,12 @@ export function findLogDriverProblem(
       command: shellLine([...update, '--log-driver', name, ...flags, service.name]),
     }
   }
-  const old = nodes.find((node) => node.engineVersion !== '' && !supportsDualLogging(node.engineVersion))
-  if (old === undefined) return null
+  const outdatedNode = nodes.find(
+    (node) => node.engineVersion !== '' && !supportsDualLogging(node.engineVersion),
+  )
+  if (outdatedNode === undefined) return null
   return {
-    text: `Docker sends the logs of ${service.name} to ${name}, and version ${old.engineVersion} on ${old.hostname} keeps no copy. To read the logs here, update Docker on that node to 20.10 or later, or switch to json-file; this restarts the tasks.${stackHint}`,
+    text: `Docker sends the logs of ${service.name} to ${name}, and version ${outdatedNode.engineVersion} on ${outdatedNode.hostname} keeps no copy. To read the logs here, update Docker on that node to 20.10 or later, or switch to json-file; this restarts the tasks.${stackHint}`,
     command: switchDriver,
   }
 }

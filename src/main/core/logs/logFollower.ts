@@ -73,14 +73,14 @@ export class LogFollower {
   readonly #initialTasks: readonly Task[]
   readonly #streams = new Map<string, FollowedStream>()
   readonly #pendingWork = new Set<Promise<void>>()
-  readonly #names = new Map<string, string>()
+  readonly #serviceNamesById = new Map<string, string>()
   /**
    * For each task that was reported to the client, whether the task had stopped at that time. Keyed by task
    * ID.
    */
   readonly #reportedTasks = new Map<string, boolean>()
   /** Stopped tasks whose logs do not need to be read again. */
-  readonly #finished: Set<string>
+  readonly #fullyReadTaskIds: Set<string>
   /** For each unreachable node, the start of the gap in its logs, in epoch milliseconds. */
   readonly #unreachableSince = new Map<string, number>()
   readonly #lastLineAt = new Map<string, number>()
@@ -104,23 +104,26 @@ export class LogFollower {
     this.#seen = seen
     this.#from = from
     this.#initialTasks = context.tasks
-    this.#finished = new Set(context.tasks.filter((task) => hasEnded(task.phase)).map((task) => task.id))
+    this.#fullyReadTaskIds = new Set(
+      context.tasks.filter((task) => hasEnded(task.phase)).map((task) => task.id),
+    )
     for (const task of context.tasks) {
       this.#reportedTasks.set(task.id, hasEnded(task.phase))
       if (task.nodeId !== null && !isReachable(context, task))
         this.#unreachableSince.set(task.nodeId, from - NODE_DOWN_DELAY_MS)
     }
-    for (const { id, name } of context.services) this.#names.set(id, name)
+    for (const { id, name } of context.services) this.#serviceNamesById.set(id, name)
   }
 
   /** Ends when the target task finishes, the target is removed, or the signal aborts. */
   async *events(signal: AbortSignal): AsyncGenerator<LogEvent, void, undefined> {
     const stop = new AbortController()
-    const inner = AbortSignal.any([signal, stop.signal])
-    if (this.#target.kind === 'task') this.#startStream({ kind: 'task', id: this.#target.id }, inner)
-    else if (this.#getNodeEngine !== null) this.#syncContainers(this.#initialTasks, inner)
-    else for (const id of this.#names.keys()) this.#startStream({ kind: 'service', id }, inner)
-    this.#track(this.#pollTasks(inner))
+    const innerSignal = AbortSignal.any([signal, stop.signal])
+    if (this.#target.kind === 'task') this.#startStream({ kind: 'task', id: this.#target.id }, innerSignal)
+    else if (this.#getNodeEngine !== null) this.#syncContainers(this.#initialTasks, innerSignal)
+    else
+      for (const id of this.#serviceNamesById.keys()) this.#startStream({ kind: 'service', id }, innerSignal)
+    this.#track(this.#pollTasks(innerSignal))
     try {
       while (!signal.aborted) {
         for (
@@ -129,7 +132,7 @@ export class LogFollower {
           event = this.#pendingEvents.shift()
         )
           yield event
-        const lines = await this.#buffer.take(inner)
+        const lines = await this.#buffer.take(innerSignal)
         if (lines === null) break
         if (lines.length > 0) yield lines
       }
@@ -160,9 +163,9 @@ export class LogFollower {
 
   /** Copies lines from Docker into the reorder buffer, and reopens the stream whenever it ends. */
   async #followStream(stream: FollowedStream, signal: AbortSignal): Promise<void> {
-    const isWanted = (): boolean => !signal.aborted && !this.#isDone && this.#streams.has(stream.id)
-    let wait = 500
-    while (isWanted()) {
+    const shouldContinue = (): boolean => !signal.aborted && !this.#isDone && this.#streams.has(stream.id)
+    let retryDelayMs = 500
+    while (shouldContinue()) {
       const attempt = new AbortController()
       stream.attempt = attempt
       const from = stream.reopenFrom ?? stream.newest
@@ -182,7 +185,7 @@ export class LogFollower {
           continue
         }
       } catch (error) {
-        if (!isWanted()) break
+        if (!shouldContinue()) break
         if (attempt.signal.aborted) continue
         if (isGone(error)) {
           this.#streams.delete(stream.id)
@@ -191,8 +194,8 @@ export class LogFollower {
         }
         this.#reportError(error)
       }
-      wait = Date.now() - startedAt > 5_000 ? 500 : Math.min(10_000, wait * 2)
-      await pause(wait, signal)
+      retryDelayMs = Date.now() - startedAt > 5_000 ? 500 : Math.min(10_000, retryDelayMs * 2)
+      await pause(retryDelayMs, signal)
     }
     if (this.#isDone) this.#buffer.close()
   }
@@ -222,10 +225,10 @@ export class LogFollower {
     const batches =
       shortTail === null ? (await openLog(engine, { ...request, tail }, signal)).batches : [shortTail]
     this.#lastError = ''
-    await this.#put(batches, stream, signal)
+    await this.#bufferNewLines(batches, stream, signal)
   }
 
-  async #put(
+  async #bufferNewLines(
     batches: AsyncIterable<readonly Line[]> | Iterable<readonly Line[]>,
     stream: FollowedStream | undefined,
     signal: AbortSignal,
@@ -277,17 +280,17 @@ export class LogFollower {
   #syncServices(context: LogContext, maxStreams: number, signal: AbortSignal): void {
     if (this.#target.kind === 'task') return
     const currentIds = new Set(context.services.map((service) => service.id))
-    for (const [id, name] of this.#names) {
+    for (const [id, name] of this.#serviceNamesById) {
       if (currentIds.has(id)) continue
-      this.#names.delete(id)
+      this.#serviceNamesById.delete(id)
       this.#streams.get(id)?.attempt.abort()
       this.#streams.delete(id)
       this.#emit(this.#target.kind === 'node' ? `${name} left this node` : `${name} was removed`)
     }
     const before = this.#streams.size
     for (const { id, name } of context.services) {
-      if (this.#names.has(id)) continue
-      this.#names.set(id, name)
+      if (this.#serviceNamesById.has(id)) continue
+      this.#serviceNamesById.set(id, name)
       if (this.#getNodeEngine === null) this.#startStream({ kind: 'service', id }, signal)
     }
     // There are now more streams than sockets available. Abort the streams, so that they restart as polls.
@@ -298,20 +301,24 @@ export class LogFollower {
    * Keeps one stream per running container. `#drainStoppedTasks` reads the last lines of stopped containers.
    */
   #syncContainers(tasks: readonly Task[], signal: AbortSignal): void {
-    const alive = tasks.filter((task) => !hasEnded(task.phase)).map((task) => getLogSource(task, true))
+    const runningSources = tasks
+      .filter((task) => !hasEnded(task.phase))
+      .map((task) => getLogSource(task, true))
     for (const { id, attempt } of this.#streams.values()) {
-      if (alive.some((each) => each.id === id)) continue
+      if (runningSources.some((each) => each.id === id)) continue
       this.#streams.delete(id)
       attempt.abort()
     }
-    for (const each of alive) if (!this.#streams.has(each.id)) this.#startStream(each, signal)
+    for (const each of runningSources) if (!this.#streams.has(each.id)) this.#startStream(each, signal)
   }
 
   #checkNodes(context: LogContext): void {
-    const involved = new Set(context.tasks.filter((task) => !hasEnded(task.phase)).map((task) => task.nodeId))
+    const nodesWithTasks = new Set(
+      context.tasks.filter((task) => !hasEnded(task.phase)).map((task) => task.nodeId),
+    )
     for (const [id, node] of context.nodes) {
       const since = this.#unreachableSince.get(id)
-      if (node.state !== 'ready' && since === undefined && involved.has(id)) {
+      if (node.state !== 'ready' && since === undefined && nodesWithTasks.has(id)) {
         const newest = Math.max(...[...this.#streams.values()].map((stream) => stream.newest), this.#from)
         this.#unreachableSince.set(id, newest - NODE_DOWN_DELAY_MS)
         this.#emit(`${node.hostname} is unreachable, so its logs are missing`)
@@ -335,13 +342,15 @@ export class LogFollower {
    */
   async #drainStoppedTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
     for (const task of context.tasks) {
-      if (!hasEnded(task.phase) || this.#finished.has(task.id) || !isReachable(context, task)) continue
-      this.#finished.add(task.id)
+      if (!hasEnded(task.phase) || this.#fullyReadTaskIds.has(task.id) || !isReachable(context, task))
+        continue
+      this.#fullyReadTaskIds.add(task.id)
       const note = await this.#readRest(engine, task, context, signal)
       if (note !== null) this.#emit(note)
     }
-    const [only] = context.tasks
-    if (this.#target.kind === 'task' && only !== undefined && this.#finished.has(only.id)) this.#end()
+    const [targetTask] = context.tasks
+    if (this.#target.kind === 'task' && targetTask !== undefined && this.#fullyReadTaskIds.has(targetTask.id))
+      this.#end()
   }
 
   /**
@@ -368,7 +377,7 @@ export class LogFollower {
         silence: 30_000,
       } as const
       const log = await openLog(nodeEngine ?? engine, request, signal)
-      await this.#put(log.batches, this.#findStream(task), signal)
+      await this.#bufferNewLines(log.batches, this.#findStream(task), signal)
       return null
     } catch (error) {
       return describeReadFailure(error, nodeName(context, task.nodeId), nodeEngine !== null)

@@ -18,13 +18,13 @@ export async function* mergeByTime(sources: readonly TimedSource[]): AsyncGenera
   let chars = 0
   try {
     for (;;) {
-      let next = earliest(open)
+      let next = findEarliestCursor(open)
       while (waiting[0] !== undefined && (next === null || waiting[0].from <= next.stamp)) {
         const cursor = new Cursor(waiting[0])
         waiting.shift()
         open.push(cursor)
         await cursor.advance()
-        next = earliest(open)
+        next = findEarliestCursor(open)
       }
       if (next === null || next.line === null) break
       out.push(next.line)
@@ -46,7 +46,7 @@ export async function* mergeByTime(sources: readonly TimedSource[]): AsyncGenera
 class Cursor {
   readonly #batches: AsyncIterator<readonly Line[], unknown>
   #batch: readonly Line[] = []
-  #at = 0
+  #index = 0
   line: Line | null = null
   stamp = ''
 
@@ -56,9 +56,9 @@ class Cursor {
 
   /** Moves to the next line in the current batch. Returns false if the batch is exhausted. */
   step(): boolean {
-    const line = this.#batch[this.#at]
+    const line = this.#batch[this.#index]
     if (line === undefined) return false
-    this.#at += 1
+    this.#index += 1
     this.line = line
     this.stamp = toSortKey(line.at)
     return true
@@ -73,7 +73,7 @@ class Cursor {
         return
       }
       this.#batch = value
-      this.#at = 0
+      this.#index = 0
     }
   }
 
@@ -82,7 +82,7 @@ class Cursor {
   }
 }
 
-function earliest(open: readonly Cursor[]): Cursor | null {
+function findEarliestCursor(open: readonly Cursor[]): Cursor | null {
   let first: Cursor | null = null
   for (const cursor of open) {
     if (cursor.line !== null && (first === null || cursor.stamp < first.stamp)) first = cursor

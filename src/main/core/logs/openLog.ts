@@ -61,10 +61,11 @@ async function* readBatches(
   try {
     for (;;) {
       const { done, value } = await withIdleTimeout(chunks.next(), request)
-      const complete = done === true ? frames.end() : value instanceof Uint8Array ? frames.push(value) : []
-      for (const frame of complete)
+      const parsedFrames =
+        done === true ? frames.end() : value instanceof Uint8Array ? frames.push(value) : []
+      for (const frame of parsedFrames)
         if (frame.source === 'system') systemError = frame.payload.toString().trim()
-      const batch = complete.flatMap((frame) => lines.push(frame))
+      const batch = parsedFrames.flatMap((frame) => lines.push(frame))
       if (done === true) batch.push(...lines.end())
       if (batch.length > 0) yield batch
       if (done === true) break

@@ -77,10 +77,10 @@ export async function* readHistory(
 }
 
 function* describeUnreachableNodes(context: LogContext): Generator<string, void, undefined> {
-  const lost = new Set(
+  const unreachableNodes = new Set(
     context.tasks.filter((task) => !isReachable(context, task)).map((task) => nodeName(context, task.nodeId)),
   )
-  for (const node of lost) yield `${node} is unreachable, so its logs are missing`
+  for (const node of unreachableNodes) yield `${node} is unreachable, so its logs are missing`
 }
 
 /**

@@ -70,8 +70,8 @@ export class ReorderBuffer {
 
   #takeReady(): Line[] {
     this.#takenAt = performance.now()
-    const all = this.#closed || this.#isFull
-    const { ready, pending } = splitReady(this.#lines, all ? Infinity : Date.now() - REORDER_DELAY_MS)
+    const shouldFlush = this.#closed || this.#isFull
+    const { ready, pending } = splitReady(this.#lines, shouldFlush ? Infinity : Date.now() - REORDER_DELAY_MS)
     this.#lines = pending
     for (const line of ready) this.#chars -= line.text.length
     const waiting = this.#waiting
@@ -98,12 +98,13 @@ export class ReorderBuffer {
  */
 export function splitReady(
   lines: readonly BufferedLine[],
-  before: number,
+  arrivalCutoff: number,
 ): { ready: Line[]; pending: BufferedLine[] } {
-  let edge = ''
-  for (const each of lines) if (each.at <= before && each.stamp > edge) edge = each.stamp
-  const ready = lines.filter((each) => each.at <= before || each.stamp <= edge)
-  const pending = lines.filter((each) => each.at > before && each.stamp > edge)
+  let newestReadyKey = ''
+  for (const each of lines)
+    if (each.at <= arrivalCutoff && each.stamp > newestReadyKey) newestReadyKey = each.stamp
+  const ready = lines.filter((each) => each.at <= arrivalCutoff || each.stamp <= newestReadyKey)
+  const pending = lines.filter((each) => each.at > arrivalCutoff && each.stamp > newestReadyKey)
   ready.sort((a, b) => (a.stamp < b.stamp ? -1 : a.stamp > b.stamp ? 1 : 0))
   return { ready: ready.map((each) => each.line), pending }
 }

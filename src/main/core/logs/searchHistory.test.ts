@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { searchScript } from './searchHistory.ts'
+import { buildSearchScript } from './searchHistory.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'search-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -29,7 +29,7 @@ it.each([
   [{ holds: ['Slow'], matchCase: true }, ["0 o one says it's Slow", "1 o two says it's Slow"]],
   [{ holds: ['nothing'], matchCase: true }, []],
 ])('finds %j in both streams of each container', (wanted, found) => {
-  const script = searchScript(['one', 'two'], { ...wanted, since: '1.5' })
+  const script = buildSearchScript(['one', 'two'], { ...wanted, since: '1.5' })
   const env = { PATH: `${folder}:${process.env['PATH']}` }
   const lines = execFileSync('/bin/sh', ['-c', script], { env, encoding: 'utf8' }).split('\n').filter(Boolean)
   expect(lines.map((line) => line.replace(/ 2026\S+/, '')).sort()).toEqual(found)

@@ -101,13 +101,13 @@ async function searchNode(
   try {
     const shell = await (await host(nodeId, signal)).shell(signal)
     const lines: Line[] = []
-    const script = searchScript(
+    const script = buildSearchScript(
       tasks.map(({ containerId }) => containerId ?? ''),
       criteria,
     )
     for await (const line of splitLines(shell.bytes(script, { signal }))) {
-      const read = parseMatch(line, tasks)
-      if (read !== null) lines.push(read)
+      const match = parseMatch(line, tasks)
+      if (match !== null) lines.push(match)
     }
     return lines
   } catch (error) {
@@ -122,7 +122,7 @@ async function searchNode(
  * separate. Each match starts with the container's index and the stream:
  * `0 o 2026-01-31T10:00:00.123456789Z text`
  */
-export function searchScript(
+export function buildSearchScript(
   containers: readonly string[],
   { holds, matchCase, since }: SearchCriteria,
 ): string {

@@ -56,9 +56,9 @@ const BACKGROUND_TEST_TIMEOUT_MS = 60_000
  */
 const INCONCLUSIVE_AUTH_RETRY_MS = 60_000
 
-type Failed = Extract<NodeLinkState, { state: 'failed' }>
+type FailedState = Extract<NodeLinkState, { state: 'failed' }>
 
-const isRefused = ({ error, testedAt }: Failed): boolean =>
+const areCredentialsRejected = ({ error, testedAt }: FailedState): boolean =>
   (error.code === 'ssh.authFailed' &&
     !(isInconclusiveAuthFailure(error) && Date.now() - Date.parse(testedAt) >= INCONCLUSIVE_AUTH_RETRY_MS)) ||
   error.code === 'ssh.secretNeeded'
@@ -73,26 +73,26 @@ function assertActiveManager(name: string, { state, manager }: SwarmMembership):
 
 export class ClusterNodeLinks {
   readonly #deps: ClusterNodeLinksDeps
-  readonly #known: KnownNodes
+  readonly #knownNodes: KnownNodes
   readonly #customRoutes: CustomRoutes
   readonly #routes: NodeRoutes
-  readonly #simulated = new Set<string>()
+  readonly #simulatedNodeIds = new Set<string>()
   readonly #nodes = new Map<string, NodeConnection>()
   readonly #listeners = new Set<() => void>()
   readonly #slots = new Semaphore(MAX_CONCURRENT_NODES)
-  #connected: Host | null = null
+  #cachedSavedHost: Host | null = null
   #lastNodes: NodesSnapshot['nodes'] | null = null
   /** Nodes that were not ready in the last snapshot. */
   #notReady: ReadonlySet<string> = new Set()
 
   constructor(deps: ClusterNodeLinksDeps) {
     this.#deps = deps
-    this.#known = new KnownNodes(deps.connectionId, deps.table)
-    this.#customRoutes = new CustomRoutes(deps.connectionId, this.#known, deps.secrets)
+    this.#knownNodes = new KnownNodes(deps.connectionId, deps.table)
+    this.#customRoutes = new CustomRoutes(deps.connectionId, this.#knownNodes, deps.secrets)
     this.#routes = new NodeRoutes({
       transportDeps: deps.transportDeps,
       route: () => deps.route(),
-      connected: () => this.#savedNode(),
+      connected: () => this.#getSavedNodeId(),
       customRoutes: this.#customRoutes,
     })
   }
@@ -103,7 +103,7 @@ export class ClusterNodeLinks {
   }
 
   known(): readonly KnownNode[] {
-    return this.#known.all().map(({ nodeId, hostname, address, manager, way }) => ({
+    return this.#knownNodes.all().map(({ nodeId, hostname, address, manager, way }) => ({
       nodeId,
       hostname,
       address,
@@ -118,9 +118,9 @@ export class ClusterNodeLinks {
    */
   async sync(): Promise<void> {
     const closing: Array<Promise<void>> = []
-    const moved = this.#routes.hasEndpointChanged()
-    if (moved) this.#known.clearRoutes()
-    if (moved || this.#deps.route().parked) closing.push(this.#dropAll())
+    const hasEndpointChanged = this.#routes.hasEndpointChanged()
+    if (hasEndpointChanged) this.#knownNodes.clearRoutes()
+    if (hasEndpointChanged || this.#deps.route().parked) closing.push(this.#dropAll())
     const snapshot = this.#deps.snapshot()
     if (isLive(snapshot)) closing.push(...this.#applySnapshot(snapshot), ...this.#retryRecovered(snapshot))
     await Promise.all(closing)
@@ -128,32 +128,32 @@ export class ClusterNodeLinks {
 
   /** Sorted by hostname. */
   links(): Promise<NodeLink[]> {
-    return this.#describe(this.#known.all())
+    return this.#describe(this.#knownNodes.all())
   }
 
   async link(node: string): Promise<NodeLink> {
-    const row = this.#known.get(node)
+    const row = this.#knownNodes.get(node)
     const [link] = await this.#describe([row])
     if (!link) throw new AppError('internal', `The connection to ${row.hostname} has no description.`)
     return link
   }
 
   async host(node: string, signal: AbortSignal): Promise<Host> {
-    const { nodeId } = this.#known.get(node)
+    const { nodeId } = this.#knownNodes.get(node)
     this.#assertNotDisconnected()
-    return this.#node(nodeId).host(signal)
+    return this.#getNodeConnection(nodeId).host(signal)
   }
 
   async hostUnlessRefused(node: string, signal: AbortSignal): Promise<Host> {
-    const state = this.#nodes.get(this.#known.get(node).nodeId)?.state
-    if (state?.state === 'failed' && isRefused(state)) throw AppError.fromData(state.error)
+    const state = this.#nodes.get(this.#knownNodes.get(node).nodeId)?.state
+    if (state?.state === 'failed' && areCredentialsRejected(state)) throw AppError.fromData(state.error)
     return this.host(node, signal)
   }
 
   /** Returns the host that the cluster connection currently uses, which may be a fallback manager. */
   async connectedHost(signal: AbortSignal): Promise<Host> {
     const { other } = this.#deps.route()
-    return other === null ? this.#savedHost() : this.host(other.nodeId, signal)
+    return other === null ? this.#getSavedHost() : this.host(other.nodeId, signal)
   }
 
   /**
@@ -161,8 +161,8 @@ export class ClusterNodeLinks {
    * settings.
    */
   otherManagers(): readonly LinkRow[] {
-    const saved = this.#savedNode()
-    return this.#known.all().filter(({ manager, nodeId }) => manager && nodeId !== saved)
+    const saved = this.#getSavedNodeId()
+    return this.#knownNodes.all().filter(({ manager, nodeId }) => manager && nodeId !== saved)
   }
 
   /**
@@ -172,16 +172,16 @@ export class ClusterNodeLinks {
   async otherManager(signal: AbortSignal): Promise<FallbackManager | null> {
     const others = this.otherManagers()
     if (others.length === 0) return null
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(FAILOVER_TIMEOUT_MS)])
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(FAILOVER_TIMEOUT_MS)])
     const failed: UnusableManager[] = []
     const attempts = others.map(async (row) => {
       const { nodeId, hostname: name } = row
       try {
         const { endpoint, secrets } =
-          (await this.#tryKnownRoute(row, limit)) ?? (await this.#findNewRoute(row, limit))
+          (await this.#tryKnownRoute(row, deadline)) ?? (await this.#findNewRoute(row, deadline))
         return { nodeId, name, endpoint, secrets }
       } catch (thrown) {
-        const error = limit.aborted
+        const error = deadline.aborted
           ? new AppError('timeout', `${name} did not respond within ${FAILOVER_TIMEOUT_MS / 1000} s.`)
           : toAppError(thrown, `Connecting to ${name}`)
         failed.push({ nodeId, name, error: error.toData() })
@@ -198,7 +198,7 @@ export class ClusterNodeLinks {
 
   /** Connects to each manager that has never been reached, so that a failover knows how to reach it. */
   async verifyManagerRoutes(): Promise<void> {
-    const unverified = this.#known.all().filter(({ manager, way }) => manager && way === null)
+    const unverified = this.#knownNodes.all().filter(({ manager, way }) => manager && way === null)
     for (const { nodeId } of unverified) {
       if (this.#nodes.has(nodeId)) continue
       // The error can be ignored here, because the node's connection state already records it.
@@ -244,54 +244,54 @@ export class ClusterNodeLinks {
    * Returns the hostname of the node that the connection settings point to, or null if that node is unknown.
    */
   savedName(): string | null {
-    const saved = this.#savedNode()
-    return (saved !== null && this.#known.find(saved)?.hostname) || null
+    const saved = this.#getSavedNodeId()
+    return (saved !== null && this.#knownNodes.find(saved)?.hostname) || null
   }
 
   /**
    * Returns the ID of the node that the connection settings point to, even while a fallback manager is in
    * use.
    */
-  #savedNode(): string | null {
-    return this.#deps.route().nodeId ?? this.#known.connected
+  #getSavedNodeId(): string | null {
+    return this.#deps.route().nodeId ?? this.#knownNodes.connected
   }
 
-  #savedHost(): Host {
+  #getSavedHost(): Host {
     this.#assertNotDisconnected()
     const { endpoint, secrets } = this.#deps.route()
-    this.#connected ??=
+    this.#cachedSavedHost ??=
       endpoint.kind === 'demo'
         ? simulatedHost(hostAddress(endpoint), null, this.#deps.engine)
         : this.#deps.openHost(endpoint, secrets)
-    return this.#connected
+    return this.#cachedSavedHost
   }
 
   async test(node: string | undefined, signal: AbortSignal, canPrompt: boolean): Promise<NodeLink[]> {
     this.#assertNotDisconnected()
-    const rows = node === undefined ? this.#known.all() : [this.#known.get(node)]
+    const rows = node === undefined ? this.#knownNodes.all() : [this.#knownNodes.get(node)]
     await Promise.all(
       rows.map(async ({ nodeId }) => {
         const release = await this.#slots.acquire(signal)
         try {
-          const one = this.#node(nodeId)
+          const one = this.#getNodeConnection(nodeId)
           await (canPrompt ? one.runInteractive(() => one.test(signal)) : one.test(signal))
         } finally {
           release()
         }
       }),
     )
-    return this.#describe(rows.flatMap(({ nodeId }) => this.#known.find(nodeId) ?? []))
+    return this.#describe(rows.flatMap(({ nodeId }) => this.#knownNodes.find(nodeId) ?? []))
   }
 
   answer(node: string, askId: string, answers: readonly string[] | null): void {
-    this.#nodes.get(this.#known.get(node).nodeId)?.answer(askId, answers)
+    this.#nodes.get(this.#knownNodes.get(node).nodeId)?.answer(askId, answers)
   }
 
   /** Connects to all ready nodes that are not connected yet. Never prompts or retries rejected credentials. */
   async connectAll(): Promise<void> {
-    const isMissing = (nodeId: string): boolean => {
+    const needsConnection = (nodeId: string): boolean => {
       const state = this.#nodes.get(nodeId)?.state
-      if (this.#simulated.has(nodeId) || this.#known.find(nodeId) === null) return false
+      if (this.#simulatedNodeIds.has(nodeId) || this.#knownNodes.find(nodeId) === null) return false
       return (
         state === undefined ||
         state.state === 'untested' ||
@@ -301,7 +301,7 @@ export class ClusterNodeLinks {
       )
     }
     const nodes = [...(this.#deps.snapshot()?.nodes.values() ?? [])]
-    const missing = nodes.filter(({ id, state }) => state === 'ready' && isMissing(id))
+    const missing = nodes.filter(({ id, state }) => state === 'ready' && needsConnection(id))
     await Promise.all(
       missing.map(async ({ id }) => {
         const release = await this.#slots.acquire(new AbortController().signal)
@@ -324,17 +324,22 @@ export class ClusterNodeLinks {
    * Tests and saves a custom endpoint for a node. If a secret is omitted, the saved secret for the same SSH
    * account is used.
    */
-  async set(name: string, given: Endpoint, signal: AbortSignal): Promise<NodeLink> {
-    const row = this.#known.get(name)
-    const { endpoint, ...typed } = splitEndpoint(given)
+  async set(name: string, input: Endpoint, signal: AbortSignal): Promise<NodeLink> {
+    const row = this.#knownNodes.get(name)
+    const { endpoint, ...enteredSecrets } = splitEndpoint(input)
     const before = this.#customRoutes.get(row)
-    const secrets = fillMissingSecrets(endpoint, typed, [...(before ? [before] : []), this.#deps.route()])
-    const node = this.#node(row.nodeId)
+    const secrets = fillMissingSecrets(endpoint, enteredSecrets, [
+      ...(before ? [before] : []),
+      this.#deps.route(),
+    ])
+    const node = this.#getNodeConnection(row.nodeId)
     const host = this.#deps.openHost(endpoint, secrets, node.getPrompter)
     try {
-      const finding = await node.runInteractive(() => inspectNode(host, row.nodeId, false, signal, () => {}))
+      const inspection = await node.runInteractive(() =>
+        inspectNode(host, row.nodeId, false, signal, () => {}),
+      )
       await this.#customRoutes.save(row, { endpoint, secrets })
-      await node.adopt({ candidate: { way: 'own', endpoint, secrets }, host, finding })
+      await node.adopt({ candidate: { way: 'own', endpoint, secrets }, host, finding: inspection })
     } catch (error) {
       await host.close()
       throw error
@@ -343,20 +348,20 @@ export class ClusterNodeLinks {
   }
 
   /** Like `set`, but takes an SSH host and account. Tries direct SSH first, then SSH through the manager. */
-  async setLogin(name: string, given: SshHop, signal: AbortSignal): Promise<NodeLink> {
-    const row = this.#known.get(name)
-    if (this.#simulated.has(row.nodeId))
+  async setLogin(name: string, input: SshHop, signal: AbortSignal): Promise<NodeLink> {
+    const row = this.#knownNodes.get(name)
+    if (this.#simulatedNodeIds.has(row.nodeId))
       throw new AppError(
         'nodeLink.none',
         'You cannot log in to the nodes of the demo swarm because they are simulated.',
       )
     const current = this.#deps.route()
-    const direct: Endpoint = { ...given, kind: 'ssh', jump: [], socket: '' }
-    const { endpoint, ...typed } = splitEndpoint(direct)
+    const direct: Endpoint = { ...input, kind: 'ssh', jump: [], socket: '' }
+    const { endpoint, ...enteredSecrets } = splitEndpoint(direct)
     const before = this.#customRoutes.get(row)
-    const { hops } = fillMissingSecrets(endpoint, typed, [...(before ? [before] : []), current])
-    const [login = given] = hopsOf(endpoint)
-    const node = this.#node(row.nodeId)
+    const { hops } = fillMissingSecrets(endpoint, enteredSecrets, [...(before ? [before] : []), current])
+    const [login = input] = hopsOf(endpoint)
+    const node = this.#getNodeConnection(row.nodeId)
     const routes = await this.#routes.withLogin(login, hops[0] ?? null)
     const deps: ReachNodeDeps = {
       open: (way) => this.#deps.openHost(way.endpoint, way.secrets, node.getPrompter),
@@ -377,9 +382,9 @@ export class ClusterNodeLinks {
   }
 
   async clear(node: string): Promise<NodeLink> {
-    const row = this.#known.get(node)
+    const row = this.#knownNodes.get(node)
     this.#customRoutes.forget(row)
-    await this.#node(row.nodeId).drop()
+    await this.#getNodeConnection(row.nodeId).drop()
     return this.link(row.nodeId)
   }
 
@@ -400,16 +405,16 @@ export class ClusterNodeLinks {
     return this.#routes.describe(rows, (nodeId) => this.#nodes.get(nodeId))
   }
 
-  #node(nodeId: string): NodeConnection {
-    const known = this.#nodes.get(nodeId)
-    if (known) return known
+  #getNodeConnection(nodeId: string): NodeConnection {
+    const existing = this.#nodes.get(nodeId)
+    if (existing) return existing
     const node = new NodeConnection(nodeId, {
-      candidates: () => this.#routes.getCandidates(this.#known.get(nodeId)),
+      candidates: () => this.#routes.getCandidates(this.#knownNodes.get(nodeId)),
       open: ({ way, endpoint, secrets }) => {
         // Demo nodes have fake addresses, so never connect to them, even if the endpoint's kind is not `demo`.
-        if (this.#simulated.has(nodeId))
+        if (this.#simulatedNodeIds.has(nodeId))
           return simulatedHost(hostAddress(endpoint), nodeId, this.#deps.engine)
-        if (way === 'connection') return this.#savedHost()
+        if (way === 'connection') return this.#getSavedHost()
         return endpoint.kind === 'demo'
           ? simulatedHost(hostAddress(endpoint), nodeId, this.#deps.engine)
           : this.#deps.openHost(endpoint, secrets, node.getPrompter)
@@ -420,8 +425,8 @@ export class ClusterNodeLinks {
       drain: async ({ way }, host) => {
         if (way !== 'connection') await (host.leave?.() ?? host.close())
       },
-      isVerified: ({ way }) => way === 'own' || this.#known.find(nodeId)?.way === way,
-      onConnected: ({ way }) => this.#known.recordWorkingRoute(nodeId, way),
+      isVerified: ({ way }) => way === 'own' || this.#knownNodes.find(nodeId)?.way === way,
+      onConnected: ({ way }) => this.#knownNodes.recordWorkingRoute(nodeId, way),
       onChange: () => this.#notify(),
     })
     this.#nodes.set(nodeId, node)
@@ -429,12 +434,12 @@ export class ClusterNodeLinks {
   }
 
   #applySnapshot(snapshot: NodesSnapshot): Array<Promise<void>> {
-    const removed = this.#known.update(snapshot.nodes)
+    const removed = this.#knownNodes.update(snapshot.nodes)
     for (const { id, engineLabels } of snapshot.nodes.values())
-      if (engineLabels['swarmdeck.demo'] === 'true') this.#simulated.add(id)
+      if (engineLabels['swarmdeck.demo'] === 'true') this.#simulatedNodeIds.add(id)
     const connected = this.#deps.route().nodeId
-    if (connected !== null && this.#known.find(connected)?.way === null)
-      this.#known.recordWorkingRoute(connected, 'connection')
+    if (connected !== null && this.#knownNodes.find(connected)?.way === null)
+      this.#knownNodes.recordWorkingRoute(connected, 'connection')
     if (removed === null) return []
     const closing = removed.flatMap((nodeId) => {
       this.#customRoutes.forgetSecrets(nodeId)
@@ -454,15 +459,15 @@ export class ClusterNodeLinks {
     this.#notReady = new Set([...nodes.values()].flatMap(({ id, state }) => (state === 'ready' ? [] : [id])))
     return recovered.flatMap((nodeId) => {
       const node = this.#nodes.get(nodeId)
-      return node?.state.state === 'failed' && !isRefused(node.state)
+      return node?.state.state === 'failed' && !areCredentialsRejected(node.state)
         ? [node.test(AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS))]
         : []
     })
   }
 
   async #dropAll(): Promise<void> {
-    const connected = this.#connected
-    this.#connected = null
+    const connected = this.#cachedSavedHost
+    this.#cachedSavedHost = null
     await Promise.all([...[...this.#nodes.values()].map((node) => node.drop()), connected?.close()])
   }
 

@@ -14,12 +14,12 @@ export interface EndpointWithSecrets {
 
 export class CustomRoutes {
   readonly #connectionId: string
-  readonly #known: KnownNodes
+  readonly #knownNodes: KnownNodes
   readonly #secrets: Secrets
 
   constructor(connectionId: string, known: KnownNodes, secrets: Secrets) {
     this.#connectionId = connectionId
-    this.#known = known
+    this.#knownNodes = known
     this.#secrets = secrets
   }
 
@@ -32,13 +32,13 @@ export class CustomRoutes {
   /** `endpoint` is stored unencrypted, so it must not contain secrets. */
   async save(row: LinkRow, { endpoint, secrets }: EndpointWithSecrets): Promise<void> {
     const owner = this.#owner(row.nodeId)
-    this.#known.put({ ...row, own: endpoint, way: 'own', seenAt: new Date().toISOString() })
+    this.#knownNodes.put({ ...row, own: endpoint, way: 'own', seenAt: new Date().toISOString() })
     this.#secrets.forgetAll(owner)
     await this.#secrets.saveAll(owner, secrets)
   }
 
   forget(row: LinkRow): void {
-    this.#known.put({ ...row, own: null, way: row.way === 'own' ? null : row.way })
+    this.#knownNodes.put({ ...row, own: null, way: row.way === 'own' ? null : row.way })
     this.forgetSecrets(row.nodeId)
   }
 
@@ -54,22 +54,22 @@ export class CustomRoutes {
 /** Fills in each omitted secret with the saved secret for the same SSH account, if there is one. */
 export function fillMissingSecrets(
   endpoint: Endpoint,
-  given: EndpointSecrets,
+  enteredSecrets: EndpointSecrets,
   savedRoutes: readonly EndpointWithSecrets[],
 ): EndpointSecrets {
   const known = savedRoutes.flatMap((route) =>
-    hopsOf(route.endpoint).map((hop, at) => ({ hop, secret: route.secrets.hops[at] ?? null })),
+    hopsOf(route.endpoint).map((hop, index) => ({ hop, secret: route.secrets.hops[index] ?? null })),
   )
-  const sameLogin = savedRoutes.filter(
+  const sameAccountRoutes = savedRoutes.filter(
     (route) => !findStaleSecretHops(endpoint, route.endpoint).includes(SUDO_HOP),
   )
   return {
     hops: hopsOf(endpoint).map(
-      (wanted, at) =>
-        given.hops[at] ??
-        known.find(({ hop, secret }) => secret !== null && canReuseSecret(hop, wanted))?.secret ??
+      (targetHop, index) =>
+        enteredSecrets.hops[index] ??
+        known.find(({ hop, secret }) => secret !== null && canReuseSecret(hop, targetHop))?.secret ??
         null,
     ),
-    sudo: given.sudo ?? sameLogin.find(({ secrets }) => secrets.sudo)?.secrets.sudo ?? null,
+    sudo: enteredSecrets.sudo ?? sameAccountRoutes.find(({ secrets }) => secrets.sudo)?.secrets.sudo ?? null,
   }
 }

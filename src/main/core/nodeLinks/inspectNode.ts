@@ -18,7 +18,7 @@ export type NodeInspection =
   | { readonly kind: 'node'; readonly facts: NodeFacts }
   | { readonly kind: 'shellOnly'; readonly error: AppError }
 
-const infoRecord = z.object({
+const infoSchema = z.object({
   Name: text,
   Swarm: z.object({ NodeID: text, LocalNodeState: text }).nullish(),
 })
@@ -72,18 +72,19 @@ export async function confirmNode(
 ): Promise<Engine> {
   const engine = await host.engine(signal)
   const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
-  const { Name: name, Swarm: swarm } = parseRecord(infoRecord, response, 'system information')
-  const found = swarm?.NodeID ?? ''
+  const { Name: name, Swarm: swarm } = parseRecord(infoSchema, response, 'system information')
+  const reportedNodeId = swarm?.NodeID ?? ''
   // A node does not report its ID while it is locked, pending or in an error state.
-  const isIdUnavailable = found === '' && ['locked', 'error', 'pending'].includes(swarm?.LocalNodeState ?? '')
-  if (found === nodeId || (verified && isIdUnavailable)) return engine
-  const machine = name === '' ? 'a server' : name
+  const isIdUnavailable =
+    reportedNodeId === '' && ['locked', 'error', 'pending'].includes(swarm?.LocalNodeState ?? '')
+  if (reportedNodeId === nodeId || (verified && isIdUnavailable)) return engine
+  const serverName = name === '' ? 'a server' : name
   throw new AppError(
     'nodeLink.otherMachine',
-    found === ''
-      ? `${host.address} connects to ${machine}, which is not in this swarm.`
-      : `${host.address} connects to ${machine}, which is a different node.`,
-    { details: { name, nodeId: found, state: swarm?.LocalNodeState ?? '' } },
+    reportedNodeId === ''
+      ? `${host.address} connects to ${serverName}, which is not in this swarm.`
+      : `${host.address} connects to ${serverName}, which is a different node.`,
+    { details: { name, nodeId: reportedNodeId, state: swarm?.LocalNodeState ?? '' } },
   )
 }
 

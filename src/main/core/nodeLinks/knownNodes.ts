@@ -12,7 +12,7 @@ export class KnownNodes {
   readonly #connectionId: string
   readonly #table: NodeLinkTable
   readonly #rows: Map<string, LinkRow>
-  #seen: ReadonlyMap<string, SwarmNode> | null = null
+  #lastNodes: ReadonlyMap<string, SwarmNode> | null = null
 
   constructor(connectionId: string, table: NodeLinkTable) {
     this.#connectionId = connectionId
@@ -33,8 +33,8 @@ export class KnownNodes {
   get(node: string): LinkRow {
     const row = this.#rows.get(node)
     if (row) return row
-    const named = this.all().filter(({ hostname }) => hostname === node)
-    if (named.length === 1 && named[0]) return named[0]
+    const matches = this.all().filter(({ hostname }) => hostname === node)
+    if (matches.length === 1 && matches[0]) return matches[0]
     throw new AppError('engine.notFound', `Node ${node} was not found in this swarm.`)
   }
 
@@ -67,7 +67,7 @@ export class KnownNodes {
    * @returns the IDs of the removed nodes, or null if nothing changed
    */
   update(nodes: ReadonlyMap<string, SwarmNode>): readonly string[] | null {
-    if (nodes === this.#seen) return null
+    if (nodes === this.#lastNodes) return null
     const now = new Date()
     const changed = [...nodes.values()].flatMap((node) => {
       const before = this.#rows.get(node.id)
@@ -80,9 +80,9 @@ export class KnownNodes {
         own: before?.own ?? null,
         seenAt: now.toISOString(),
       }
-      const same =
+      const isUnchanged =
         before?.hostname === row.hostname && before.address === row.address && before.manager === row.manager
-      return same ? [] : [row]
+      return isUnchanged ? [] : [row]
     })
     const removed = this.all()
       .filter(({ nodeId, seenAt }) => !nodes.has(nodeId) && this.#canRemove(nodeId, seenAt, now))
@@ -91,12 +91,12 @@ export class KnownNodes {
     this.#table.remove(this.#connectionId, removed)
     for (const row of changed) this.#rows.set(row.nodeId, row)
     for (const nodeId of removed) this.#rows.delete(nodeId)
-    this.#seen = nodes
+    this.#lastNodes = nodes
     return changed.length > 0 || removed.length > 0 ? removed : null
   }
 
   #canRemove(nodeId: string, seenAt: string, now: Date): boolean {
-    return (this.#seen?.has(nodeId) ?? false) || now.getTime() - Date.parse(seenAt) > NEW_NODE_GRACE_MS
+    return (this.#lastNodes?.has(nodeId) ?? false) || now.getTime() - Date.parse(seenAt) > NEW_NODE_GRACE_MS
   }
 }
 

@@ -37,8 +37,10 @@ export class NodeConnection {
   /** The number of running operations that may prompt the user. */
   #interactiveOperations = 0
   #hasPrompted = false
-  #question: { readonly askId: string; readonly answer: (answers: readonly string[] | null) => void } | null =
-    null
+  #pendingPrompt: {
+    readonly askId: string
+    readonly answer: (answers: readonly string[] | null) => void
+  } | null = null
 
   constructor(nodeId: string, deps: NodeConnectionDeps) {
     this.#nodeId = nodeId
@@ -67,7 +69,7 @@ export class NodeConnection {
 
   /** Returns the handler for login prompts during `runInteractive`. At other times, returns null. */
   readonly getPrompter = (): PromptUser | null =>
-    this.#interactiveOperations > 0 ? (question) => this.#ask(question) : null
+    this.#interactiveOperations > 0 ? (question) => this.#promptUser(question) : null
 
   readonly hasPrompted = (): boolean => this.#interactiveOperations > 0 && this.#hasPrompted
 
@@ -80,13 +82,13 @@ export class NodeConnection {
       return await work()
     } finally {
       this.#interactiveOperations -= 1
-      this.#question?.answer(null)
+      this.#pendingPrompt?.answer(null)
       if (this.#hasPrompted && this.#state.state === 'testing') this.#setState(before)
     }
   }
 
   answer(askId: string, answers: readonly string[] | null): void {
-    if (this.#question?.askId === askId) this.#question.answer(answers)
+    if (this.#pendingPrompt?.askId === askId) this.#pendingPrompt.answer(answers)
   }
 
   /**
@@ -97,8 +99,8 @@ export class NodeConnection {
     const { current } = this.#connection
     try {
       if (current) {
-        const finding = await this.#inspect(current, signal)
-        if (finding) return this.#applyInspection(finding)
+        const inspection = await this.#inspect(current, signal)
+        if (inspection) return this.#applyInspection(inspection)
       }
       await this.#connection.get(signal)
     } catch (error) {
@@ -202,25 +204,25 @@ export class NodeConnection {
     void this.#deps.drain(reached.candidate, reached.host).then(() => this.#draining.delete(reached))
   }
 
-  #ask(question: AuthPrompt): Promise<readonly string[] | null> {
+  #promptUser(question: AuthPrompt): Promise<readonly string[] | null> {
     this.#hasPrompted = true
-    this.#question?.answer(null)
+    this.#pendingPrompt?.answer(null)
     const askId = randomUUID()
     return new Promise((resolve) => {
       const answer = (answers: readonly string[] | null): void => {
-        this.#question = null
+        this.#pendingPrompt = null
         if (this.#state.state === 'asking') this.#setState({ state: 'testing', step: 'Verifying your login' })
         resolve(answers)
       }
-      this.#question = { askId, answer }
+      this.#pendingPrompt = { askId, answer }
       this.#setState({ state: 'asking', askId, ...question, prompts: [...question.prompts] })
     })
   }
 
-  #applyInspection(finding: NodeInspection): void {
-    if (finding.kind === 'shellOnly') return this.#setFailed(finding.error)
+  #applyInspection(inspection: NodeInspection): void {
+    if (inspection.kind === 'shellOnly') return this.#setFailed(inspection.error)
     this.#confirmedAt = performance.now()
-    this.#setState({ state: 'ready', testedAt: new Date().toISOString(), ...finding.facts })
+    this.#setState({ state: 'ready', testedAt: new Date().toISOString(), ...inspection.facts })
   }
 
   #setFailed(error: AppError): void {

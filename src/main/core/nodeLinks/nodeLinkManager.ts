@@ -11,7 +11,7 @@ import type { Store } from '../store/store.ts'
 import { ClusterNodeLinks } from './clusterNodeLinks.ts'
 import type { KnownNode, NodeLinks, NodesSnapshot, FallbackManager } from './nodeLinks.ts'
 import type { CurrentRoute } from './nodeRoutes.ts'
-import { nodeLinkTable, type NodeLinkTable } from './nodeLinkTable.ts'
+import { createNodeLinkTable, type NodeLinkTable } from './nodeLinkTable.ts'
 
 export interface LinkedClusters {
   all(): ReadonlyArray<{ readonly id: string }>
@@ -40,7 +40,7 @@ export class AllNodeLinks implements NodeLinks {
     this.#store = deps.store
     this.#openHost = deps.openHost
     this.#transportDeps = deps.transportDeps
-    this.#table = nodeLinkTable(deps.store.database)
+    this.#table = createNodeLinkTable(deps.store.database)
     this.#stopListening = deps.clusters.onChange(() => this.#sync())
   }
 
@@ -85,11 +85,11 @@ export class AllNodeLinks implements NodeLinks {
 
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NodeLink[]> {
     const links = this.#getLinks(connectionId)
-    let shown: NodeLink[] | null = null
+    let previous: NodeLink[] | null = null
     for await (const _ of watchChanges((listener) => links.onChange(listener), signal, 100)) {
       const current = await links.links()
-      if (shown !== null && isDeepStrictEqual(current, shown)) continue
-      shown = current
+      if (previous !== null && isDeepStrictEqual(current, previous)) continue
+      previous = current
       yield current
     }
   }
@@ -169,8 +169,8 @@ export class AllNodeLinks implements NodeLinks {
   /** Throws `connection.notFound` if the cluster connection does not exist. */
   #getLinks(connectionId: string): ClusterNodeLinks {
     this.#clusters.route(connectionId)
-    const known = this.#byConnection.get(connectionId)
-    if (known) return known
+    const existing = this.#byConnection.get(connectionId)
+    if (existing) return existing
     const clusters = this.#clusters
     const links = new ClusterNodeLinks({
       connectionId,
@@ -192,8 +192,8 @@ export class AllNodeLinks implements NodeLinks {
     const ids = new Set(this.#clusters.all().map(({ id }) => id))
     for (const id of this.#byConnection.keys()) if (!ids.has(id)) this.#runInBackground(this.forget(id))
     for (const id of ids) {
-      const known = this.#byConnection.get(id)
-      if (known) this.#runInBackground(known.sync())
+      const existing = this.#byConnection.get(id)
+      if (existing) this.#runInBackground(existing.sync())
       else if (this.#clusters.snapshot(id)?.synced) this.#getLinks(id)
     }
   }

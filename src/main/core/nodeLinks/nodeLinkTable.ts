@@ -39,7 +39,7 @@ const row = z.object({
   seen_at: z.string(),
 })
 
-export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
+export function createNodeLinkTable(database: DatabaseSync): NodeLinkTable {
   const inTransaction = (operation: string, work: () => void): void =>
     withStoreErrors(operation, () => {
       database.exec('BEGIN IMMEDIATE')

@@ -60,7 +60,7 @@ export class NodeRoutes {
 
   /** Returns the connection methods to try for a node, in order. Throws `nodeLink.none` if there are none. */
   async getCandidates(row: LinkRow): Promise<readonly RouteCandidate[]> {
-    const routes = this.#deriveRoutes(row, await this.#connection())
+    const routes = this.#deriveRoutes(row, await this.#getConnectionRoute())
     if (routes.length === 0) throw createNoRouteError(row, this.#deps.route().endpoint)
     return routes
   }
@@ -68,7 +68,7 @@ export class NodeRoutes {
   /** Returns the SSH routes to try for a node, using the given credentials instead of the cluster's. */
   async withLogin(login: SshHop, secret: string | null): Promise<readonly RouteCandidate[]> {
     return getRoutesForLogin(login, secret, {
-      ...(await this.#connection()),
+      ...(await this.#getConnectionRoute()),
       fallbackManager: this.#deps.route().other,
     })
   }
@@ -76,22 +76,22 @@ export class NodeRoutes {
   /** @param getNodeConnection returns the connection object for a node, if one has been created */
   async describe(
     rows: readonly LinkRow[],
-    nodeOf: (nodeId: string) => NodeConnection | undefined,
+    getNodeConnection: (nodeId: string) => NodeConnection | undefined,
   ): Promise<NodeLink[]> {
-    const connection = await this.#connection()
+    const connection = await this.#getConnectionRoute()
     return rows.map((row) => {
-      const node = nodeOf(row.nodeId)
+      const node = getNodeConnection(row.nodeId)
       const candidate = node?.candidate ?? this.#deriveRoutes(row, connection)[0]
       const state = node?.state ?? { state: 'untested' }
       const { nodeId, hostname, own } = row
       const base = { nodeId, hostname, own }
       if (candidate) return { ...base, way: candidate.way, address: hostAddress(candidate.endpoint), state }
-      const none = {
+      const noRouteState = {
         state: 'failed',
         testedAt: row.seenAt,
         error: createNoRouteError(row, connection.endpoint).toData(),
       } as const
-      return { ...base, way: null, address: '', state: state.state === 'failed' ? state : none }
+      return { ...base, way: null, address: '', state: state.state === 'failed' ? state : noRouteState }
     })
   }
 
@@ -104,7 +104,7 @@ export class NodeRoutes {
     )
   }
 
-  #connection(): Promise<ConnectionRoute> {
+  #getConnectionRoute(): Promise<ConnectionRoute> {
     const current = this.#deps.route()
     const key = keyOf(current)
     if (this.#cached?.key !== key)

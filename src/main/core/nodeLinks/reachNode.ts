@@ -4,7 +4,7 @@ import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
 import { hostAddress } from '../hosts/address.ts'
 import { inspectNode, type NodeInspection } from './inspectNode.ts'
-import { getLoginKey, getRouteKey, type RouteCandidate } from './routeCandidates.ts'
+import { getCredentialsKey, getRouteKey, type RouteCandidate } from './routeCandidates.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 export interface ReachedNode {
@@ -29,7 +29,7 @@ const routeFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'nodeLink.otherMachine',
 ])
 /** Authentication errors, after which other credentials may still work. */
-const loginFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const authFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',
   'ssh.keyUnreadable',
@@ -74,28 +74,28 @@ export async function reachNode(
   const queue = [...candidates]
   const pending = new Map<Promise<ReachedNode | null>, string>()
   const deadRoutes = new Set<string>()
-  const refusedLogins = new Set<string>()
+  const rejectedCredentials = new Set<string>()
   const failures: Failure[] = []
-  const settled = new AbortController()
-  const until = AbortSignal.any([signal, settled.signal])
+  const raceController = new AbortController()
+  const attemptSignal = AbortSignal.any([signal, raceController.signal])
 
   const onStep = (step: string): void => {
-    if (!until.aborted) deps.onStep(step)
+    if (!attemptSignal.aborted) deps.onStep(step)
   }
 
   const attempt = async (candidate: RouteCandidate): Promise<ReachedNode | null> => {
     const host = deps.open(candidate)
     try {
-      const finding = await inspectNode(host, nodeId, deps.isVerified(candidate), until, onStep)
-      if (!until.aborted) {
-        settled.abort(new AppError('cancelled', 'Another route was faster.'))
-        return { candidate, host, finding }
+      const inspection = await inspectNode(host, nodeId, deps.isVerified(candidate), attemptSignal, onStep)
+      if (!attemptSignal.aborted) {
+        raceController.abort(new AppError('cancelled', 'Another route was faster.'))
+        return { candidate, host, finding: inspection }
       }
     } catch (thrown) {
       const error = toAppError(thrown, `Connecting to ${hostAddress(candidate.endpoint)}`)
-      if (!until.aborted) failures.push({ candidate, error })
+      if (!attemptSignal.aborted) failures.push({ candidate, error })
       if (routeFailures.has(error.code)) deadRoutes.add(getRouteKey(candidate))
-      else if (loginFailures.has(error.code)) refusedLogins.add(getLoginKey(candidate))
+      else if (authFailures.has(error.code)) rejectedCredentials.add(getCredentialsKey(candidate))
       else queue.length = 0 // Other errors, such as an untrusted host key, would affect every route.
     }
     await deps.release(candidate, host)
@@ -103,7 +103,7 @@ export async function reachNode(
   }
   const next = (): RouteCandidate | undefined => {
     const open = queue.filter(
-      (each) => !deadRoutes.has(getRouteKey(each)) && !refusedLogins.has(getLoginKey(each)),
+      (each) => !deadRoutes.has(getRouteKey(each)) && !rejectedCredentials.has(getCredentialsKey(each)),
     )
     const routes = new Set(pending.values())
     const found = open.find((each) => !routes.has(getRouteKey(each)))
@@ -114,14 +114,14 @@ export async function reachNode(
   for (;;) {
     const candidate = pending.size > 0 && deps.hasPrompted() ? undefined : next()
     if (candidate) {
-      const trying = attempt(candidate)
-      pending.set(trying, getRouteKey(candidate))
-      trying.finally(() => pending.delete(trying)).catch(() => {})
+      const pendingAttempt = attempt(candidate)
+      pending.set(pendingAttempt, getRouteKey(candidate))
+      pendingAttempt.finally(() => pending.delete(pendingAttempt)).catch(() => {})
     }
     if (pending.size === 0) break
     const delay = new AbortController()
-    const slow = pause(NEXT_ROUTE_DELAY_MS, AbortSignal.any([signal, delay.signal])).then(() => null)
-    const reached = await Promise.race([...pending.keys(), ...(queue.length > 0 ? [slow] : [])])
+    const delayElapsed = pause(NEXT_ROUTE_DELAY_MS, AbortSignal.any([signal, delay.signal])).then(() => null)
+    const reached = await Promise.race([...pending.keys(), ...(queue.length > 0 ? [delayElapsed] : [])])
     delay.abort()
     if (reached) return reached
     signal.throwIfAborted()

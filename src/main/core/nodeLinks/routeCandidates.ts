@@ -60,17 +60,17 @@ function getRoutesByAddress(node: NodeToReach, connection: ConnectionRoute): rea
   const { endpoint, secrets } = connection
   // In the demo, one simulated engine serves all nodes, so every node uses the cluster's endpoint.
   if (endpoint.kind === 'demo') return node.connected ? [] : [{ way: 'direct', endpoint, secrets }]
-  if (!isUsable(node.address)) return []
+  if (!isUsableAddress(node.address)) return []
   if (endpoint.kind === 'local')
     return node.connected
       ? []
-      : [createDirectRoute(plainLogin(connection.user), node.address, connection, null)]
+      : [createDirectRoute(createDefaultHop(connection.user), node.address, connection, null)]
   if (endpoint.kind !== 'ssh') return []
   const logins = getLoginVariants(endpoint, connection.keyFiles)
   const secret = secrets.hops[0] ?? null
-  const withoutManager = logins.map((login) => createDirectRoute(login, node.address, connection, secret))
-  if (node.connected) return node.address === endpoint.host ? [] : withoutManager
-  return [...withoutManager, ...withoutManager.map((way) => throughManager(way, connection))]
+  const direct = logins.map((login) => createDirectRoute(login, node.address, connection, secret))
+  if (node.connected) return node.address === endpoint.host ? [] : direct
+  return [...direct, ...direct.map((way) => throughManager(way, connection))]
 }
 
 /** Returns the routes to a node with custom SSH credentials: first direct, then through the current manager. */
@@ -79,11 +79,8 @@ export function getRoutesForLogin(
   secret: string | null,
   connection: ConnectionRoute,
 ): readonly RouteCandidate[] {
-  const withoutManager = createDirectRoute(login, login.host, connection, secret)
-  const routes =
-    connection.endpoint.kind === 'ssh'
-      ? [withoutManager, throughManager(withoutManager, connection)]
-      : [withoutManager]
+  const direct = createDirectRoute(login, login.host, connection, secret)
+  const routes = connection.endpoint.kind === 'ssh' ? [direct, throughManager(direct, connection)] : [direct]
   // Omit the sudo password. It belongs to the cluster connection's SSH user, not to this account.
   return routes.map(({ endpoint, secrets }) => ({ way: 'own', endpoint, secrets: { hops: secrets.hops } }))
 }
@@ -107,11 +104,11 @@ function getManagerJumps({ endpoint, secrets, jumps, fallbackManager }: Connecti
 } {
   const manager = fallbackManager?.endpoint.kind === 'ssh' ? fallbackManager.endpoint : endpoint
   if (manager.kind !== 'ssh') return { jump: [], secrets: [] }
-  const before = manager === endpoint ? jumps : manager.jump
+  const precedingJumps = manager === endpoint ? jumps : manager.jump
   const { hops } = manager === endpoint ? secrets : (fallbackManager?.secrets ?? secrets)
   return {
-    jump: [...before, hopOf(manager)],
-    secrets: [...before.map((_, at) => hops[at + 1] ?? null), hops[0] ?? null],
+    jump: [...precedingJumps, hopOf(manager)],
+    secrets: [...precedingJumps.map((_, index) => hops[index + 1] ?? null), hops[0] ?? null],
   }
 }
 
@@ -135,7 +132,7 @@ function createDirectRoute(
     way: 'direct',
     endpoint: { ...login, kind: 'ssh', host: address, jump: [...jumps], socket },
     secrets: {
-      hops: [secret, ...jumps.map((_, at) => secrets.hops[at + 1] ?? null)],
+      hops: [secret, ...jumps.map((_, index) => secrets.hops[index + 1] ?? null)],
       sudo: endpoint.kind === 'ssh' ? (secrets.sudo ?? null) : null,
     },
   }
@@ -148,7 +145,7 @@ const hopOf = ({ host, port, user, auth, hostKey }: SshEndpoint): SshHop => ({
   auth,
   hostKey,
 })
-const plainLogin = (user: string): SshHop => ({
+const createDefaultHop = (user: string): SshHop => ({
   host: '',
   port: DEFAULT_SSH_PORT,
   user,
@@ -157,7 +154,7 @@ const plainLogin = (user: string): SshHop => ({
 })
 
 /** Loopback and unspecified addresses do not identify a remote node. */
-const isUsable = (address: string): boolean =>
+const isUsableAddress = (address: string): boolean =>
   address !== '' &&
   address !== '0.0.0.0' &&
   address !== '::' &&
@@ -177,5 +174,5 @@ export const getRouteKey = ({ endpoint }: RouteCandidate): string =>
  * Returns a key for the SSH credentials. Once they are rejected, other attempts with the same key are
  * skipped.
  */
-export const getLoginKey = ({ endpoint }: RouteCandidate): string =>
+export const getCredentialsKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh' ? `${hopName(endpoint)} ${JSON.stringify(endpoint.auth)}` : JSON.stringify(endpoint)

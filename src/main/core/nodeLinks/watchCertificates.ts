@@ -59,7 +59,7 @@ const pendingResult: ReadResult = { from: null, until: null, error: null }
  */
 export async function* watchCertificates(
   connectionId: string,
-  parts: {
+  deps: {
     readonly engine: (signal: AbortSignal) => Promise<Engine>
     readonly links: Pick<NodeLinks, 'hostUnlessRefused'>
     readonly intervals?: Partial<typeof defaultIntervals>
@@ -67,7 +67,7 @@ export async function* watchCertificates(
   signal: AbortSignal,
 ): AsyncGenerator<NodeCertificate[]> {
   const slots = new Semaphore(MAX_CONCURRENT_READS)
-  const intervals = { ...defaultIntervals, ...parts.intervals }
+  const intervals = { ...defaultIntervals, ...deps.intervals }
   const reads = new Map<string, { readonly issuer: string; readonly dueAt: number }>()
   /** The nodes that were not ready in the last poll. Their certificates are read as soon as the nodes recover. */
   const notReady = new Set<string>()
@@ -76,7 +76,7 @@ export async function* watchCertificates(
   const refresh = async ({ nodeId, issuer }: NodeIssuer): Promise<void> => {
     const read = { issuer, dueAt: Infinity }
     reads.set(nodeId, read)
-    const found = await readCertificate(connectionId, nodeId, parts.links, slots, signal)
+    const found = await readCertificate(connectionId, nodeId, deps.links, slots, signal)
     // Discard this result if a newer read has started, for example because the issuer changed.
     if (reads.get(nodeId) !== read) return
     const delayMs = found.error === null ? intervals.readMs : intervals.failedMs
@@ -90,9 +90,9 @@ export async function* watchCertificates(
     if (!ready) notReady.add(nodeId)
     return last?.issuer !== issuer || hasRecovered || performance.now() >= last.dueAt
   }
-  let shown: readonly NodeCertificate[] | null = null
+  let lastYielded: readonly NodeCertificate[] | null = null
   while (!signal.aborted) {
-    const nodes = await readIssuers(await parts.engine(signal), signal)
+    const nodes = await readIssuers(await deps.engine(signal), signal)
     for (const node of nodes) if (isDue(node)) void refresh(node)
     const until = performance.now() + intervals.signersMs
     do {
@@ -102,7 +102,7 @@ export async function* watchCertificates(
         currentRoot,
         ...(results.get(nodeId) ?? pendingResult),
       }))
-      if (!isDeepStrictEqual(current, shown)) yield (shown = current)
+      if (!isDeepStrictEqual(current, lastYielded)) yield (lastYielded = current)
       await changed.wait(Math.max(0, until - performance.now()), signal)
     } while (!signal.aborted && performance.now() < until)
   }
@@ -120,7 +120,7 @@ async function readCertificate(
     try {
       const host = await links.hostUnlessRefused(connectionId, nodeId, signal)
       const shell = await host.shell(signal)
-      const rootDir = await rootDirOf(host, signal)
+      const rootDir = await readDockerRootDir(host, signal)
       return { ...(await readNodeCertificate(shell, rootDir, signal)), error: null }
     } finally {
       release()
@@ -131,7 +131,7 @@ async function readCertificate(
 }
 
 /** Returns Docker's data directory on the host, or the default directory if Docker is not responding. */
-async function rootDirOf(host: Host, signal: AbortSignal): Promise<string> {
+async function readDockerRootDir(host: Host, signal: AbortSignal): Promise<string> {
   try {
     const response = await requestJson(
       await host.engine(signal),

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { forwardCommand, openerFor, redirectPage } from './openInBrowser.ts'
+import { buildPortForwardCommand, openerFor, buildRedirectPage } from './openInBrowser.ts'
 
 describe('opening the browser', () => {
   it('uses the platform’s open command, or none without a display', () => {
@@ -12,7 +12,12 @@ describe('opening the browser', () => {
 
   it('suggests port forwarding only in an SSH session or without a display', () => {
     const command = (env: NodeJS.ProcessEnv): string | null =>
-      forwardCommand(new URL('http://127.0.0.1:7780/'), { user: 'ops', platform: 'linux', name: 'box', env })
+      buildPortForwardCommand(new URL('http://127.0.0.1:7780/'), {
+        user: 'ops',
+        platform: 'linux',
+        name: 'box',
+        env,
+      })
     const inSession = { SSH_CONNECTION: '10.0.0.9 50122 10.0.0.5 22', DISPLAY: ':10' }
     expect(command(inSession)).toBe('ssh -L 7780:127.0.0.1:7780 ops@10.0.0.5')
     const other = { SSH_CONNECTION: 'fd00::9 50122 fd00::5 2222' }
@@ -22,7 +27,7 @@ describe('opening the browser', () => {
   })
 
   it('escapes special characters in the redirect URL', () => {
-    expect(redirectPage('http://127.0.0.1:7780/#token=a"b&c')).toContain(
+    expect(buildRedirectPage('http://127.0.0.1:7780/#token=a"b&c')).toContain(
       'url=http://127.0.0.1:7780/#token=a&#34;b&#38;c',
     )
   })

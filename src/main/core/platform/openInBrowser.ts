@@ -13,7 +13,7 @@ export function openInBrowser(address: string): void {
   if (opener === null) return
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-'))
   const page = join(folder, 'open.html')
-  writeFileSync(page, redirectPage(address), { mode: 0o600 })
+  writeFileSync(page, buildRedirectPage(address), { mode: 0o600 })
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
   const { file, args, windowsVerbatimArguments } = planSpawn(opener(page), { env: process.env })
   // Use `spawn` instead of `startProcess`, because the browser outlives Swarmdeck and must not share its pipes.
@@ -37,7 +37,10 @@ interface LocalSystem {
  * The user counts as remote if SSH_CONNECTION is set or if there is no display. The display is checked
  * because `sudo` and `tmux` can hide SSH_CONNECTION.
  */
-export function forwardCommand(address: URL, { user, platform, env, name }: LocalSystem): string | null {
+export function buildPortForwardCommand(
+  address: URL,
+  { user, platform, env, name }: LocalSystem,
+): string | null {
   const [, , server = name, sshPort = '22'] = (env.SSH_CONNECTION ?? '').split(' ')
   if (env.SSH_CONNECTION === undefined && openerFor(platform, env) !== null) return null
   const portArgs = sshPort === '22' ? [] : ['-p', sshPort]
@@ -54,7 +57,7 @@ export function openerFor(platform: NodeJS.Platform, env: NodeJS.ProcessEnv): Op
   return display === '' ? null : (file) => ['xdg-open', file]
 }
 
-export function redirectPage(address: string): string {
+export function buildRedirectPage(address: string): string {
   const safe = address.replace(/[&"<>]/g, (each) => `&#${each.charCodeAt(0)};`)
   return `<!doctype html><meta charset="utf-8"><title>Swarmdeck</title><meta http-equiv="refresh" content="0;url=${safe}"><a href="${safe}">Open Swarmdeck</a>\n`
 }

@@ -22,11 +22,11 @@ export function readPrivateFile(
   path: string | null,
   env: Readonly<Record<string, string | undefined>>,
 ): { readonly path: string; readonly text: string; readonly isNew: boolean } | null {
-  const credentials = env['CREDENTIALS_DIRECTORY']
+  const credentialsDir = env['CREDENTIALS_DIRECTORY']
   if (path === null) {
     // Skip the permission check. systemd grants access with ACLs, which look like group access in the file
     // mode.
-    const credentialPath = credentials === undefined ? null : join(credentials, credential)
+    const credentialPath = credentialsDir === undefined ? null : join(credentialsDir, credential)
     const text = credentialPath === null ? null : readIfExists(credentialPath)
     return credentialPath === null || text === null
       ? null
@@ -34,11 +34,11 @@ export function readPrivateFile(
   }
   try {
     const existing = readIfExists(path, (mode, owner) => {
-      const isForeign = process.getuid !== undefined && owner !== process.getuid() && owner !== 0
-      const isSystemdCredential = credentials !== undefined && path.startsWith(join(credentials, '/'))
-      if (isSystemdCredential || (!isAccessibleToOthers(mode) && !isForeign)) return
+      const isOwnedByOtherUser = process.getuid !== undefined && owner !== process.getuid() && owner !== 0
+      const isSystemdCredential = credentialsDir !== undefined && path.startsWith(join(credentialsDir, '/'))
+      if (isSystemdCredential || (!isAccessibleToOthers(mode) && !isOwnedByOtherUser)) return
       throw new Error(
-        isForeign
+        isOwnedByOtherUser
           ? `${path} belongs to another account.`
           : `Other accounts can read ${path}. Run \`chmod 600 ${path}\`, or choose another file for ${option}.`,
       )

@@ -4,12 +4,12 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { isTraefik, readProxySettings } from '../../../shared/apps/proxyService.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import type { ActionTools } from '../actions/tools.ts'
+import type { ActionTools } from '../actions/actionTools.ts'
 import type { Engine } from '../docker/engine.ts'
 import { execInContainer } from '../docker/containerExec.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import { readService } from '../state/read/rawService.ts'
-import { parseProxyConfig, type Proxy } from './proxy.ts'
+import { parseProxyConfig, type Proxy } from './traefikLabels.ts'
 import {
   getConfigPaths,
   parseTraefikArgs,
@@ -47,27 +47,27 @@ export async function findProxy(
 ): Promise<Proxy | null> {
   for (const service of state.services.values()) {
     if (!isTraefik(service.image)) continue
-    const read = await readService(engine, service.id, signal).catch((error: unknown) => {
+    const inspected = await readService(engine, service.id, signal).catch((error: unknown) => {
       // The service was removed after the snapshot was taken.
       if (error instanceof AppError && error.code === 'engine.notFound') return null
       throw error
     })
-    if (read === null) continue
-    const { Spec: spec } = read
+    if (inspected === null) continue
+    const { Spec: spec } = inspected
     const container = containerSpecSchema.parse(spec.TaskTemplate.ContainerSpec ?? {})
     const isManaged = readProxySettings(service.labels) !== null
     const options = isManaged
       ? parseTraefikArgs(container.Args)
       : await readOptions(service, container, state, tools, signal)
-    const found = parseProxyConfig(options, service.image)
-    if (found === null) continue
+    const proxyConfig = parseProxyConfig(options, service.image)
+    if (proxyConfig === null) continue
     // If no network is configured, use one that the Traefik service is attached to.
-    const attached = service.networks
+    const attachedNetwork = service.networks
       .map((id) => state.networks.get(id))
       .find((each) => each?.ingress === false)
     return {
-      ...found,
-      network: found.network || (attached?.name ?? ''),
+      ...proxyConfig,
+      network: proxyConfig.network || (attachedNetwork?.name ?? ''),
       // If Swarmdeck manages Traefik, apps always get a plain HTTP route too. A redirect to HTTPS overrides
       // that route, so the redirect can be turned on or off without updating any apps.
       plainEntryPoint: isManaged ? 'web' : null,
@@ -102,7 +102,7 @@ async function readOptions(
 const mayHoldConfigFile = (mount: unknown): boolean =>
   /\btraefik\b[^"]*"|\.(?:ya?ml|toml)"/i.test(JSON.stringify(mount))
 
-const script = 'for file; do [ -f "$file" ] && echo "$file" && exec cat "$file"; done'
+const printFirstFileScript = 'for file; do [ -f "$file" ] && echo "$file" && exec cat "$file"; done'
 
 /**
  * Reads Traefik's configuration file from inside the running container, so it does not matter how the file
@@ -120,7 +120,7 @@ async function readConfigFile(
   try {
     if (!task?.nodeId || !task.containerId) throw new Error('the service is not running')
     const engine = await (await nodeHost(task.nodeId, signal)).engine(signal)
-    const command = ['/bin/sh', '-c', script, 'sh', ...paths]
+    const command = ['/bin/sh', '-c', printFirstFileScript, 'sh', ...paths]
     const output = (await execInContainer(engine, task.containerId, command, { signal })).stdout.toString(
       'utf8',
     )

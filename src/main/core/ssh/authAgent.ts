@@ -34,7 +34,7 @@ export async function findAgent(
   deps: Pick<TransportDeps, 'env' | 'platform'>,
 ): Promise<FoundAgent | NoAgent> {
   if (identityAgent === null) return { agent: null, reason: 'IdentityAgent is set to none in the SSH config' }
-  const address = identityAgent === DEFAULT_AGENT ? await agentAddress(deps) : identityAgent
+  const address = identityAgent === DEFAULT_AGENT ? await findAgentAddress(deps) : identityAgent
   if (address === null) return { agent: null, reason: 'SSH_AUTH_SOCK is not set' }
   const agent = ssh2.createAgent(address)
   return new Promise((resolve) => {
@@ -53,8 +53,8 @@ type ListedKey = string | Buffer | ParsedKey | { readonly pubKey: ListedKey }
 
 function parseListedKey(key: ListedKey): ParsedKey[] {
   if (typeof key === 'object' && 'pubKey' in key) return parseListedKey(key.pubKey)
-  const read = ssh2.utils.parseKey(key)
-  return read instanceof Error ? [] : [read]
+  const parsed = ssh2.utils.parseKey(key)
+  return parsed instanceof Error ? [] : [parsed]
 }
 
 /**
@@ -103,9 +103,9 @@ export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
   }
 }
 
-async function agentAddress(deps: Pick<TransportDeps, 'env' | 'platform'>): Promise<string | null> {
-  const named = deps.env['SSH_AUTH_SOCK']
-  if (named) return named
+async function findAgentAddress(deps: Pick<TransportDeps, 'env' | 'platform'>): Promise<string | null> {
+  const socketPath = deps.env['SSH_AUTH_SOCK']
+  if (socketPath) return socketPath
   if (deps.platform !== 'win32') return null
   return access(windowsPipe).then(
     () => windowsPipe,

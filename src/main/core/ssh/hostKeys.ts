@@ -87,32 +87,35 @@ export function buildHostKeyRecord(
   fallbackEntries: readonly KnownHost[] = [],
 ): HostKeyRecord {
   const name = toKnownHostsName(host, port)
-  const routed = gate === null ? null : toJumpScopedName(name, gate)
+  const jumpScopedName = gate === null ? null : toJumpScopedName(name, gate)
   const matching = entries.filter(
-    (entry) => entry.matches(name) || (routed !== null && entry.matches(routed)),
+    (entry) => entry.matches(name) || (jumpScopedName !== null && entry.matches(jumpScopedName)),
   )
   // Like ssh, also trust a key that known_hosts lists for this host without a port. If such an entry has a
   // different key, the key does not count as changed.
-  const bare = port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
-  const types = [...matching, ...bare].filter((entry) => !entry.revoked).map((entry) => entry.keyType)
+  const portlessEntries =
+    port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
+  const types = [...matching, ...portlessEntries]
+    .filter((entry) => !entry.revoked)
+    .map((entry) => entry.keyType)
   return {
     algorithms: [...allAlgorithms].sort((a, b) => rank(a, types) - rank(b, types)),
     isPinnedElsewhere: otherPins.length > 0,
     verdict(key) {
-      const same = (entry: KnownHost): boolean => entry.key === key.base64
-      const revoked = [...matching, ...bare].filter((entry) => entry.revoked && same(entry))
+      const hasSameKey = (entry: KnownHost): boolean => entry.key === key.base64
+      const revoked = [...matching, ...portlessEntries].filter((entry) => entry.revoked && hasSameKey(entry))
       if (revoked.length > 0) return { kind: 'revoked', places: revoked.map((entry) => entry.location) }
-      const onRecord = matching.filter((entry) => !entry.revoked)
-      if (onRecord.some(same)) return { kind: 'known' }
+      const activeEntries = matching.filter((entry) => !entry.revoked)
+      if (activeEntries.some(hasSameKey)) return { kind: 'known' }
       // Private addresses are reused across networks, so ignore keys recorded behind a different jump host.
-      const conflicting = onRecord.filter(
-        (entry) => routed === null || !entry.isJumpScoped || entry.matches(routed),
+      const conflicting = activeEntries.filter(
+        (entry) => jumpScopedName === null || !entry.isJumpScoped || entry.matches(jumpScopedName),
       )
       if (conflicting.length > 0)
         return { kind: 'changed', places: conflicting.map((entry) => entry.location) }
       const isConfirmed =
-        bare.some((entry) => !entry.revoked && same(entry)) ||
-        fallbackEntries.some((entry) => !entry.revoked && same(entry) && entry.matches(name)) ||
+        portlessEntries.some((entry) => !entry.revoked && hasSameKey(entry)) ||
+        fallbackEntries.some((entry) => !entry.revoked && hasSameKey(entry) && entry.matches(name)) ||
         otherPins.some((pin) => matchesPin(pin, key))
       return isConfirmed ? { kind: 'known' } : { kind: 'unknown' }
     },
@@ -219,10 +222,10 @@ export async function trustHostKey(
   // known_hosts may already list a different server with the same private address. In that case, save the new
   // key only for connections through this jump host. Otherwise, each server could impersonate the other.
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
-  const isTaken = direct?.verdict(key).kind === 'changed'
-  const names = [...(isTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]
+  const isAddressTaken = direct?.verdict(key).kind === 'changed'
+  const names = [...(isAddressTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]
   // ssh ignores entries that are limited to a jump host, so they go in Swarmdeck's known_hosts file.
-  const folder = trust.remember === 'user' && !isTaken ? join(deps.homeDir, '.ssh') : deps.dataDir
+  const folder = trust.remember === 'user' && !isAddressTaken ? join(deps.homeDir, '.ssh') : deps.dataDir
   await append(folder, `${names.join(',')} ${key.type} ${key.base64}\n`)
 }
 

@@ -27,7 +27,7 @@ export function parseKnownHosts(text: string, file: string): KnownHost[] {
     return [
       {
         revoked: marker === '@revoked',
-        matches: names.startsWith('|1|') ? hashedName(names) : namePatterns(names),
+        matches: names.startsWith('|1|') ? createHashMatcher(names) : createPatternMatcher(names),
         keyType,
         key,
         location: `${file}:${index + 1}`,
@@ -54,7 +54,7 @@ export const toJumpScopedName = (name: string, jumpHost: string): string =>
   `${name}${jumpSeparator}${jumpHost}`
 
 /** Matches a hashed hostname in the format `|1|<base64 salt>|<base64 HMAC-SHA1(salt, name)>`. */
-function hashedName(field: string): (name: string) => boolean {
+function createHashMatcher(field: string): (name: string) => boolean {
   const [, , salt = '', hash = ''] = field.split('|')
   return (name) => createHmac('sha1', Buffer.from(salt, 'base64')).update(name).digest('base64') === hash
 }
@@ -63,10 +63,10 @@ function hashedName(field: string): (name: string) => boolean {
  * Matches comma-separated patterns. If a pattern with `!` matches, the name is rejected regardless of the
  * rest.
  */
-function namePatterns(field: string): (name: string) => boolean {
+function createPatternMatcher(field: string): (name: string) => boolean {
   const patterns = field.split(',').map((pattern) => {
     const negated = pattern.startsWith('!')
-    return { negated, matches: wildcard((negated ? pattern.slice(1) : pattern).toLowerCase()) }
+    return { negated, matches: createWildcardMatcher((negated ? pattern.slice(1) : pattern).toLowerCase()) }
   })
   return (name) => {
     const hits = patterns.filter((pattern) => pattern.matches(name))
@@ -75,7 +75,7 @@ function namePatterns(field: string): (name: string) => boolean {
 }
 
 /** Only `*` and `?` are wildcards. The brackets in `[host]:port` are literal. */
-function wildcard(pattern: string): (name: string) => boolean {
+function createWildcardMatcher(pattern: string): (name: string) => boolean {
   const source = pattern
     .replace(/[.+^${}()|[\]\\]/g, '\\$&')
     .replaceAll('*', '.*')

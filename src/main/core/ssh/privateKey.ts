@@ -19,7 +19,7 @@ export async function openPrivateKey(
   hop: number,
 ): Promise<ParsedKey> {
   const data = await readFile(path).catch((cause: unknown) => {
-    throw new AppError('ssh.keyUnreadable', `The key ${path} cannot be read: ${reasonOf(cause)}.`, {
+    throw new AppError('ssh.keyUnreadable', `The key ${path} cannot be read: ${describeReadError(cause)}.`, {
       cause,
       details: { path, hop },
     })
@@ -93,7 +93,7 @@ const isParsedKey = (value: unknown): value is ParsedKey =>
 function detectUnusableKey(
   text: string,
 ): { code: 'ssh.keyUnsupported' | 'ssh.keyUnreadable'; why: string } | null {
-  const sk = 'is a FIDO security key, which only the ssh command can use'
+  const securityKeyReason = 'is a FIDO security key, which only the ssh command can use'
   if (/^(?:sk-|ssh-|ecdsa-)\S*-cert-v0\d@openssh\.com\s/.test(text))
     return { code: 'ssh.keyUnreadable', why: 'is a certificate; choose the matching private key instead' }
   if (/^(?:ssh-(?:rsa|ed25519|dss)|ecdsa-sha2-\S+|sk-(?:ssh|ecdsa)-\S+) AAAA/.test(text))
@@ -101,11 +101,11 @@ function detectUnusableKey(
   const body = /-----BEGIN OPENSSH PRIVATE KEY-----([\s\S]+?)-----END/.exec(text)?.[1]
   const header = body === undefined ? '' : Buffer.from(body, 'base64').subarray(0, 400).toString('latin1')
   return /sk-(?:ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com/.test(header)
-    ? { code: 'ssh.keyUnsupported', why: sk }
+    ? { code: 'ssh.keyUnsupported', why: securityKeyReason }
     : null
 }
 
-function reasonOf(cause: unknown): string {
+function describeReadError(cause: unknown): string {
   const code = cause instanceof Error && 'code' in cause ? cause.code : null
   if (code === 'ENOENT') return 'the file does not exist'
   if (code === 'EACCES' || code === 'EPERM') return 'permission denied'

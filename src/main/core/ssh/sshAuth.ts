@@ -142,7 +142,7 @@ async function prepareAutoLogin(hop: SshHop, context: LoginContext): Promise<Log
   const problems: KeyProblem[] = []
   const found = await findAgent(settings.identityAgent, deps)
   const { held, others } = await matchAgentKeys(settings.identityFiles, found)
-  const named = getCustomIdentityFiles(settings, deps.homeDir)
+  const configuredFiles = getCustomIdentityFiles(settings, deps.homeDir)
   const offerAgent = (keys: readonly ParsedKey[]): void => {
     credentials.push(...toAgentCredentials(hop.user, found, keys))
   }
@@ -153,15 +153,16 @@ async function prepareAutoLogin(hop: SshHop, context: LoginContext): Promise<Log
         credentials.push(toKeyCredential(hop.user, path, key))
       } catch (error) {
         if (!(error instanceof AppError)) throw error
-        if (named.includes(path) || error.code !== 'ssh.keyUnreadable') problems.push({ path, error })
+        if (configuredFiles.includes(path) || error.code !== 'ssh.keyUnreadable')
+          problems.push({ path, error })
       }
     }
   }
   offerAgent(held)
-  await offerFiles(others.filter((each) => named.includes(each)))
+  await offerFiles(others.filter((each) => configuredFiles.includes(each)))
   if (found.agent !== null && !settings.identitiesOnly)
     offerAgent(found.keys.filter((each) => !held.includes(each)))
-  await offerFiles(others.filter((each) => !named.includes(each)))
+  await offerFiles(others.filter((each) => !configuredFiles.includes(each)))
   const keyError = pickKeyError(problems)
   if (credentials.length === 0 && keyError?.code === 'ssh.passphraseNeeded') throw keyError
   return createLogin(hop, context, credentials, null, problems)
@@ -216,7 +217,7 @@ function createLogin(
   /** The server accepted one factor and requires another. */
   let needsSecondFactor = false
   const promptedMethods = new Set<AuthenticationType>()
-  let isPrompted = false
+  let hasPrompted = false
   let passwordUsed = false
   const canceled = new AbortController()
   let fallback: SystemSshFallback | null = null
@@ -260,25 +261,28 @@ function createLogin(
       finish([password])
       return
     }
-    isPrompted = true
-    const shown = prompts.map(({ prompt: text, echo }) => ({ text: text.trim(), echo: echo === true }))
-    const answers = await promptUser({ title, prompts: shown })
+    hasPrompted = true
+    const displayPrompts = prompts.map(({ prompt: text, echo }) => ({
+      text: text.trim(),
+      echo: echo === true,
+    }))
+    const answers = await promptUser({ title, prompts: displayPrompts })
     if (answers === null) return
     if (!tried.includes('your answers')) tried.push('your answers')
     finish([...answers])
   }
 
   const promptForPassword = async (): Promise<AnyAuthMethod | false> => {
-    isPrompted = true
+    hasPrompted = true
     const prompts = [{ text: `Password for ${hopName(hop)}`, echo: false }]
-    const [typed] = (await promptUser({ title: '', prompts })) ?? []
-    if (typed === undefined) return false
+    const [enteredPassword] = (await promptUser({ title: '', prompts })) ?? []
+    if (enteredPassword === undefined) return false
     tried.push('the password')
-    return { type: 'password', username: hop.user, password: typed }
+    return { type: 'password', username: hop.user, password: enteredPassword }
   }
 
   // If a key lacks its passphrase, do not prompt for a password. Failing makes the UI ask for the passphrase.
-  const lastResort =
+  const promptsAsLastResort =
     hop.auth.kind === 'auto' && context.ask !== null && keyError?.code !== 'ssh.passphraseNeeded'
 
   const getSystemSshFallback = async (): Promise<SystemSshFallback | null> => {
@@ -307,9 +311,9 @@ function createLogin(
     const shouldPrompt =
       hop.auth.kind === 'interactive' ||
       needsSecondFactor ||
-      lastResort ||
+      promptsAsLastResort ||
       (password !== null && !passwordUsed)
-    if (!shouldPrompt || isPrompted) return false
+    if (!shouldPrompt || hasPrompted) return false
     if (accepted.includes('keyboard-interactive') && !promptedMethods.has('keyboard-interactive')) {
       promptedMethods.add('keyboard-interactive')
       return {
@@ -320,7 +324,7 @@ function createLogin(
       }
     }
     if (
-      (lastResort || needsSecondFactor) &&
+      (promptsAsLastResort || needsSecondFactor) &&
       accepted.includes('password') &&
       !promptedMethods.has('password')
     ) {
@@ -344,19 +348,19 @@ function createLogin(
       // ssh2 does not report partial success for agent keys. If authentication continues after the server
       // accepted a key, a second factor is needed. Assume that it is keyboard-interactive. If it is not, the
       // server replies with the methods it supports.
-      const isAgentStep = offered?.agentKey?.hasSigned === true
+      const wasAgentKeyAccepted = offered?.agentKey?.hasSigned === true
       offered = null
-      needsSecondFactor ||= partial || isAgentStep
-      if (isAgentStep) return nextInteractiveMethod(['keyboard-interactive'])
+      needsSecondFactor ||= partial || wasAgentKeyAccepted
+      if (wasAgentKeyAccepted) return nextInteractiveMethod(['keyboard-interactive'])
       accepts = accepted
       for (;;) {
         const credential = untried.shift()
         if (!credential) break
-        const needs = credential.method.type === 'agent' ? 'publickey' : credential.method.type
+        const requiredMethod = credential.method.type === 'agent' ? 'publickey' : credential.method.type
         if (credential.method.type === 'password') {
           if (accepted.includes('password')) passwordUsed = true
           else continue // The password may still be used for keyboard-interactive.
-        } else if (!accepted.includes(needs)) continue
+        } else if (!accepted.includes(requiredMethod)) continue
         tried.push(credential.name)
         offered = credential
         return credential.method
@@ -384,8 +388,8 @@ function createLogin(
       const methods = accepts.filter((method) => method !== 'none')
       const details = { hop: context.index, accepts: [...methods] }
       const supportsPrompts = methods.includes('password') || methods.includes('keyboard-interactive')
-      const hint = systemSshMessage ?? hintFor(hop, supportsPrompts && !isPrompted)
-      if (hop.auth.kind === 'auto' && tried.length === 0 && !isPrompted) {
+      const hint = systemSshMessage ?? hintFor(hop, supportsPrompts && !hasPrompted)
+      if (hop.auth.kind === 'auto' && tried.length === 0 && !hasPrompted) {
         if (keyError) return keyError
         return new AppError('ssh.authFailed', `No SSH agent or key file was found for ${hopName(hop)}.`, {
           hint: hint ?? noCredentialsHint,

@@ -13,7 +13,7 @@ import { readHostKeyRecord, getHostKeyError, type HostKey, type HostKeyRecord } 
 import type { Attempt, TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openProxy } from './proxyCommand.ts'
-import { SharedLogin } from './sharedLogins.ts'
+import { SharedLogin } from './sharedSshSessions.ts'
 import { prepareLogin } from './sshAuth.ts'
 import { logIn, KeyTypeMismatchError, withoutKeyTypes, type HopLogin } from './sshHop.ts'
 import { SshSession, type SshTransport } from './sshSession.ts'
@@ -119,7 +119,7 @@ async function connectHop(
 
 async function isTrusted(hop: RouteHop, key: HostKey, deps: TransportDeps): Promise<boolean> {
   const at = { ...hop.knownAs, pinned: hop.hop.hostKey ?? null }
-  return getHostKeyError(key, await recordOf(hop, deps), at) === null
+  return getHostKeyError(key, await readHopHostKeys(hop, deps), at) === null
 }
 
 /** Adds a hint if the SSH config uses an unsupported option that could explain the failure. */
@@ -135,11 +135,11 @@ function addUnsupportedOptionsHint(error: unknown, route: readonly RouteHop[]): 
   const settings = route.find(({ index }) => index === details?.['hop'])?.settings
   const options = settings?.unsupportedOptions.filter((option) => wouldHelp[option]) ?? []
   if (options.length === 0) return error
-  const named = `Swarmdeck does not support ${options.join(' and ')}, which your SSH config uses.`
-  return new AppError(code, message, { hint: `${hint} ${named}`, details, cause })
+  const unsupportedHint = `Swarmdeck does not support ${options.join(' and ')}, which your SSH config uses.`
+  return new AppError(code, message, { hint: `${hint} ${unsupportedHint}`, details, cause })
 }
 
-const recordOf = ({ knownAs, settings }: RouteHop, deps: TransportDeps): Promise<HostKeyRecord> => {
+const readHopHostKeys = ({ knownAs, settings }: RouteHop, deps: TransportDeps): Promise<HostKeyRecord> => {
   const pins = deps.pinnedElsewhere?.(knownAs.host, knownAs.port)
   return readHostKeyRecord(knownAs, deps, pins, settings.knownHostsFiles)
 }
@@ -159,7 +159,7 @@ async function prepareHop(
     user: hop.user,
     pinned: hop.hostKey ?? null,
     index,
-    record: await recordOf(route, deps),
+    record: await readHopHostKeys(route, deps),
     login: await prepareLogin(hop, { index, secret, ask: attempt.ask, settings, systemSshError, deps }),
   }
 }
@@ -176,17 +176,17 @@ async function throttleLogin<T>(
   attempt: Attempt,
 ): Promise<T> {
   // Remove the hostname from the command, so that all hosts behind the same ProxyCommand share one login limit.
-  const gate = proxyCommand === null ? `${host} ${port}` : proxyCommand.replaceAll(host, '')
-  const slots = loginSlots.get(gate) ?? new Semaphore(MAX_CONCURRENT_LOGINS)
-  loginSlots.set(gate, slots)
+  const throttleKey = proxyCommand === null ? `${host} ${port}` : proxyCommand.replaceAll(host, '')
+  const slots = loginSlots.get(throttleKey) ?? new Semaphore(MAX_CONCURRENT_LOGINS)
+  loginSlots.set(throttleKey, slots)
   const release = await attempt.withTimeoutPaused(() => slots.acquire(attempt.signal))
   try {
-    for (const wait of RETRY_DELAYS_MS) {
+    for (const delayMs of RETRY_DELAYS_MS) {
       try {
         return await logInOnce()
       } catch (error) {
         if (!(error instanceof AppError) || error.details?.['hungUp'] !== true) throw error
-        await pause(wait * (0.5 + Math.random()), null, { signal: attempt.signal })
+        await pause(delayMs * (0.5 + Math.random()), null, { signal: attempt.signal })
       }
     }
     return await logInOnce()
@@ -228,12 +228,12 @@ async function logInWithFallbacks(
   attempt: Attempt,
 ): Promise<HopClient> {
   const known: { hostKey: HostKey | null } = { hostKey: null }
-  const note = (key: HostKey): void => {
+  const recordHostKey = (key: HostKey): void => {
     known.hostKey = key
     onHostKey(key)
   }
   try {
-    return wrapSsh2Client(await withPinRetries(login, attempt.signal, connect, note))
+    return wrapSsh2Client(await logInTryingKeyTypes(login, attempt.signal, connect, recordHostKey))
   } catch (error) {
     const remaining = isLoginRefused(error) ? await login.login.getSystemSshFallback() : null
     const { hostKey } = known
@@ -246,7 +246,9 @@ async function logInWithFallbacks(
       )
     } catch (reason) {
       if (!(reason instanceof AppError) || attempt.signal.aborted) throw reason
-      return wrapSsh2Client(await withPinRetries(await prepareRetry(reason), attempt.signal, connect, note))
+      return wrapSsh2Client(
+        await logInTryingKeyTypes(await prepareRetry(reason), attempt.signal, connect, recordHostKey),
+      )
     }
   }
 }
@@ -258,26 +260,26 @@ const isLoginRefused = (error: unknown): boolean =>
  * Logs in, and reconnects with another host key type if the key does not match the pinned fingerprint. A
  * server can have several host keys, and the fingerprint may belong to any of them.
  */
-async function withPinRetries(
+async function logInTryingKeyTypes(
   hop: HopLogin,
   signal: AbortSignal,
   connect: () => Promise<Stream>,
   onHostKey: (key: HostKey) => void,
 ): Promise<Client> {
-  const unwanted = new Set<string>()
-  let first: AppError | null = null
+  const rejectedKeyTypes = new Set<string>()
+  let firstError: AppError | null = null
   for (;;) {
-    const algorithms = withoutKeyTypes(hop.record.algorithms, unwanted)
-    if (first && algorithms.length === 0) throw first
+    const algorithms = withoutKeyTypes(hop.record.algorithms, rejectedKeyTypes)
+    if (firstError && algorithms.length === 0) throw firstError
     const stream = await connect()
     try {
       return await logIn(hop, stream.duplex, algorithms, signal, onHostKey)
     } catch (error) {
       if (error instanceof KeyTypeMismatchError) {
-        first ??= error.hostKeyError
-        unwanted.add(error.keyType)
+        firstError ??= error.hostKeyError
+        rejectedKeyTypes.add(error.keyType)
       } else if (error instanceof AppError && error.code === 'ssh.protocol')
-        throw first ?? (await stream.failure?.()) ?? error
+        throw firstError ?? (await stream.failure?.()) ?? error
       else throw error
     }
   }

@@ -65,8 +65,8 @@ export async function configuredUsers(
 
 /** Returns the OS username, which is ssh's default user. */
 export function getOsUsername(deps: Pick<TransportDeps, 'env'>): string {
-  const named = deps.env['USER'] ?? deps.env['LOGNAME'] ?? deps.env['USERNAME']
-  return named || (osAccount()?.username ?? 'root')
+  const envUser = deps.env['USER'] ?? deps.env['LOGNAME'] ?? deps.env['USERNAME']
+  return envUser || (osAccount()?.username ?? 'root')
 }
 
 /**
@@ -140,7 +140,7 @@ async function readExpanded(path: string, deps: SshConfigDeps, depth: number): P
     if (include === undefined) lines.push(line)
     else if (depth < MAX_INCLUDE_DEPTH) {
       for (const pattern of include.match(/"[^"]+"|[^\s"]+/g) ?? [])
-        for (const file of await filesOf(pattern.replaceAll('"', ''), dirname(path), deps))
+        for (const file of await resolveIncludePattern(pattern.replaceAll('"', ''), dirname(path), deps))
           lines.push(await readExpanded(file, deps, depth + 1))
       // Repeat the current Host or Match line. Otherwise, the lines after the Include would become part of the
       // included file's last section.
@@ -150,7 +150,11 @@ async function readExpanded(path: string, deps: SshConfigDeps, depth: number): P
   return lines.join('\n')
 }
 
-async function filesOf(pattern: string, folder: string, deps: SshConfigDeps): Promise<string[]> {
+async function resolveIncludePattern(
+  pattern: string,
+  folder: string,
+  deps: SshConfigDeps,
+): Promise<string[]> {
   const expanded = expandPath(pattern, deps.homeDir)
   const base = folder.startsWith('/etc/ssh') ? '/etc/ssh' : join(deps.homeDir, '.ssh')
   const full = isAbsolute(expanded) ? expanded : join(base, expanded)
@@ -162,7 +166,7 @@ async function filesOf(pattern: string, folder: string, deps: SshConfigDeps): Pr
 
 /** Skips lines that cannot be parsed, so that one bad line does not hide the rest. */
 function parseTolerantly(text: string): SSHConfig {
-  const parses = (part: string): boolean => {
+  const canParse = (part: string): boolean => {
     try {
       parse(part)
       return true
@@ -170,5 +174,5 @@ function parseTolerantly(text: string): SSHConfig {
       return false
     }
   }
-  return parse(parses(text) ? text : text.split('\n').filter(parses).join('\n'))
+  return parse(canParse(text) ? text : text.split('\n').filter(canParse).join('\n'))
 }

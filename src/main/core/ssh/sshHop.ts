@@ -12,7 +12,7 @@ import {
   matchesPin,
   type HostKeyRecord,
 } from './hostKeys.ts'
-import { cacheKeyObjects } from './packetKeys.ts'
+import { cacheKeyObjects } from './cacheKeyObjects.ts'
 import type { Login } from './sshAuth.ts'
 
 export interface HopLogin {
@@ -68,7 +68,7 @@ export function logIn(
     const fail = (error: unknown): void => {
       if (settled) return
       settled = true
-      clearTimeout(greeting)
+      clearTimeout(bannerTimer)
       signal.removeEventListener('abort', onAbort)
       hop.login.canceled.removeEventListener('abort', onCanceled)
       client.destroy()
@@ -80,12 +80,12 @@ export function logIn(
 
     // ssh2 would wait forever if a server sends something other than an SSH banner. The overall connection
     // timeout covers the other cases: a silent server and a slow key exchange.
-    const greeting = setTimeout(() => {
+    const bannerTimer = setTimeout(() => {
       if ('bytesRead' in sock && sock.bytesRead !== 0 && !hasGreeted())
         fail(toSshError(new Error('no greeting'), false, hop, address, firstLine()))
     }, BANNER_TIMEOUT_MS)
     client.on('handshake', () => {
-      clearTimeout(greeting)
+      clearTimeout(bannerTimer)
       authenticating = true
       cacheKeyObjects(client)
     })
@@ -128,17 +128,17 @@ export function logIn(
         algorithms: { serverHostKey: [...algorithms] },
         hostVerifier: (raw: Buffer) => {
           const key = parseHostKey(raw)
-          const refused = getHostKeyError(key, hop.record, { ...hop.knownAs, pinned: hop.pinned })
-          if (!refused) {
+          const keyError = getHostKeyError(key, hop.record, { ...hop.knownAs, pinned: hop.pinned })
+          if (!keyError) {
             onHostKey(key)
             return true
           }
-          const details = { ...refused.details, hop: hop.index }
-          const hopError = new AppError(refused.code, refused.message, { hint: refused.hint, details })
-          const mayHaveOther =
+          const details = { ...keyError.details, hop: hop.index }
+          const hopError = new AppError(keyError.code, keyError.message, { hint: keyError.hint, details })
+          const mayHaveOtherKey =
             hop.pinned === null ? hop.record.isPinnedElsewhere : !matchesPin(hop.pinned, key)
-          const otherType = mayHaveOther && hop.record.verdict(key).kind === 'unknown'
-          hostKeyError = otherType ? new KeyTypeMismatchError(key.type, hopError) : hopError
+          const shouldTryOtherType = mayHaveOtherKey && hop.record.verdict(key).kind === 'unknown'
+          hostKeyError = shouldTryOtherType ? new KeyTypeMismatchError(key.type, hopError) : hopError
           return false
         },
         authHandler: (accepted, partial, next) => {
@@ -175,12 +175,12 @@ function captureGreeting(sock: Duplex): {
   }
   // Wait until ssh2 adds its 'data' listener. Listening earlier would start the stream, and ssh2 would miss
   // data.
-  const join = (event: string): void => {
+  const onNewListener = (event: string): void => {
     if (event !== 'data') return
-    sock.off('newListener', join)
+    sock.off('newListener', onNewListener)
     sock.on('data', onData)
   }
-  sock.on('newListener', join)
+  sock.on('newListener', onNewListener)
   const firstLine = (): string => {
     const [line = ''] = text.split(/[\r\n]/)
     return line.startsWith('SSH-')

@@ -39,23 +39,28 @@ export interface KnownAs extends Address {
  * SSH config, but the config still determines how the first jump host is reached.
  */
 export async function resolveSshRoute(endpoint: SshEndpoint, deps: RouteDeps): Promise<readonly RouteHop[]> {
-  const given = [...endpoint.jump, endpoint]
+  const savedHops = [...endpoint.jump, endpoint]
   const hops = await Promise.all(
-    given.map((hop, at) => resolveHop(hop, at < endpoint.jump.length ? at + 1 : 0, deps)),
+    savedHops.map((hop, position) =>
+      resolveHop(hop, position < endpoint.jump.length ? position + 1 : 0, deps),
+    ),
   )
-  const before = hops[0] ? await jumpsBefore(hops[0], deps, []) : []
-  const route = [...before.map((each, at) => ({ ...each, index: endpoint.jump.length + at + 1 })), ...hops]
+  const configuredJumps = hops[0] ? await resolveConfiguredJumps(hops[0], deps, []) : []
+  const route = [
+    ...configuredJumps.map((each, position) => ({ ...each, index: endpoint.jump.length + position + 1 })),
+    ...hops,
+  ]
   const [first] = route
   if (first === undefined) return []
   const { proxyCommand } = first.settings
-  const gateOfFirst = proxyCommand === null ? null : `proxy-${digest(proxyCommand)}`
+  const firstHopGateway = proxyCommand === null ? null : `proxy-${digest(proxyCommand)}`
   const gate = toKnownHostsName(first.knownAs.host, first.knownAs.port)
-  return route.map((each, at) => ({
+  return route.map((each, position) => ({
     ...each,
-    proxyCommand: at === 0 ? proxyCommand : null,
+    proxyCommand: position === 0 ? proxyCommand : null,
     knownAs:
       each.settings.hostKeyAlias === null
-        ? { ...each.knownAs, gate: at === 0 ? gateOfFirst : gate }
+        ? { ...each.knownAs, gate: position === 0 ? firstHopGateway : gate }
         : each.knownAs,
   }))
 }
@@ -69,15 +74,23 @@ async function resolveHop(hop: SshHop, index: number, deps: RouteDeps): Promise<
 function toRouteHop(hop: SshHop, index: number, settings: SshSettings): RouteHop {
   const { hostName: host, port, hostKeyAlias } = settings
   // Like ssh, look up a HostKeyAlias in known_hosts without a port.
-  const known = hostKeyAlias === null ? { host, port } : { host: hostKeyAlias, port: 22 }
-  return { hop, index, host, port, knownAs: { ...known, gate: null }, settings, proxyCommand: null }
+  const knownHostsAddress = hostKeyAlias === null ? { host, port } : { host: hostKeyAlias, port: 22 }
+  return {
+    hop,
+    index,
+    host,
+    port,
+    knownAs: { ...knownHostsAddress, gate: null },
+    settings,
+    proxyCommand: null,
+  }
 }
 
 /**
  * Returns the jump hosts that the SSH config puts in front of `hop`. Stops at a host that was already
  * visited. Otherwise, a ProxyJump under `Host *` would loop, because it also applies to the jump host itself.
  */
-async function jumpsBefore(
+async function resolveConfiguredJumps(
   hop: RouteHop,
   deps: RouteDeps,
   visited: readonly string[],
@@ -86,7 +99,7 @@ async function jumpsBefore(
   const jumps = await Promise.all(hop.settings.proxyJump.map((each) => resolveJumpHost(each, deps)))
   const [first, ...others] = jumps
   if (first === undefined || seen.includes(`${first.host} ${first.port}`)) return []
-  return [...(await jumpsBefore(first, deps, seen)), first, ...others]
+  return [...(await resolveConfiguredJumps(first, deps, seen)), first, ...others]
 }
 
 /** Parses a ProxyJump entry such as `ops@bastion:2200`. The user defaults to the one in the SSH config. */

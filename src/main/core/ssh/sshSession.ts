@@ -52,14 +52,14 @@ export class SshSession {
     this.before = before
     this.carrier = carrier
     this.hostKey = hostKey
-    const lost = (): void => {
+    const onLost = (): void => {
       if (this.#isClosed) return
       this.#isClosed = true
       this.#notifyEnd()
       if (this.#refCount === 0) this.before?.release(true)
     }
-    client.onEnd(lost)
-    this.#unsubscribePrevious = before?.onEnd(lost) ?? (() => {})
+    client.onEnd(onLost)
+    this.#unsubscribePrevious = before?.onEnd(onLost) ?? (() => {})
   }
 
   /** Whether reconnecting to this host or one of its jump hosts would prompt the user again. */
@@ -90,13 +90,13 @@ export class SshSession {
    * Drops a reference. Pass true for `isUnresponsive` if the server has stopped responding. The session then
    * closes without sending a disconnect message.
    */
-  release(isSilent = false): void {
+  release(isUnresponsive = false): void {
     this.#refCount -= 1
     if (this.#refCount > 0) return
-    if (this.#isClosed) this.before?.release(isSilent)
-    else if (isSilent && this.isShared)
+    if (this.#isClosed) this.before?.release(isUnresponsive)
+    else if (isUnresponsive && this.isShared)
       this.#graceTimer = setTimeout(() => this.#end(true), UNRESPONSIVE_GRACE_MS).unref()
-    else this.#end(isSilent)
+    else this.#end(isUnresponsive)
   }
 
   async isResponding(): Promise<boolean> {
@@ -114,13 +114,13 @@ export class SshSession {
     })
   }
 
-  #end(isSilent: boolean): void {
+  #end(isUnresponsive: boolean): void {
     this.#isClosed = true
-    if (isSilent) this.client.destroy()
+    if (isUnresponsive) this.client.destroy()
     else this.client.end()
     this.#notifyEnd()
-    if (this.before) return this.before.release(isSilent)
-    if (isSilent) return void this.carrier.destroy()
+    if (this.before) return this.before.release(isUnresponsive)
+    if (isUnresponsive) return void this.carrier.destroy()
     // A dead peer never acknowledges the disconnect, so destroy the socket after a short delay.
     const destroyTimer = setTimeout(() => this.carrier.destroy(), 200)
     this.carrier.once('close', () => clearTimeout(destroyTimer))

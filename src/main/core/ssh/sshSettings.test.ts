@@ -2,11 +2,11 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { accountHome } from './sshConfig.ts'
-import { getCustomIdentityFiles, parseOptions, settingsFrom, DEFAULT_AGENT } from './sshSettings.ts'
+import { getCustomIdentityFiles, parseOptions, toSshSettings, DEFAULT_AGENT } from './sshSettings.ts'
 
 const env = { USER: 'me', WORK: '/srv/agent', XDG: '/run/user/7' }
 const settings = (text: string, hop: { port?: number; user?: string | null } = {}) =>
-  settingsFrom(
+  toSshSettings(
     parseOptions(text),
     { host: 'prod', port: 22, user: 'ops', ...hop },
     { homeDir: '/home/me', env },

@@ -74,11 +74,11 @@ export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: 
  */
 export async function resolveSshSettings(hop: HopTarget, deps: SshSettingsDeps): Promise<SshSettings> {
   const host = bareHost(hop.host)
-  const name = (await aliasOf({ ...hop, host }, deps)) ?? host
-  return settingsFrom(await querySshOptions({ ...hop, host: name }, deps), { ...hop, host: name }, deps)
+  const name = (await findAlias({ ...hop, host }, deps)) ?? host
+  return toSshSettings(await querySshOptions({ ...hop, host: name }, deps), { ...hop, host: name }, deps)
 }
 
-async function aliasOf(hop: HopTarget, deps: SshSettingsDeps): Promise<string | null> {
+async function findAlias(hop: HopTarget, deps: SshSettingsDeps): Promise<string | null> {
   if (hop.user === null || (await isNamedHost(hop.host, deps))) return null
   const getOption = (options: SshOptions, name: string): string | undefined => options.get(name)?.[0]
   const found = (await listNamedHosts(deps)).find(
@@ -139,19 +139,19 @@ export function parseOptions(text: string): SshOptions {
   return options
 }
 
-export function settingsFrom(
+export function toSshSettings(
   options: SshOptions,
   hop: HopTarget,
   deps: Pick<SshSettingsDeps, 'homeDir' | 'env'>,
 ): SshSettings {
-  const all = (name: string): string[] =>
+  const getValues = (name: string): string[] =>
     (options.get(name) ?? []).filter((value) => value !== '' && value.toLowerCase() !== 'none')
-  const [configuredHost = hop.host] = all('hostname')
-  const [configuredPort = '22'] = all('port')
-  const [hostKeyAlias = null] = all('hostkeyalias')
-  const [jump = null] = all('proxyjump')
-  const [command = null] = all('proxycommand')
-  const user = hop.user ?? all('user')[0] ?? getOsUsername(deps)
+  const [configuredHost = hop.host] = getValues('hostname')
+  const [configuredPort = '22'] = getValues('port')
+  const [hostKeyAlias = null] = getValues('hostkeyalias')
+  const [jump = null] = getValues('proxyjump')
+  const [command = null] = getValues('proxycommand')
+  const user = hop.user ?? getValues('user')[0] ?? getOsUsername(deps)
   const hostName = bareHost(configuredHost)
   const port = hop.port === 22 && /^\d{1,5}$/.test(configuredPort) ? Number(configuredPort) : hop.port
   const tokens: Readonly<Record<string, string>> = {
@@ -166,17 +166,17 @@ export function settingsFrom(
   }
   const expand = (text: string): string => text.replace(/%[%dhknpru]/g, (token) => tokens[token] ?? token)
   const file = (text: string): string => {
-    const named = text
+    const substituted = text
       .replace(/^"(.*)"$/, '$1')
       .replace(/\$\{(\w+)\}/g, (_, name: string) => deps.env[name] ?? '')
-    const path = expandPath(expand(named), deps.homeDir)
+    const path = expandPath(expand(substituted), deps.homeDir)
     if (!isAbsolute(path)) return join(deps.homeDir, '.ssh', path)
     // ssh ignores HOME and expands ~ to the OS account's home directory, so map such paths to `homeDir`.
     const home = accountHome()
     return path.startsWith(`${home}/`) ? join(deps.homeDir, path.slice(home.length)) : path
   }
-  const identityFiles = all('identityfile').map(file)
-  const known = [...all('userknownhostsfile'), ...all('globalknownhostsfile')]
+  const identityFiles = getValues('identityfile').map(file)
+  const known = [...getValues('userknownhostsfile'), ...getValues('globalknownhostsfile')]
   return {
     hostName,
     port,
@@ -185,9 +185,9 @@ export function settingsFrom(
       identityFiles.length > 0
         ? identityFiles
         : defaultKeyNames.map((name) => join(deps.homeDir, '.ssh', name)),
-    certificateFiles: all('certificatefile').map(file),
-    identitiesOnly: /^(?:yes|true)$/i.test(all('identitiesonly')[0] ?? ''),
-    identityAgent: agentOf(options.get('identityagent')?.[0] ?? '', file, deps.env),
+    certificateFiles: getValues('certificatefile').map(file),
+    identitiesOnly: /^(?:yes|true)$/i.test(getValues('identitiesonly')[0] ?? ''),
+    identityAgent: resolveAgent(options.get('identityagent')?.[0] ?? '', file, deps.env),
     hostKeyAlias,
     // `ssh -G` prints all paths on one line without quotes, so split only at spaces that precede a new path.
     knownHostsFiles:
@@ -195,7 +195,7 @@ export function settingsFrom(
     proxyJump: jump === null ? [] : jump.split(',').map((each) => expand(each.trim())),
     proxyCommand: jump === null && command !== null ? expand(command) : null,
     unsupportedOptions: unsupportedOptions
-      .filter(({ option, is }) => is.test(all(option.toLowerCase())[0] ?? ''))
+      .filter(({ option, is }) => is.test(getValues(option.toLowerCase())[0] ?? ''))
       .map(({ option }) => option),
   }
 }
@@ -207,7 +207,11 @@ const unsupportedOptions = [
 ]
 
 /** IdentityAgent is a path or one of the special values `SSH_AUTH_SOCK`, `$NAME` and `none`. */
-function agentOf(value: string, file: (path: string) => string, env: SshSettingsDeps['env']): string | null {
+function resolveAgent(
+  value: string,
+  file: (path: string) => string,
+  env: SshSettingsDeps['env'],
+): string | null {
   if (value === 'none') return null
   if (value === '' || value === 'SSH_AUTH_SOCK') return DEFAULT_AGENT
   return value.startsWith('$') && !value.startsWith('${') ? (env[value.slice(1)] ?? null) : file(value)

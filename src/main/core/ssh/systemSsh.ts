@@ -33,7 +33,7 @@ export async function findSystemSshCredentials(
   return [
     ...certificates,
     ...securityKeys.map((file) => `the security key ${basename(file)}`),
-    ...(await specialKeysOf(identityAgent, env)),
+    ...(await findUnsupportedAgentKeys(identityAgent, env)),
   ]
 }
 
@@ -44,7 +44,10 @@ const exists = (file: string): Promise<boolean> =>
   )
 
 /** Finds certificates and security keys in the SSH agent. Runs ssh-add, because ssh2 does not list them. */
-async function specialKeysOf(agent: string | null, env: SystemSshDeps['env']): Promise<readonly string[]> {
+async function findUnsupportedAgentKeys(
+  agent: string | null,
+  env: SystemSshDeps['env'],
+): Promise<readonly string[]> {
   if (agent === null) return []
   const result = await runProcess(['ssh-add', '-L'], { env: withAgent(agent, env), timeoutMs: 2000 }).catch(
     () => null,
@@ -111,8 +114,8 @@ export async function logInWithSystemSsh(
     await writeFile(knownHosts, `${target} ${login.hostKey.type} ${login.hostKey.base64}\n`, { mode: 0o600 })
     relay.listen(0, '127.0.0.1')
     await once(relay, 'listening')
-    const at = relay.address()
-    const port = typeof at === 'object' && at ? at.port : 0
+    const address = relay.address()
+    const port = typeof address === 'object' && address ? address.port : 0
     const args = [...control, ...masterOptions(login, knownHosts), '-p', String(port), '--', '127.0.0.1']
     const env = withAgent(login.settings.identityAgent ?? DEFAULT_AGENT, deps.env)
     const askpass = login.ask && login.asksNext ? await createAskpass(folder, deps) : null
@@ -120,15 +123,15 @@ export async function logInWithSystemSsh(
     master.stdin.end()
     const canceled = new AbortController()
     const timeout = new AbortController()
-    const startClock = (): NodeJS.Timeout => setTimeout(() => timeout.abort(), LOGIN_TIMEOUT_MS)
-    let clock = startClock()
+    const startTimer = (): NodeJS.Timeout => setTimeout(() => timeout.abort(), LOGIN_TIMEOUT_MS)
+    let timer = startTimer()
     const answer = async (text: string): Promise<void> => {
-      clearTimeout(clock)
+      clearTimeout(timer)
       try {
         const prompts = [{ text: text.trim(), echo: false }]
         const answers = await login.ask?.({ host: login.host, title: '', prompts })
         if (!answers) throw new AppError('cancelled', `The login prompt for ${login.name} was not answered.`)
-        clock = startClock()
+        timer = startTimer()
         await askpass?.answer(answers[0] ?? '')
       } catch (error) {
         canceled.abort(error)
@@ -142,24 +145,24 @@ export async function logInWithSystemSsh(
       output = output.replace(whole, '')
       void answer(text)
     })
-    const ended = new Promise<string>((resolve) => {
+    const exited = new Promise<string>((resolve) => {
       master.once('error', () => resolve('ssh is not installed on this computer'))
       master.once('close', () => resolve(extractReason(output)))
     })
     // Stop ssh's child processes too, because the askpass script may still be waiting for an answer.
     const stop = (): void => stopProcessTree(master, deps)
-    const limited = AbortSignal.any([signal, canceled.signal, timeout.signal])
-    limited.addEventListener('abort', stop, { once: true })
+    const combinedSignal = AbortSignal.any([signal, canceled.signal, timeout.signal])
+    combinedSignal.addEventListener('abort', stop, { once: true })
     // After a successful login, ssh runs the LocalCommand `echo ready`. Any output on stdout means success.
-    const failure = await Promise.race([once(master.stdout, 'data').then(() => null), ended])
-    limited.removeEventListener('abort', stop)
-    clearTimeout(clock)
+    const failure = await Promise.race([once(master.stdout, 'data').then(() => null), exited])
+    combinedSignal.removeEventListener('abort', stop)
+    clearTimeout(timer)
     signal.throwIfAborted()
     canceled.signal.throwIfAborted()
     if (failure !== null)
-      throw createError('ssh.authFailed', limited.aborted ? 'the login timed out' : failure)
-    void ended.then(() => rm(folder, { recursive: true, force: true }))
-    return clientOf({ folder, control, env, ended, stop, stream })
+      throw createError('ssh.authFailed', combinedSignal.aborted ? 'the login timed out' : failure)
+    void exited.then(() => rm(folder, { recursive: true, force: true }))
+    return createHopClient({ folder, control, env, ended: exited, stop, stream })
   } catch (error) {
     relay.close()
     stream.destroy()
@@ -185,11 +188,11 @@ interface Askpass {
 async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpass> {
   const program = join(folder, 'ask')
   const pipe = join(folder, 'answer')
-  const mark = randomUUID()
+  const marker = randomUUID()
   const lines = [
     '#!/bin/sh',
     '[ "$SSH_ASKPASS_PROMPT" = none ] && exit', // This is only a notice to touch the security key.
-    `printf '%s' "${mark}<$1>${mark}" >&2`,
+    `printf '%s' "${marker}<$1>${marker}" >&2`,
     `exec cat ${shellQuote(pipe)}`,
   ]
   await writeFile(program, `${lines.join('\n')}\n`, { mode: 0o700 })
@@ -199,7 +202,7 @@ async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpa
     // OpenSSH before 8.4 uses SSH_ASKPASS only if DISPLAY is set.
     env: { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: process.env['DISPLAY'] ?? ':0' },
     // ssh prefixes the prompt with the user and host, for example `(me@target) Code: `.
-    pattern: new RegExp(`${mark}<(?:\\([^)]*\\) )?([^]*?)>${mark}`),
+    pattern: new RegExp(`${marker}<(?:\\([^)]*\\) )?([^]*?)>${marker}`),
     answer: (text) => writeFile(pipe, `${text}\n`),
   }
 }
@@ -234,7 +237,7 @@ const extractReason = (output: string): string => {
   return (lines.at(-1) || 'ssh exited').replace(/^.*?127\.0\.0\.1: /, '').replace(/\.$/, '')
 }
 
-interface Master {
+interface ControlMaster {
   readonly folder: string
   readonly control: readonly string[]
   readonly env: NodeJS.ProcessEnv
@@ -244,7 +247,14 @@ interface Master {
   readonly stream: Duplex
 }
 
-function clientOf({ folder, control: options, env, ended, stop, stream }: Master): HopClient {
+function createHopClient({
+  folder,
+  control: options,
+  env,
+  ended: exited,
+  stop,
+  stream,
+}: ControlMaster): HopClient {
   // ProxyCommand=false stops ssh from connecting to a host named "target" if the master has exited.
   const spawnViaMaster = (args: readonly string[]) => {
     const all = [...options, '-q', '-o', 'ProxyCommand=false', ...args]
@@ -253,8 +263,8 @@ function clientOf({ folder, control: options, env, ended, stop, stream }: Master
   const sockets = new Map<string, Promise<string>>()
   /** Returns the path of a local socket that ssh forwards to `destination`, a socket or port on the server. */
   const socketTo = (destination: string): Promise<string> => {
-    const known = sockets.get(destination)
-    if (known) return known
+    const cached = sockets.get(destination)
+    if (cached) return cached
     const path = join(folder, `s${sockets.size}`)
     const pending = control('-O', 'forward', '-L', `${path}:${destination}`).then(() => path)
     sockets.set(destination, pending)
@@ -314,7 +324,7 @@ function clientOf({ folder, control: options, env, ended, stop, stream }: Master
     },
     // ssh sends its own keepalives (ServerAliveInterval), so any incoming data counts as a response.
     ping: (onResponse) => void stream.once('data', onResponse),
-    onEnd: (listener) => void ended.then(() => listener()),
+    onEnd: (listener) => void exited.then(() => listener()),
     end: stop,
     destroy: stop,
   }

@@ -1,7 +1,7 @@
 // Opens the TCP connection to an SSH server and converts socket errors to readable messages.
 import net from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
-import { localNetworkHint } from '../platform/localNetwork.ts'
+import { localNetworkHint } from '../platform/localNetworkPermission.ts'
 import { hostAndPort } from '../endpoints/endpoint.ts'
 import type { Attempt } from '../endpoints/transportDeps.ts'
 

@@ -67,28 +67,28 @@ export interface FeedOptions {
  * If syncing fails after running for at least this long, the retry delay is reset. If it fails sooner, the
  * delay doubles.
  */
-const STABLE_ROUND_MS = 10_000
+const STABLE_SYNC_MS = 10_000
 const MAX_BACKOFF_MS = 10_000
 
 export class ClusterFeed {
-  readonly #link: FeedConnection
+  readonly #connection: FeedConnection
   readonly #log: Log
   readonly #scheduler = new TaskPollScheduler()
-  readonly #pulse = new WakeableTimer()
+  readonly #pollTimer = new WakeableTimer()
   readonly #listeners = new Set<() => void>()
   readonly #pollListeners = new Set<() => void>()
   readonly #watchers = new Set<(change: ClusterChange) => void>()
   readonly #eventListeners = new Set<(event: SwarmEvent | null) => void>()
   readonly #unsubscribe: () => void
   #snapshot: FeedSnapshot
-  #goneAddress: LostAddress | null = null
+  #lostAddress: LostAddress | null = null
   #pressures: readonly ResourcePressure[] = []
   #brokenRoutes: readonly BrokenRoute[] = []
   #shares: readonly MountedShare[] = []
   #sites: ClusterState['sites']
   #backups: ServiceBackups | null = null
   #poller: ClusterPoller | null = null
-  #reading: AbortController | null = null
+  #syncController: AbortController | null = null
   /** The Docker client that the state is read from. It is stored to detect a failover to another manager. */
   #engine: Engine | null = null
   /**
@@ -107,17 +107,17 @@ export class ClusterFeed {
   readonly #earlierExits: NonNullable<FeedOptions['exitsOf']>
   #requestedAt = performance.now()
   /** When the engine first reported that it is not a manager, from `performance.now()`. */
-  #restartsSince: number | null = null
+  #restartingSince: number | null = null
 
   /** Starts reading automatically whenever the connection is up. */
   constructor(link: FeedConnection, log: Log, options: FeedOptions = {}) {
     this.#wasManager = options.wasManager ?? false
     this.#restartMs = options.restartMs ?? RESTART_GRACE_MS
     this.#earlierExits = options.exitsOf ?? (() => new Map())
-    this.#link = link
+    this.#connection = link
     this.#log = log
     this.#snapshot = { state: emptyClusterState(link.state), tasksOf: new Map(), exitsOf: new Map() }
-    this.#unsubscribe = link.onState((state) => this.#onLink(state))
+    this.#unsubscribe = link.onState((state) => this.#onConnectionState(state))
     if (link.state.state === 'connected') this.#start()
   }
 
@@ -172,7 +172,7 @@ export class ClusterFeed {
   loadAllTasks(): void {
     if (this.#isFullySynced || this.#needsAll) return
     this.#needsAll = true
-    if (this.#fresh) this.#pulse.wake()
+    if (this.#fresh) this.#pollTimer.wake()
   }
 
   get #isFullySynced(): boolean {
@@ -209,22 +209,22 @@ export class ClusterFeed {
     const requestedAt = performance.now()
     this.#markWatched()
     const polled = new WakeableTimer()
-    const beat = (): void => polled.wake()
-    const unsubscribe = this.onChange(beat)
-    this.#pollListeners.add(beat)
+    const wake = (): void => polled.wake()
+    const unsubscribe = this.onChange(wake)
+    this.#pollListeners.add(wake)
     try {
-      for (let wanted: ClusterPoller | null = null; ; await polled.wait(60_000, signal)) {
+      for (let requestedPoller: ClusterPoller | null = null; ; await polled.wait(60_000, signal)) {
         const state = await this.#waitForState(signal, () => (this.#fresh ? this.state : this.#preview))
         const poller = this.#poller
         if (poller === null || poller.isCurrent(requestedAt)) return state
-        if (wanted === poller) continue
-        wanted = poller
+        if (requestedPoller === poller) continue
+        requestedPoller = poller
         poller.request({ services: true })
-        this.#pulse.wake()
+        this.#pollTimer.wake()
       }
     } finally {
       unsubscribe()
-      this.#pollListeners.delete(beat)
+      this.#pollListeners.delete(wake)
     }
   }
 
@@ -256,16 +256,16 @@ export class ClusterFeed {
     const changed = new WakeableTimer()
     const unsubscribe = this.onChange(() => changed.wake())
     this.#scheduler.hold(serviceId)
-    this.#pulse.wake()
-    let shown: readonly Task[] | undefined
+    this.#pollTimer.wake()
+    let lastYielded: readonly Task[] | undefined
     try {
       while (!signal.aborted) {
         const tasks = this.#snapshot.tasksOf.get(serviceId)
         if (this.#fresh && !this.state.services.has(serviceId)) {
           throw new AppError('engine.notFound', `The service ${serviceId} no longer exists.`)
         }
-        if (tasks !== undefined && tasks !== shown) {
-          shown = tasks
+        if (tasks !== undefined && tasks !== lastYielded) {
+          lastYielded = tasks
           yield [...tasks]
         } else await changed.wait(60_000, signal)
       }
@@ -290,7 +290,7 @@ export class ClusterFeed {
    */
   setGoneAddress(gone: LostAddress | null): void {
     if ((this.state.goneAddress ?? null) === gone) return
-    this.#goneAddress = gone
+    this.#lostAddress = gone
     this.#publish({ ...this.#snapshot, state: { ...this.state, goneAddress: gone } })
   }
 
@@ -346,7 +346,7 @@ export class ClusterFeed {
   refresh(serviceId?: string): void {
     if (serviceId !== undefined) this.#scheduler.touch(serviceId, Date.now())
     this.#poller?.request({ services: true, nodes: true })
-    this.#pulse.wake()
+    this.#pollTimer.wake()
   }
 
   /**
@@ -355,7 +355,7 @@ export class ClusterFeed {
    * error.
    */
   reread(): void {
-    if (this.#link.state.state !== 'connected') return
+    if (this.#connection.state.state !== 'connected') return
     this.#wasManager = false
     this.#stop()
     this.#start()
@@ -366,28 +366,28 @@ export class ClusterFeed {
     this.#stop()
   }
 
-  #onLink(link: LinkState): void {
+  #onConnectionState(link: LinkState): void {
     const connected = link.state === 'connected'
     if (!connected) this.#stop()
     this.#publish({ ...this.#snapshot, state: { ...this.state, link } })
     if (!connected) return
-    if (this.#reading !== null && this.#link.engine() !== this.#engine) this.#stop()
-    if (this.#reading === null) this.#start()
+    if (this.#syncController !== null && this.#connection.engine() !== this.#engine) this.#stop()
+    if (this.#syncController === null) this.#start()
   }
 
   #start(): void {
     const reading = new AbortController()
-    this.#reading = reading
-    this.#engine = this.#link.engine()
+    this.#syncController = reading
+    this.#engine = this.#connection.engine()
     void this.#run(reading.signal)
   }
 
   #stop(): void {
-    this.#reading?.abort()
-    this.#reading = null
+    this.#syncController?.abort()
+    this.#syncController = null
     this.#resetSync()
     this.#isProblemCurrent = false
-    this.#restartsSince = null
+    this.#restartingSince = null
   }
 
   #resetSync(): void {
@@ -399,29 +399,29 @@ export class ClusterFeed {
   /** Reads the state and keeps it up to date until the connection closes. Starts over after every failure. */
   async #run(signal: AbortSignal): Promise<void> {
     let failures = 0
-    let shortRounds = 0
+    let quickFailures = 0
     while (!signal.aborted) {
-      const followed = { turns: 0 }
+      const pollCounter = { turns: 0 }
       const startedAt = performance.now()
       try {
-        const engine = this.#link.engine()
-        await syncClusterState(engine, this.#createDeps(followed), signal)
+        const engine = this.#connection.engine()
+        await syncClusterState(engine, this.#createDeps(pollCounter), signal)
         if (!signal.aborted) this.#resetSync()
       } catch (error) {
         if (signal.aborted) return
-        failures = followed.turns > 0 ? 1 : failures + 1
-        shortRounds = performance.now() - startedAt >= STABLE_ROUND_MS ? 0 : shortRounds + 1
+        failures = pollCounter.turns > 0 ? 1 : failures + 1
+        quickFailures = performance.now() - startedAt >= STABLE_SYNC_MS ? 0 : quickFailures + 1
         const problem = toSwarmError(error, 'the cluster')
         this.#log('warn', 'reading the cluster failed', { code: problem.code, reason: problem.message })
         this.#resetSync()
         if (this.#mayBeRestarting(problem)) {
-          await this.#pulse.wait(RESTART_RETRY_MS, signal)
+          await this.#pollTimer.wait(RESTART_RETRY_MS, signal)
           continue
         }
         const isPersistent = problem.code.startsWith('swarm.') || failures >= 3
         if (isPersistent) this.#publishProblem(problem)
-        if (isPersistent) await this.#pulse.wait(PROBLEM_RETRY_MS, signal)
-        else await pause(Math.min(150 * 2 ** shortRounds, MAX_BACKOFF_MS), signal)
+        if (isPersistent) await this.#pollTimer.wait(PROBLEM_RETRY_MS, signal)
+        else await pause(Math.min(150 * 2 ** quickFailures, MAX_BACKOFF_MS), signal)
       }
     }
   }
@@ -429,14 +429,14 @@ export class ClusterFeed {
   /** Whether the error may only mean that Docker is restarting on a manager. */
   #mayBeRestarting(problem: AppError): boolean {
     if (!this.#wasManager) return false
-    if (problem.code === 'swarm.locked') this.#link.doubt?.(problem)
+    if (problem.code === 'swarm.locked') this.#connection.doubt?.(problem)
     if (!mayIndicateRestart(problem)) return false
-    this.#link.doubt?.(problem)
-    this.#restartsSince ??= performance.now()
+    this.#connection.doubt?.(problem)
+    this.#restartingSince ??= performance.now()
     // Use a shorter grace period before the first sync. Docker has just accepted the connection, so it cannot be
     // shutting down. It may be starting, but that takes less time.
     const graceMs = this.state.synced ? this.#restartMs : this.#restartMs / 3
-    if (performance.now() - this.#restartsSince >= graceMs) {
+    if (performance.now() - this.#restartingSince >= graceMs) {
       this.#wasManager = false
       return false
     }
@@ -447,10 +447,10 @@ export class ClusterFeed {
     return true
   }
 
-  #createDeps(followed: { turns: number }): SyncClusterStateDeps {
+  #createDeps(pollCounter: { turns: number }): SyncClusterStateDeps {
     return {
       scheduler: this.#scheduler,
-      pulse: this.#pulse,
+      pulse: this.#pollTimer,
       current: () => this.#snapshot,
       isWatched: () => this.#isWatched,
       needsAll: () => this.#needsAll || this.#watchers.size > 0,
@@ -458,7 +458,7 @@ export class ClusterFeed {
       exitsOf: (swarmId) =>
         this.state.info?.swarmId === swarmId ? this.#snapshot.exitsOf : this.#earlierExits(swarmId),
       preview: (snapshot) => {
-        this.#preview = { ...snapshot.state, link: this.#link.state }
+        this.#preview = { ...snapshot.state, link: this.#connection.state }
         // Publish the incomplete state only before the first sync. After a reconnect, keep showing the
         // previous state, which is more complete.
         if (!this.state.synced) this.#publish({ ...snapshot, state: this.#preview }, true)
@@ -470,14 +470,14 @@ export class ClusterFeed {
         if (isFullySynced(snapshot.state)) this.#needsAll = false
         this.#preview = null
         this.#wasManager = true
-        this.#restartsSince = null
+        this.#restartingSince = null
         this.#publish(
           {
             ...snapshot,
             state: {
               ...snapshot.state,
-              link: this.#link.state,
-              goneAddress: this.#goneAddress,
+              link: this.#connection.state,
+              goneAddress: this.#lostAddress,
               pressures: this.#pressures,
               brokenRoutes: this.#brokenRoutes,
               shares: this.#shares,
@@ -490,7 +490,7 @@ export class ClusterFeed {
         this.#emitEvent(null)
       },
       onPolled: () => {
-        followed.turns += 1
+        pollCounter.turns += 1
         for (const listener of this.#pollListeners) listener()
       },
       onEvent: (event) => this.#emitEvent(event),
@@ -510,11 +510,11 @@ export class ClusterFeed {
     const gone = problem.code === 'swarm.none' || problem.code === 'swarm.notManager'
     const { state } = this.#snapshot
     const isReported = state.problem?.code === problem.code && state.problem.message === problem.message
-    const first = !this.#isProblemCurrent
+    const wasProblemOutdated = !this.#isProblemCurrent
     this.#isProblemCurrent = true
     if (isReported) {
       // The problem is unchanged, but callers that began waiting after a reconnect still need to receive it.
-      if (first) for (const listener of this.#listeners) listener()
+      if (wasProblemOutdated) for (const listener of this.#listeners) listener()
     } else if (gone) {
       const empty = { ...emptyClusterState(state.link), problem: problem.toData() }
       this.#publish({ state: empty, tasksOf: new Map(), exitsOf: new Map() }, true)

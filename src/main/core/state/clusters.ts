@@ -82,7 +82,7 @@ export class Clusters {
   readonly #disconnected: Set<string>
   readonly #connectSlots = new Semaphore(MAX_PARALLEL_CONNECTS)
   /** The ISO time at which `connectAll` queued each connection, by connection ID. */
-  readonly #waiting = new Map<string, string>()
+  readonly #queuedAt = new Map<string, string>()
   readonly #closed = new AbortController()
   readonly #listeners = new Set<() => void>()
   readonly #closing = new Set<Promise<void>>()
@@ -198,10 +198,10 @@ export class Clusters {
     const managers = this.#managers()
     const { endpoint } = this.#list.get(id)
     if (managers === null || endpoint.kind === 'demo' || endpoint.kind === 'tls') return null
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(ADDRESS_TIMEOUT_MS)])
+    const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(ADDRESS_TIMEOUT_MS)])
     try {
-      const host = await managers.connectedHost(id, limit)
-      return await this.#observers.goneAddress(await this.engine(id, limit), host, limit)
+      const host = await managers.connectedHost(id, timeoutSignal)
+      return await this.#observers.goneAddress(await this.engine(id, timeoutSignal), host, timeoutSignal)
     } catch (error) {
       signal.throwIfAborted()
       this.#transportDeps.log('info', 'The addresses of a manager could not be read', {
@@ -235,16 +235,16 @@ export class Clusters {
    */
   async add(draft: ConnectionDraft): Promise<Connection> {
     const saved = await this.#list.add(draft)
-    this.#changed()
+    this.#notifyListeners()
     return this.#describe(saved)
   }
 
   /** Reconnects an open connection if its endpoint or secrets changed. */
   async update(id: string, patch: ConnectionPatch): Promise<Connection> {
-    const { saved, moved } = await this.#list.change(id, patch)
-    if (moved) this.#swarms.forget(id)
-    if (moved && this.#open.has(id)) this.#relink(saved)
-    this.#changed()
+    const { saved, moved: needsReconnect } = await this.#list.change(id, patch)
+    if (needsReconnect) this.#swarms.forget(id)
+    if (needsReconnect && this.#open.has(id)) this.#reconnect(saved)
+    this.#notifyListeners()
     return this.#describe(saved)
   }
 
@@ -257,38 +257,38 @@ export class Clusters {
     if (open !== undefined) this.#trackClose(open.close())
     await Promise.all(this.#closing)
     // Notify last, so that listeners find the removal in the audit log.
-    this.#changed()
+    this.#notifyListeners()
   }
 
   connect(id: string): void {
     this.#setDisconnected(id, false)
     const { link } = this.#getOrOpen(id)
     link.retryNow()
-    this.#changed()
+    this.#notifyListeners()
   }
 
   async disconnect(id: string): Promise<void> {
     const { link } = this.#getOrOpen(id)
     this.#setDisconnected(id, true)
     await link.disconnect()
-    this.#changed()
+    this.#notifyListeners()
   }
 
   /** Connects all clusters that the user has not disconnected, a few at a time. Resolves once all were tried. */
   async connectAll(): Promise<void> {
-    const wanted = this.#list.all().filter(({ id }) => {
-      const isWanted = !this.#disconnected.has(id) && this.#getOrOpen(id).state.state === 'idle'
-      return isWanted && !this.#waiting.has(id)
+    const toConnect = this.#list.all().filter(({ id }) => {
+      const shouldConnect = !this.#disconnected.has(id) && this.#getOrOpen(id).state.state === 'idle'
+      return shouldConnect && !this.#queuedAt.has(id)
     })
-    for (const { id } of wanted) this.#waiting.set(id, new Date().toISOString())
-    await Promise.all(wanted.map(({ id }) => this.#connectInTurn(id)))
+    for (const { id } of toConnect) this.#queuedAt.set(id, new Date().toISOString())
+    await Promise.all(toConnect.map(({ id }) => this.#connectQueued(id)))
   }
 
   /** Like `connectAll`, but also connects manually disconnected clusters for which `shouldConnect` is true. */
   connectIncludingDisconnected(shouldConnect: (id: string) => boolean): Promise<void> {
     for (const id of this.#disconnected) if (shouldConnect(id)) this.#setDisconnected(id, false)
     const connecting = this.connectAll()
-    this.#changed()
+    this.#notifyListeners()
     return connecting
   }
 
@@ -296,9 +296,9 @@ export class Clusters {
   async provideSecret(id: string, secret: string, hop = 0): Promise<void> {
     await this.#list.saveSecret(id, secret, hop)
     this.#setDisconnected(id, false)
-    if (this.#open.has(id)) this.#relink(this.#list.get(id))
+    if (this.#open.has(id)) this.#reconnect(this.#list.get(id))
     this.get(id)
-    this.#changed()
+    this.#notifyListeners()
   }
 
   answer(id: string, askId: string, answers: readonly string[] | null): void {
@@ -309,15 +309,15 @@ export class Clusters {
   retryUntrusted(): void {
     for (const [id, { link }] of this.#open) {
       const { state } = link
-      const waits = state.state === 'failed' && state.error.code === 'ssh.hostKeyUnknown'
-      if (waits && !this.#disconnected.has(id)) link.retryNow()
+      const needsTrust = state.state === 'failed' && state.error.code === 'ssh.hostKeyUnknown'
+      if (needsTrust && !this.#disconnected.has(id)) link.retryNow()
     }
   }
 
   /** Retries the connections that lack a password or passphrase. Call it once the keychain is available. */
   retryMissingSecrets(): void {
-    for (const saved of this.#list.all()) if (this.#waitsForSecret(saved.id)) this.#relink(saved)
-    this.#changed()
+    for (const saved of this.#list.all()) if (this.#waitsForSecret(saved.id)) this.#reconnect(saved)
+    this.#notifyListeners()
   }
 
   /** The id of a saved connection with the same engine and user, or null. */
@@ -329,7 +329,7 @@ export class Clusters {
   async test(target: { id: string } | ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest> {
     if ('id' in target) {
       const saved = this.#list.get(target.id)
-      const tested = await testConnection(
+      const result = await testConnection(
         saved.endpoint,
         this.#list.secretsOf(saved),
         this.#transportDeps,
@@ -337,13 +337,13 @@ export class Clusters {
       )
       const open = this.#open.get(target.id)
       if (open?.state.state === 'failed' && !this.#disconnected.has(target.id)) open.link.retryNow()
-      return tested
+      return result
     }
     const { endpoint, hops } = splitEndpoint(target.endpoint)
-    const tested = await testConnection(endpoint, { hops }, this.#transportDeps, signal)
-    const { swarmId } = tested
-    const same = this.#list.all().find(({ id }) => swarmId !== null && this.#swarms.get(id) === swarmId)
-    return same === undefined ? tested : { ...tested, savedAs: same.id }
+    const result = await testConnection(endpoint, { hops }, this.#transportDeps, signal)
+    const { swarmId } = result
+    const duplicate = this.#list.all().find(({ id }) => swarmId !== null && this.#swarms.get(id) === swarmId)
+    return duplicate === undefined ? result : { ...result, savedAs: duplicate.id }
   }
 
   /**
@@ -353,8 +353,8 @@ export class Clusters {
   async openDemo(size: { nodes?: number | undefined; services?: number | undefined }): Promise<Connection> {
     const endpoint = { kind: 'demo', nodes: size.nodes ?? 5, services: size.services ?? 12 } as const
     const existing = this.#list.all().find((saved) => saved.endpoint.kind === 'demo')
-    const sized = size.nodes !== undefined || size.services !== undefined
-    if (existing !== undefined && sized) await this.update(existing.id, { endpoint })
+    const hasSize = size.nodes !== undefined || size.services !== undefined
+    if (existing !== undefined && hasSize) await this.update(existing.id, { endpoint })
     const name = existing?.name ?? this.#list.findFreeName('Demo swarm')
     const id = existing?.id ?? (await this.add({ name, readOnly: false, endpoint })).id
     this.connect(id)
@@ -379,27 +379,27 @@ export class Clusters {
     await Promise.all(this.#closing)
   }
 
-  async #connectInTurn(id: string): Promise<void> {
+  async #connectQueued(id: string): Promise<void> {
     const release = await this.#connectSlots.acquire(this.#closed.signal).catch(() => null)
-    this.#waiting.delete(id)
+    this.#queuedAt.delete(id)
     const open = this.#open.get(id)
     // The connection may have been removed, disconnected or opened while it was queued.
     if (release !== null && open?.state.state === 'idle' && !this.#disconnected.has(id)) {
-      const turn = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CONNECT_SLOT_MS)])
+      const slotSignal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CONNECT_SLOT_MS)])
       // Errors are reported through the connection state.
       await open.link
-        .ready(turn)
-        .then(() => open.feed.partiallySynced(turn))
+        .ready(slotSignal)
+        .then(() => open.feed.partiallySynced(slotSignal))
         .catch(() => {})
     }
     release?.()
   }
 
   #summarize(id: string): LiveSummary {
-    const glance = this.#getOrOpen(id).summary(id)
-    const since = this.#waiting.get(id)
-    if (since === undefined || glance.link.state !== 'idle') return glance
-    return { ...glance, link: { state: 'connecting', since, step: 'Waiting for other clusters to connect' } }
+    const summary = this.#getOrOpen(id).summary(id)
+    const since = this.#queuedAt.get(id)
+    if (since === undefined || summary.link.state !== 'idle') return summary
+    return { ...summary, link: { state: 'connecting', since, step: 'Waiting for other clusters to connect' } }
   }
 
   #setDisconnected(id: string, isDisconnected: boolean): void {
@@ -407,12 +407,12 @@ export class Clusters {
     this.#saved.setDisconnected(id, isDisconnected)
     if (!isDisconnected) return void this.#disconnected.delete(id)
     this.#disconnected.add(id)
-    this.#waiting.delete(id)
+    this.#queuedAt.delete(id)
   }
 
   #getOrOpen(id: string): OpenCluster {
-    const known = this.#open.get(id)
-    if (known !== undefined) return known
+    const existing = this.#open.get(id)
+    if (existing !== undefined) return existing
     const saved = this.#list.get(id)
     const { name, endpoint } = saved
     const open = new OpenCluster(
@@ -428,10 +428,10 @@ export class Clusters {
       this.#swarms.get(id) !== null,
       this.#observers.recorder(id),
     )
-    open.link.onState(() => this.#changed())
+    open.link.onState(() => this.#notifyListeners())
     open.feed.onChange(() => {
       this.#saveSwarmId(id, open.feed)
-      this.#changed()
+      this.#notifyListeners()
     })
     this.#open.set(id, open)
     return open
@@ -450,7 +450,7 @@ export class Clusters {
     }
   }
 
-  #relink(saved: SavedConnection): void {
+  #reconnect(saved: SavedConnection): void {
     const open = this.#getOrOpen(saved.id)
     this.#trackClose(open.relink(saved.endpoint, this.#list.secretsOf(saved)))
     if (!this.#disconnected.has(saved.id)) open.link.connect()
@@ -485,7 +485,7 @@ export class Clusters {
     }
   }
 
-  #changed(): void {
+  #notifyListeners(): void {
     for (const listener of this.#listeners) listener()
   }
 }

@@ -11,12 +11,12 @@ export function maskSharePasswords(raw: unknown): unknown {
   return Object.fromEntries(
     Object.entries(raw).map(([key, value]) => [
       key,
-      key === 'DriverConfig' ? masked(value) : maskSharePasswords(value),
+      key === 'DriverConfig' ? maskDriverConfig(value) : maskSharePasswords(value),
     ]),
   )
 }
 
-function masked(raw: unknown): unknown {
+function maskDriverConfig(raw: unknown): unknown {
   const { data } = driver.safeParse(raw)
   return data?.Options ? { ...data, Options: maskOptions(data.Options) } : raw
 }

@@ -30,7 +30,7 @@ export class OpenCluster {
   readonly #closing = new AbortController()
   readonly #stopRecording: () => void
   /** True if the swarm has other nodes besides the connected manager, but none of them is ready. */
-  #alone = false
+  #isIsolated = false
   #summaryCache: { readonly state: ClusterState; readonly summary: LiveSummary } | null = null
   /** The connection state shown in summaries. It stays `failed` during automatic retries. */
   #displayedState: LinkState | null = null
@@ -55,8 +55,8 @@ export class OpenCluster {
       others,
       check: async (engine, signal) => {
         const { swarmId } = await readClusterInfo(engine, signal)
-        const shown = this.feed.state.info?.swarmId
-        if (shown !== undefined && shown !== swarmId)
+        const expectedSwarmId = this.feed.state.info?.swarmId
+        if (expectedSwarmId !== undefined && expectedSwarmId !== swarmId)
           throw new AppError('swarm.none', 'This node now belongs to a different swarm.')
       },
     })
@@ -98,7 +98,7 @@ export class OpenCluster {
   /** Switches to a new endpoint without connecting. Resolves when the old connection is closed. */
   relink(endpoint: Endpoint, secrets: EndpointSecrets): Promise<void> {
     this.#savedNode = null
-    this.#alone = false
+    this.#isIsolated = false
     this.#displayedState = null
     return this.link.relink(endpoint, secrets)
   }
@@ -107,12 +107,12 @@ export class OpenCluster {
   #checkAddress(check: (signal: AbortSignal) => Promise<LostAddress | null>): void {
     const { nodes, info } = this.feed.state
     const others = [...nodes.values()].filter(({ id }) => id !== info?.nodeId)
-    const isAlone = others.length > 0 && others.every(({ state }) => state !== 'ready')
-    if (isAlone === this.#alone) return
-    this.#alone = isAlone
-    if (!isAlone) return this.feed.setGoneAddress(null)
+    const isIsolated = others.length > 0 && others.every(({ state }) => state !== 'ready')
+    if (isIsolated === this.#isIsolated) return
+    this.#isIsolated = isIsolated
+    if (!isIsolated) return this.feed.setGoneAddress(null)
     check(this.#closing.signal).then(
-      (gone) => this.feed.setGoneAddress(this.#alone ? gone : null),
+      (lostAddress) => this.feed.setGoneAddress(this.#isIsolated ? lostAddress : null),
       () => {},
     )
   }

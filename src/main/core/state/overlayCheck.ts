@@ -47,12 +47,16 @@ export async function lacksOverlays(
 
 /** Null if no ingress network is listed, which can also happen briefly after a manager restarts. */
 async function isIngressPeer(engine: Engine, signal: AbortSignal): Promise<boolean | null> {
-  const mesh = (await listNetworks(engine, signal)).find(({ ingress }) => ingress)
-  if (mesh === undefined) return null
-  const about = 'the ingress network'
+  const ingressNetwork = (await listNetworks(engine, signal)).find(({ ingress }) => ingress)
+  if (ingressNetwork === undefined) return null
+  const subject = 'the ingress network'
   try {
-    const raw = await requestJson(engine, { path: `/networks/${encodeURIComponent(mesh.id)}`, about }, signal)
-    return parseRecord(peersRecord, raw, about).Peers.length > 0
+    const raw = await requestJson(
+      engine,
+      { path: `/networks/${encodeURIComponent(ingressNetwork.id)}`, about: subject },
+      signal,
+    )
+    return parseRecord(peersRecord, raw, subject).Peers.length > 0
   } catch (error) {
     if (error instanceof AppError && error.code === 'engine.notFound') return null
     throw error

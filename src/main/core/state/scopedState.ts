@@ -5,13 +5,13 @@ import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
-import { isIn, type OwnStacks } from '../../../shared/access/stackScope.ts'
+import { isInStackScope, type TokenStackScope } from '../../../shared/access/stackScope.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
 import type { ClusterState } from './clusterState.ts'
 import { changeSource } from './feed/changeSource.ts'
 import { diffStates, toResetChange } from './feed/clusterChanges.ts'
 
-type StackScope = Pick<OwnStacks, 'names'>
+type StackScope = Pick<TokenStackScope, 'names'>
 
 /** Returns the state unchanged for an unrestricted caller. */
 export const getStateForCaller = ({ access }: Caller, state: ClusterState): ClusterState =>
@@ -49,7 +49,7 @@ const filterMap = <T>(
 ): ReadonlyMap<string, T> => new Map([...all].filter(([id, each]) => predicate(each, id)))
 
 const scopeServices = memoize((all: ClusterState['services'], scope: StackScope) =>
-  filterMap(all, (each) => isIn(scope, each)),
+  filterMap(all, (each) => isInStackScope(scope, each)),
 )
 const scopeTasks = memoize((services: ClusterState['services'], all: ClusterState['tasks']) =>
   filterMap(all, ({ serviceId }) => services.has(serviceId)),
@@ -57,7 +57,7 @@ const scopeTasks = memoize((services: ClusterState['services'], all: ClusterStat
 const scopeNetworks = memoize(
   (services: ClusterState['services'], all: ClusterState['networks'], scope: StackScope) => {
     const used = new Set([...services.values()].flatMap(({ networks }) => networks))
-    return filterMap(all, (each) => isIn(scope, each) || used.has(each.id) || used.has(each.name))
+    return filterMap(all, (each) => isInStackScope(scope, each) || used.has(each.id) || used.has(each.name))
   },
 )
 

@@ -48,16 +48,16 @@ export class SessionRegistry<Session extends { readonly connectionId: string }> 
     })
   }
 
-  async *watch<Shown>(
-    show: (session: Session, id: string) => Shown,
+  async *watch<View>(
+    toView: (session: Session, id: string) => View,
     signal: AbortSignal,
-  ): AsyncGenerator<Shown[]> {
+  ): AsyncGenerator<View[]> {
     const listen = (listener: () => void) => {
       this.#listeners.add(listener)
       return () => this.#listeners.delete(listener)
     }
     for await (const _ of watchChanges(listen, signal, 30))
-      yield [...this.all].map(([id, session]) => show(session, id))
+      yield [...this.all].map(([id, session]) => toView(session, id))
   }
 
   /** Call after every change that watchers should see. */
@@ -90,12 +90,12 @@ export function startAuditEntry(
     clusters,
     audit,
   }: { clusters: Pick<SessionRegistryDeps['clusters'], 'connection'> } & Pick<SessionRegistryDeps, 'audit'>,
-  { connectionId, ...about }: AuditSubject,
+  { connectionId, ...subject }: AuditSubject,
   { user: who, via }: Caller,
   successDetail = '',
 ): (error: AppError | null) => void {
   const connectionName = clusters.connection(connectionId).name
-  const entry = { connectionId, connectionName, who, via, command: null, detail: '', ...about }
+  const entry = { connectionId, connectionName, who, via, command: null, detail: '', ...subject }
   const id = audit.add({ ...entry, outcome: 'running' })
   return (error) => {
     const outcome = error === null ? 'done' : error.code === 'cancelled' ? 'stopped' : 'failed'

@@ -89,7 +89,7 @@ export class SwarmConnection {
    * `mayIndicateRestart`).
    */
   #mayRestartSince: number | null = null
-  #tried: readonly UnusableManager[] = []
+  #unusableManagers: readonly UnusableManager[] = []
   /** Whether the saved manager's connection was down at its last state change. */
   #wasDisconnected = false
   /**
@@ -98,7 +98,7 @@ export class SwarmConnection {
    */
   #isSavedForced = false
   #stableMs: number = failoverTiming.stableMs
-  #returnedAt = -Infinity
+  #failedBackAt = -Infinity
   #state: LinkState
 
   constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: SwarmConnectionDeps) {
@@ -189,10 +189,10 @@ export class SwarmConnection {
   }
 
   #listen(): void {
-    this.#stopListening = this.#saved.onState((state) => this.#onSaved(state))
+    this.#stopListening = this.#saved.onState((state) => this.#onSavedState(state))
   }
 
-  #onSaved(state: LinkState): void {
+  #onSavedState(state: LinkState): void {
     switch (state.state) {
       case 'connected':
         // A latency update also emits `connected`, so stop searching for a fallback only after a real reconnect.
@@ -233,25 +233,25 @@ export class SwarmConnection {
 
   /** @param waitMs how long to wait first, in case the saved manager comes back */
   #startSearch(waitMs: number): void {
-    if (performance.now() - this.#returnedAt < failoverTiming.flapWindowMs)
+    if (performance.now() - this.#failedBackAt < failoverTiming.flapWindowMs)
       this.#stableMs = Math.min(this.#stableMs * 2, failoverTiming.maxStableMs)
     else this.#stableMs = failoverTiming.stableMs
-    this.#returnedAt = -Infinity
+    this.#failedBackAt = -Infinity
     const search = new AbortController()
     this.#search = search
-    void this.#findOther(waitMs, search.signal)
+    void this.#findFallback(waitMs, search.signal)
   }
 
-  async #findOther(waitMs: number, signal: AbortSignal): Promise<void> {
+  async #findFallback(waitMs: number, signal: AbortSignal): Promise<void> {
     await pause(waitMs, signal)
     for (let delayMs: number = failoverTiming.searchDelayMs; !signal.aborted; delayMs *= 2) {
       try {
         const manager = await this.#deps.others.find(signal)
         if (manager === null && !signal.aborted) this.#endSearch()
-        if (manager === null || (await this.#use(manager, signal))) return
+        if (manager === null || (await this.#switchTo(manager, signal))) return
       } catch (error) {
         if (signal.aborted) return
-        this.#tried = error instanceof NoFallbackManagerError ? error.others : []
+        this.#unusableManagers = error instanceof NoFallbackManagerError ? error.others : []
         this.#publish()
       }
       await pause(Math.min(delayMs, failoverTiming.maxSearchDelayMs), signal)
@@ -259,7 +259,7 @@ export class SwarmConnection {
   }
 
   /** Connects to another manager and switches to it, unless the saved manager has recovered by then. */
-  async #use(manager: FallbackManager, signal: AbortSignal): Promise<boolean> {
+  async #switchTo(manager: FallbackManager, signal: AbortSignal): Promise<boolean> {
     const link = this.#deps.open(manager.endpoint, manager.secrets)
     try {
       const engine = await waitUntilReady(link, signal)
@@ -277,13 +277,13 @@ export class SwarmConnection {
     }
     this.#endSearch()
     this.#fallback = { manager, link }
-    link.onState((state) => this.#onOther(link, state))
+    link.onState((state) => this.#onFallbackState(link, state))
     if (this.#saved.state.state === 'connected') void this.#checkSaved()
     this.#publish()
     return true
   }
 
-  #onOther(link: ManagerConnection, state: LinkState): void {
+  #onFallbackState(link: ManagerConnection, state: LinkState): void {
     if (this.#fallback?.link !== link) return
     if (state.state === 'connected') return this.#publish()
     // The fallback manager is unreachable too. Return to the saved manager or search for another.
@@ -291,7 +291,7 @@ export class SwarmConnection {
       ?.close()
       .catch(() => {})
     if (this.#saved.state.state === 'connected') this.#publish()
-    else this.#onSaved(this.#saved.state)
+    else this.#onSavedState(this.#saved.state)
   }
 
   /** Polls the saved manager, and switches back to it once it has been healthy for long enough. */
@@ -299,20 +299,20 @@ export class SwarmConnection {
     const checks = new AbortController()
     this.#checks = checks
     const { signal } = checks
-    let since: number | null = null
+    let healthySince: number | null = null
     while (!signal.aborted) {
       const error = await this.#checkManager(this.#saved, signal)
       const other = this.#fallback
       // If neither manager can read the swarm, switch back to the saved manager. The user can then see its error
       // and fix it.
-      const isNoBetter =
+      const bothFail =
         error !== null && other !== null && (await this.#checkManager(other.link, signal)) !== null
       if (signal.aborted) return
-      if (isNoBetter) return this.#failBack()
-      since = error === null ? (since ?? performance.now()) : null
+      if (bothFail) return this.#failBack()
+      healthySince = error === null ? (healthySince ?? performance.now()) : null
       this.#setSavedError(error)
       this.#publish()
-      if (since !== null && performance.now() - since >= this.#stableMs) return this.#failBack()
+      if (healthySince !== null && performance.now() - healthySince >= this.#stableMs) return this.#failBack()
       await pause(failoverTiming.checkIntervalMs, signal)
     }
   }
@@ -328,7 +328,7 @@ export class SwarmConnection {
 
   #failBack(): void {
     const link = this.#dropFallback()
-    this.#returnedAt = performance.now()
+    this.#failedBackAt = performance.now()
     this.#publish()
     if (link === null) return
     const end = (): void => {
@@ -351,7 +351,7 @@ export class SwarmConnection {
   #endSearch(): void {
     this.#search?.abort()
     this.#search = null
-    this.#tried = []
+    this.#unusableManagers = []
   }
 
   #setSavedError(error: AppErrorData | null): void {
@@ -386,8 +386,8 @@ export class SwarmConnection {
         },
       }
     }
-    if ((saved.state === 'reconnecting' || saved.state === 'failed') && this.#tried.length > 0)
-      return { ...saved, others: [...this.#tried] }
+    if ((saved.state === 'reconnecting' || saved.state === 'failed') && this.#unusableManagers.length > 0)
+      return { ...saved, others: [...this.#unusableManagers] }
     return saved
   }
 }

@@ -17,20 +17,20 @@ export function taskPhaseOf(state: TaskState, desired: TaskState, isNodeDown = f
 }
 
 function getReportedPhase(state: TaskState, desired: TaskState): TaskPhase {
-  const leaving = SHUTDOWN_STATES.has(desired)
+  const isShuttingDown = SHUTDOWN_STATES.has(desired)
   switch (state) {
     case 'new':
     case 'allocated':
     case 'pending':
-      return leaving ? 'ended' : 'pending'
+      return isShuttingDown ? 'ended' : 'pending'
     case 'assigned':
     case 'accepted':
     case 'preparing':
     case 'ready':
     case 'starting':
-      return leaving ? 'stopping' : 'starting'
+      return isShuttingDown ? 'stopping' : 'starting'
     case 'running':
-      return leaving ? 'stopping' : 'running'
+      return isShuttingDown ? 'stopping' : 'running'
     case 'complete':
       return 'complete'
     case 'failed':

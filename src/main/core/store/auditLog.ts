@@ -52,11 +52,11 @@ const row = z
 
 /** Reads throw `store.failed` on SQLite errors. */
 export function auditLog(database: DatabaseSync, log: Log): AuditLog {
-  const write = (about: string, work: () => number): number => {
+  const write = (subject: string, work: () => number): number => {
     try {
       return work()
     } catch (error) {
-      log('error', 'The audit log could not be written', { what: about, error: String(error) })
+      log('error', 'The audit log could not be written', { what: subject, error: String(error) })
       return 0
     }
   }

@@ -63,8 +63,8 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
   server.requestTimeout = 0
 
   async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
-    const given = Buffer.from(request.headers.authorization ?? '')
-    if (given.length !== expected.length || !timingSafeEqual(given, expected)) {
+    const authorization = Buffer.from(request.headers.authorization ?? '')
+    if (authorization.length !== expected.length || !timingSafeEqual(authorization, expected)) {
       response.setHeader('WWW-Authenticate', 'Basic realm="swarmdeck"')
       throw { status: 401, code: 'UNAUTHORIZED' }
     }
@@ -95,15 +95,15 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
     reference: string,
   ): Promise<unknown> {
     if (method === 'PUT') {
-      const pieces: Uint8Array[] = []
+      const chunks: Uint8Array[] = []
       let length = 0
-      for await (const piece of request) {
-        if (!(piece instanceof Uint8Array)) continue
-        length += piece.length
+      for await (const chunk of request) {
+        if (!(chunk instanceof Uint8Array)) continue
+        length += chunk.length
         if (length > MAX_MANIFEST_BYTES) throw { status: 413, code: 'MANIFEST_INVALID' }
-        pieces.push(piece)
+        chunks.push(chunk)
       }
-      const bytes = Buffer.concat(pieces)
+      const bytes = Buffer.concat(chunks)
       const digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`
       if (DIGEST_PATTERN.test(reference) && reference !== digest)
         throw { status: 400, code: 'DIGEST_INVALID' }
@@ -184,8 +184,8 @@ async function removeUnused(folder: string, maxAgeMs = RETENTION_MS): Promise<vo
   for (const name of await readdir(folder)) {
     const path = join(folder, name)
     // Another process that shares the folder may have deleted the file.
-    const used = await stat(path).catch(() => null)
-    if (used !== null && used.isFile() && Date.now() - used.mtimeMs > maxAgeMs)
+    const stats = await stat(path).catch(() => null)
+    if (stats !== null && stats.isFile() && Date.now() - stats.mtimeMs > maxAgeMs)
       await rm(path, { force: true })
   }
 }

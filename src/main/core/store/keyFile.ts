@@ -40,14 +40,16 @@ export function keyFileSecrets(text: string): SecretStore {
         throw new Error('The secret was not encrypted with a key file.')
       if (!bytes.subarray(MAGIC.length, HEADER_BYTES).equals(id))
         throw new Error('The secret was encrypted with another key file.')
-      const tagAt = HEADER_BYTES + NONCE_BYTES
-      const textAt = tagAt + TAG_BYTES
+      const tagOffset = HEADER_BYTES + NONCE_BYTES
+      const ciphertextOffset = tagOffset + TAG_BYTES
       try {
-        const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(HEADER_BYTES, tagAt), {
+        const decipher = createDecipheriv('aes-256-gcm', key, bytes.subarray(HEADER_BYTES, tagOffset), {
           authTagLength: TAG_BYTES,
         })
-        decipher.setAAD(header).setAuthTag(bytes.subarray(tagAt, textAt))
-        return Buffer.concat([decipher.update(bytes.subarray(textAt)), decipher.final()]).toString('utf8')
+        decipher.setAAD(header).setAuthTag(bytes.subarray(tagOffset, ciphertextOffset))
+        return Buffer.concat([decipher.update(bytes.subarray(ciphertextOffset)), decipher.final()]).toString(
+          'utf8',
+        )
       } catch (error) {
         throw new Error('The encrypted secret is damaged.', { cause: error })
       }

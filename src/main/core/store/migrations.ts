@@ -32,8 +32,7 @@ const steps: readonly string[] = [
   ) STRICT;
   CREATE INDEX audit_by_connection ON audit (connection_id, id);
   `,
-  // Allows secrets that do not belong to a cluster connection: node credentials, server credentials during
-  // cluster setup, and swarm unlock keys.
+  // Secrets can now also belong to a node connection, a server in a setup, or a swarm (its unlock key).
   `
   CREATE TABLE secrets (
     owner TEXT NOT NULL,
@@ -71,10 +70,8 @@ const steps: readonly string[] = [
     swarm_id TEXT NOT NULL
   ) STRICT;
   `,
-  // Stack revisions are keyed by swarm ID, so they survive if a connection is removed and added again.
-  // Registry passwords are stored in `secrets`, with the owner `registry:SERVER`.
-  // `second_tasks` records the temporary replicas that are added while a node is drained, so that they can be
-  // removed after a crash.
+  // Stack revisions are keyed by swarm, so they survive re-adding a connection. Registry passwords are stored in `secrets`
+  // (owner `registry:SERVER`). `second_tasks` records the temporary replicas that a drain adds, for recovery after a crash.
   `
   CREATE TABLE stack_revisions (
     id TEXT PRIMARY KEY,
@@ -136,8 +133,7 @@ const steps: readonly string[] = [
     document TEXT NOT NULL
   ) STRICT;
   `,
-  // Expiring locks, so that only one process does background work if the desktop app and the web server share
-  // a data folder.
+  // Leases for exclusive work when the desktop app and the browser host share a data folder.
   `
   CREATE TABLE leases (
     name TEXT PRIMARY KEY,
@@ -184,8 +180,7 @@ const steps: readonly string[] = [
   `ALTER TABLE alerts ADD COLUMN told TEXT NOT NULL DEFAULT '{}';`,
   // Connections that the user disconnected stay disconnected after a restart.
   `ALTER TABLE connections ADD COLUMN disconnected INTEGER NOT NULL DEFAULT 0;`,
-  // Allows two rows per secret, because the desktop app encrypts with the keychain and the web server encrypts
-  // with a key file.
+  // The desktop app encrypts with the keychain and the browser host with a key file, so each needs its own row per secret.
   `
   CREATE TABLE sealed_before AS SELECT owner, hop, sealed FROM secrets;
   DROP TABLE secrets;
@@ -279,8 +274,7 @@ const steps: readonly string[] = [
     PRIMARY KEY (destination, path)
   ) STRICT, WITHOUT ROWID;
   `,
-  // Access tokens for the web server, in addition to its startup token. `clusters` is a JSON list of the
-  // cluster IDs that a token can access, or NULL for all clusters.
+  // Access tokens for the browser host, in addition to its startup token. `clusters` is a JSON list of IDs, or NULL for all.
   `
   CREATE TABLE people (
     id TEXT PRIMARY KEY,
@@ -325,8 +319,7 @@ const steps: readonly string[] = [
     UNIQUE (connection_id, repository)
   ) STRICT;
   `,
-  // `location` records where a service last ran. `pin` records the temporary placement constraints that keep
-  // the service there. Both columns contain JSON.
+  // Where a service last ran, and the temporary constraints that keep it there; both JSON.
   `
   CREATE TABLE service_locations (
     connection_id TEXT NOT NULL REFERENCES connections (id) ON DELETE CASCADE,
@@ -338,8 +331,7 @@ const steps: readonly string[] = [
     PRIMARY KEY (connection_id, service_id)
   ) STRICT;
   `,
-  // Adds recovery state to interrupted operations, adds a key-value table for small JSON documents, and allows
-  // alerts that do not belong to a cluster.
+  // Recovery state of operations, small JSON documents by name, and alerts that belong to no cluster.
   `
   ALTER TABLE unfinished_operations ADD COLUMN recovery TEXT;
   CREATE TABLE documents (name TEXT PRIMARY KEY, document TEXT NOT NULL) STRICT, WITHOUT ROWID;

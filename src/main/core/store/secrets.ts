@@ -233,9 +233,9 @@ export class Secrets {
     const cached = this.#cache.get(owner)
     const hops = hopsOf(endpoint)
     if (hops.some((hop, index) => hop.auth.kind === 'password' && !cached?.has(index))) return 'missing'
-    const held = [SUDO_HOP, ...hops.keys()].flatMap((hop) => cached?.get(hop) ?? [])
-    if (held.length === 0) return 'none'
-    return held.every((each) => each.saved) ? 'saved' : 'session'
+    const available = [SUDO_HOP, ...hops.keys()].flatMap((hop) => cached?.get(hop) ?? [])
+    if (available.length === 0) return 'none'
+    return available.every((each) => each.saved) ? 'saved' : 'session'
   }
 
   /** Clears the decrypted secrets from memory. */

@@ -5,13 +5,13 @@ import { auditLog, type AuditLog } from './auditLog.ts'
 import { Secrets } from './secrets.ts'
 import { openDatabase } from './database.ts'
 import { savedConnections, type SavedConnections } from './savedConnections.ts'
-import { seenSwarms, type SeenSwarms } from './seenSwarms.ts'
+import { createSwarmIdStore, type SwarmIdStore } from './swarmIdStore.ts'
 
 export interface Store {
   readonly connections: SavedConnections
   readonly secrets: Secrets
   readonly audit: AuditLog
-  readonly swarms: SeenSwarms
+  readonly swarms: SwarmIdStore
   /** Direct access for modules that manage their own tables, such as node connections and cluster setup. */
   readonly database: DatabaseSync
   close(): void
@@ -24,11 +24,11 @@ export async function openStore(
   const database = openDatabase(deps.dataDir)
   const secrets = new Secrets(database, deps.secrets, deps.log)
   const audit = auditLog(database, deps.log)
-  let swarms: SeenSwarms
+  let swarms: SwarmIdStore
   try {
     await secrets.load()
     if (!deps.isOneShot) audit.detachInterrupted()
-    swarms = seenSwarms(database)
+    swarms = createSwarmIdStore(database)
   } catch (error) {
     database.close()
     throw error

@@ -165,13 +165,13 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
            (SELECT max(number) FROM task_exits WHERE swarm_id = ?1 AND service_id = ?3), 0), ?5)`,
       )
       .run(swarmId, taskExit.taskId, service.id, at, JSON.stringify(taskExit))
-    const found = database
+    const lastRow = database
       .prepare(
         `SELECT document FROM activity WHERE swarm_id = ? AND actor_name = ? AND type = 'task'
          ORDER BY at DESC LIMIT 1`,
       )
       .get(swarmId, service.name)
-    const last = found === undefined ? null : eventRow.parse(found)
+    const last = lastRow === undefined ? null : eventRow.parse(lastRow)
     if (changes === 0) return last
     const continuesSeries =
       last !== null && last.actorId === service.id && at - Date.parse(last.at) <= MAX_SERIES_GAP_MS
@@ -210,12 +210,12 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
               insertEvent(swarmId, event, 'IGNORE') ? event : readStoredEvent(swarmId, event),
             ),
           ),
-    addExits: (swarmId, all) => {
-      const size = all.reduce((sum, { exits }) => sum + exits.length, 0)
+    addExits: (swarmId, batches) => {
+      const size = batches.reduce((sum, { exits }) => sum + exits.length, 0)
       if (size === 0) return []
       return write(swarmId, size, () => {
         const updated = new Map<string, SwarmEvent>()
-        for (const batch of all)
+        for (const batch of batches)
           for (const taskExit of batch.exits) {
             const event = addExit(swarmId, batch, taskExit)
             if (event !== null) updated.set(event.id, event)

@@ -3,7 +3,7 @@
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
-import { toStackResources, type OwnStacks } from '../../../shared/access/stackScope.ts'
+import { toStackResources, type TokenStackScope } from '../../../shared/access/stackScope.ts'
 import type { ActivityFilter } from './activityStore.ts'
 import type { Activity } from './activity.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
@@ -47,8 +47,8 @@ export function clusterHandlers(
     events: async ({ connectionId, name, since, limit }, { signal, caller: { access } }) => {
       const filter = { name, since: since === undefined ? undefined : Date.parse(since), limit }
       const scope = access?.stacks
-      if (!scope) return events(connectionId, filter, signal)
-      const all = await events(connectionId, { ...filter, limit: MAX_SCANNED_EVENTS }, signal)
+      if (!scope) return listEvents(connectionId, filter, signal)
+      const all = await listEvents(connectionId, { ...filter, limit: MAX_SCANNED_EVENTS }, signal)
       return all.filter((event) => isInScope(scope, connectionId, event)).slice(-limit)
     },
     watchEvents: ({ connectionId, name, limit }, { signal, caller: { access } }) => {
@@ -59,7 +59,7 @@ export function clusterHandlers(
     },
   }
 
-  async function events(
+  async function listEvents(
     connectionId: string,
     filter: ActivityFilter,
     signal: AbortSignal,
@@ -76,7 +76,7 @@ export function clusterHandlers(
   }
 
   async function* watchScopedEvents(
-    scope: OwnStacks,
+    scope: TokenStackScope,
     connectionId: string,
     filter: ActivityFilter,
     signal: AbortSignal,
@@ -102,7 +102,7 @@ export function clusterHandlers(
 const MAX_SCANNED_EVENTS = 5000
 
 /** Markers for gaps in the recorded history are visible to every caller. */
-function isInScope(scope: OwnStacks, connectionId: string, { type, actorName }: SwarmEvent): boolean {
+function isInScope(scope: TokenStackScope, connectionId: string, { type, actorName }: SwarmEvent): boolean {
   if (type === 'node' || type === 'other') return false
   return (
     type === 'record' ||

@@ -28,13 +28,13 @@ export function createActivityFeature(
     swarmOf: (id) => store.swarms.get(id),
     containerEnd: async (id, taskId, signal) => {
       const host = nodeLinks.hostUnlessRefused.bind(nodeLinks)
-      const end = await readContainerExit({ clusters, nodeLinks: { host } }, id, taskId, signal)
+      const exit = await readContainerExit({ clusters, nodeLinks: { host } }, id, taskId, signal)
       // Do not record OOM kills in the demo, because its container exits are simulated.
-      if (end.outOfMemory && !clusters.connection(id).demo) {
-        const age = clusterTime(clusters.snapshot(id)?.info ?? null, Date.now()) - end.endedAt
-        recordOomKill(id, end.serviceId, Date.now() - age)
+      if (exit.outOfMemory && !clusters.connection(id).demo) {
+        const age = clusterTime(clusters.snapshot(id)?.info ?? null, Date.now()) - exit.endedAt
+        recordOomKill(id, exit.serviceId, Date.now() - age)
       }
-      return end
+      return exit
     },
     log: deps.log,
   })

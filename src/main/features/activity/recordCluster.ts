@@ -37,7 +37,7 @@ export interface ContainerExit {
  */
 const EVENT_BATCH_MS = 100
 /** Delays recording a task exit, to leave time to detect whether a node restart caused it. */
-const EXIT_SETTLE_MS = 8_000
+const EXIT_RECORDING_DELAY_MS = 8_000
 const EXIT_CHECK_INTERVAL_MS = 2_000
 /**
  * How often recording progress is saved. After a crash, the time since the last checkpoint counts as a gap.
@@ -67,7 +67,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   let exitTimer: NodeJS.Timeout | null = null
   let exitsSeen = feed.exitsOf
   /** The history is complete up to this time. Null while Docker's past events are being imported. */
-  let watchedUntil: number | null = null
+  let recordedUntil: number | null = null
   let work = Promise.resolve()
 
   const clockSkewMs = (): number => (feed.state.info?.clockAhead ?? 0) * 1000
@@ -142,25 +142,28 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   function saveCheckpoint(): void {
     const swarmId = getSwarmId()
     if (swarmId === null || !feed.fresh) return
-    if (watchedUntil === null) return enqueue(catchUp)
+    if (recordedUntil === null) return enqueue(catchUp)
     const now = Date.now()
-    store.markWatched(swarmId, watchedUntil, now)
-    watchedUntil = now
+    store.markWatched(swarmId, recordedUntil, now)
+    recordedUntil = now
   }
 
   async function recordExits(): Promise<void> {
-    const newExits = collectNewExits(EXIT_SETTLE_MS)
+    const newExits = collectNewExits(EXIT_RECORDING_DELAY_MS)
     const inspected = newExits.slice(0, MAX_INSPECTED_CONTAINERS).map(async (batch) => {
       // Inspect only the most recent exit of each service.
       const last = batch.exits.at(-1)
       if (last === undefined || !last.ran) return batch
       try {
-        const end = await containerEnd(
+        const containerExit = await containerEnd(
           last.taskId,
           AbortSignal.any([signal, AbortSignal.timeout(INSPECT_TIMEOUT_MS)]),
         )
-        const why = end.outOfMemory ? 'Out of memory' : last.why
-        return { ...batch, exits: [...batch.exits.slice(0, -1), { ...last, why, startedAt: end.startedAt }] }
+        const why = containerExit.outOfMemory ? 'Out of memory' : last.why
+        return {
+          ...batch,
+          exits: [...batch.exits.slice(0, -1), { ...last, why, startedAt: containerExit.startedAt }],
+        }
       } catch {
         return batch
       }
@@ -216,7 +219,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
   async function catchUp(): Promise<void> {
     const swarmId = getSwarmId()
     if (swarmId === null) return
-    watchedUntil = null
+    recordedUntil = null
     const last = store.watchedUntil(swarmId)
     const { events, since } = await readPastEvents(engine(), signal)
     const known = since === null ? Date.now() : Date.parse(since) - clockSkewMs()
@@ -226,7 +229,7 @@ export function recordCluster({ store, feed, engine, log, containerEnd, notify }
     await recordExits()
     const now = Date.now()
     store.markWatched(swarmId, hasNoGap ? last : known, now)
-    watchedUntil = now
+    recordedUntil = now
     notify([])
   }
 
@@ -328,8 +331,8 @@ const shouldRecord = ({ type, action, attributes }: SwarmEvent): boolean =>
   type === 'network'
     ? action === 'create' || action === 'remove'
     : type !== 'other' &&
-      !(attributes['updatestate.new'] === 'updating' && Object.keys(attributes).every(isStatus))
-const isStatus = (key: string): boolean => key === 'name' || key.startsWith('updatestate.')
+      !(attributes['updatestate.new'] === 'updating' && Object.keys(attributes).every(isStatusAttribute))
+const isStatusAttribute = (key: string): boolean => key === 'name' || key.startsWith('updatestate.')
 
 /**
  * Converts the event time to this computer's clock. The id of a remove event omits the time, because each

@@ -64,7 +64,7 @@ export interface AlertStore {
   /**
    * Returns the alerts of one rule that have a higher ID or a later start time than `cursor`, oldest first.
    */
-  listAfter(connectionId: string, ruleId: string, mark: Pick<Alert, 'id' | 'since'>): Alert[]
+  listAfter(connectionId: string, ruleId: string, cursor: Pick<Alert, 'id' | 'since'>): Alert[]
   /** Counts the firing alerts that are not muted. */
   countOpen(connectionId: string, now: number): number
   /** The highest alert id across all clusters, or 0 if there are no alerts. */

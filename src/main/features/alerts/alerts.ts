@@ -15,7 +15,7 @@ import type { Log } from '../../core/deps.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import type { AlertStore } from './alertStore.ts'
-import { FAILURE_ALERT_DURATION_MS } from './failures.ts'
+import { FAILURE_ALERT_DURATION_MS } from './failedOperations.ts'
 import { buildDesktopNotification, type AlertNotification } from './alertMessage.ts'
 import { missingAddressError, isStillGrouping, Notifier, type ClusterAlerts } from './notifier.ts'
 import {
@@ -94,7 +94,7 @@ export class Alerts {
     const updates = this.#deps.clusters().map((cluster) => {
       if (cluster.isOffline !== true)
         return this.#updateAlerts(cluster, evaluateRules(rules, cluster, now), rules, now)
-      this.#restartWaiting(cluster.id)
+      this.#resetDelayTimers(cluster.id)
       return null
     })
     const self = this.#deps.self?.()
@@ -110,7 +110,7 @@ export class Alerts {
 
   /** Starts polling, and returns a function that stops it. */
   start(holdsLease: () => boolean, wake: Pick<WakeDetector, 'check' | 'onResume'>): () => void {
-    const unsubscribe = wake.onResume(() => this.#restartWaiting())
+    const unsubscribe = wake.onResume(() => this.#resetDelayTimers())
     const stop = startPeriodicJob({
       intervalMs: POLL_INTERVAL_MS,
       log: this.#deps.log,
@@ -137,7 +137,7 @@ export class Alerts {
   async *watchNotifications(
     signal: AbortSignal,
   ): AsyncGenerator<{ connectionId: string | null; title: string; body: string }> {
-    let last = new Date().toISOString()
+    let lastCheckedAt = new Date().toISOString()
     // Count polls instead of elapsed time, to exclude time that the computer spent asleep.
     let offlinePolls = 0
     while (!signal.aborted) {
@@ -153,14 +153,15 @@ export class Alerts {
       )
       const { rules } = this.#deps.alertStore.settings()
       const changed = this.#deps.alertStore
-        .listChangedSince(last)
+        .listChangedSince(lastCheckedAt)
         .filter((alert) => clusterNames.has(alert.connectionId) && alert.since <= until && !isMuted(alert))
       const times = changed.map(({ since, endedAt }) => Date.parse(endedAt ?? since))
       if (isStillGrouping(times, now)) continue
       const firingAlerts = [...clusterNames.keys()].flatMap((id) => [...this.#deps.alertStore.listFiring(id)])
       const reminders = firingAlerts.flatMap(([key, { alert }]): AlertNotification[] => {
         const { remindHours = 0 } = ruleOf(rules, key) ?? {}
-        const isDue = remindHours > 0 && crossesInterval(alert.since, remindHours * HOUR_MS, last, until)
+        const isDue =
+          remindHours > 0 && crossesInterval(alert.since, remindHours * HOUR_MS, lastCheckedAt, until)
         return isDue && !isMuted(alert) ? [{ alert, isReminder: true }] : []
       })
       const byCluster = Map.groupBy(
@@ -169,14 +170,15 @@ export class Alerts {
       )
       for (const [id, all] of byCluster) {
         const connectionId = id === NO_CLUSTER ? null : id
-        const ended = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
-        const firing = all.filter((each) => !ended.includes(each))
+        const resolved = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
+        const firing = all.filter((each) => !resolved.includes(each))
         const name = clusterNames.get(id) ?? ''
         // Send "resolved" before "firing". If a problem has come back, the user then sees "firing" last.
-        if (ended.length > 0) yield { connectionId, ...buildDesktopNotification('resolved', ended, name) }
+        if (resolved.length > 0)
+          yield { connectionId, ...buildDesktopNotification('resolved', resolved, name) }
         if (firing.length > 0) yield { connectionId, ...buildDesktopNotification('firing', firing, name) }
       }
-      last = until
+      lastCheckedAt = until
     }
   }
 
@@ -209,11 +211,11 @@ export class Alerts {
     id: string,
     { kind, name, target, page, rules: ruleIds }: ChannelChange,
   ): Promise<void> {
-    const known = this.#deps.alertStore.settings().channels.find((each) => each.id === id)
-    if (known?.kind !== kind) throw new AppError('engine.notFound', 'This channel no longer exists.')
+    const existing = this.#deps.alertStore.settings().channels.find((each) => each.id === id)
+    if (existing?.kind !== kind) throw new AppError('engine.notFound', 'This channel no longer exists.')
     const keepsUrl = kind === 'webhook' && target === ''
     if (kind === 'webhook' && !keepsUrl) await this.#deps.secrets.save(owners.alertChannel(id), 0, target)
-    const displayedTarget = keepsUrl ? known.target : displayTarget(kind, target)
+    const displayedTarget = keepsUrl ? existing.target : displayTarget(kind, target)
     this.#deps.alertStore.updateSettings(({ rules, channels }) => ({
       rules: subscribeChannel(rules, id, ruleIds),
       channels: channels.map((each) =>
@@ -247,7 +249,7 @@ export class Alerts {
    * Restarts the delays before alerts fire or resolve, so that time spent asleep or offline does not count.
    * If `clusterId` is omitted, this applies to all clusters.
    */
-  #restartWaiting(clusterId?: string): void {
+  #resetDelayTimers(clusterId?: string): void {
     for (const times of [this.#pendingSince, this.#clearedSince])
       for (const key of times.keys())
         if (clusterId === undefined || key.startsWith(`${clusterId} `)) times.delete(key)
@@ -266,10 +268,10 @@ export class Alerts {
     const activeKeys = new Set(active.map(({ key }) => key))
     const pending = active.flatMap((each) => {
       this.#clearedSince.delete(scopedKey(each.key))
-      const known = firingAlerts.get(each.key)?.alert
-      if (known !== undefined) {
-        const isSame = known.text === each.details.text && known.because === each.details.because
-        if (!isSame) alertStore.updateDetails(known.id, each.details)
+      const existing = firingAlerts.get(each.key)?.alert
+      if (existing !== undefined) {
+        const isSame = existing.text === each.details.text && existing.because === each.details.because
+        if (!isSame) alertStore.updateDetails(existing.id, each.details)
         return []
       }
       const since = this.#pendingSince.get(scopedKey(each.key)) ?? now
@@ -285,10 +287,10 @@ export class Alerts {
       this.#pendingSince.delete(scopedKey(key))
       alertStore.create(cluster.id, key, details, now)
     }
-    for (const known of this.#pendingSince.keys()) {
-      const key = known.slice(cluster.id.length + 1)
-      if (known.startsWith(`${cluster.id} `) && !activeKeys.has(key) && !isUnknown(key))
-        this.#pendingSince.delete(known)
+    for (const existing of this.#pendingSince.keys()) {
+      const key = existing.slice(cluster.id.length + 1)
+      if (existing.startsWith(`${cluster.id} `) && !activeKeys.has(key) && !isUnknown(key))
+        this.#pendingSince.delete(existing)
     }
     for (const [key, { alert }] of firingAlerts) {
       if (activeKeys.has(key)) continue
@@ -316,8 +318,8 @@ export class Alerts {
       return rule?.on && !isMuted(each.alert) ? [{ ...each, rule }] : []
     })
     // Do not send "resolved" for a problem that is firing again, even if the new alert is muted.
-    const ended = alertStore.listPendingResolved(cluster.id, now).filter(({ key }) => !open.has(key))
-    return { cluster, firing: unmuted, resolved: ended }
+    const resolved = alertStore.listPendingResolved(cluster.id, now).filter(({ key }) => !open.has(key))
+    return { cluster, firing: unmuted, resolved }
   }
 
   /** Raises an alert for each failing notification channel. These alerts are not sent to any channel. */
@@ -352,11 +354,11 @@ export class Alerts {
     const missingAddresses = this.rules()
       .channels.filter(({ usable }) => !usable && clusterId !== NO_CLUSTER)
       .map((channel) => toObservation(channel, missingAddressError(channel), 1))
-    const known = new Set(missingAddresses.map(({ key }) => key))
+    const existing = new Set(missingAddresses.map(({ key }) => key))
     const failed = this.#notifier
       .failures(clusterId)
       .map(({ channel, error }) => toObservation(channel, error, 0))
-      .filter(({ key }) => !known.has(key))
+      .filter(({ key }) => !existing.has(key))
     return [...missingAddresses, ...failed]
   }
 }

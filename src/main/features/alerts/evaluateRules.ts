@@ -8,7 +8,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { isSiteRecoveryUnknown } from '../../core/state/health/siteFindings.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 import type { AlertDetails } from './alertStore.ts'
-import type { Failure } from './failures.ts'
+import type { Failure } from './failedOperations.ts'
 
 export interface Observation {
   readonly rule: AlertRule
@@ -140,9 +140,16 @@ const observeFindings = (
     .filter(({ kind }) => kinds.includes(kind) || (kind === 'nodeLeft' && kinds.includes('nodeDown')))
     .map(({ kind, severity, text, because, remedy, link, subject }) => ({
       rule,
-      key: `${rule.id} ${link?.id ?? subject ?? 'cluster'} ${topicOf(kind)}`,
+      key: `${rule.id} ${link?.id ?? subject ?? 'cluster'} ${toAlertTopic(kind)}`,
       finding: kind,
-      details: { ruleName: rule.name, severity, text: asSentence(text, link), because, remedy, link },
+      details: {
+        ruleName: rule.name,
+        severity,
+        text: capitalizeUnlessName(text, link),
+        because,
+        remedy,
+        link,
+      },
     }))
 
 /**
@@ -150,7 +157,7 @@ const observeFindings = (
  * manager first as unreachable and then as down. During recovery, the order is reversed. A node that left
  * the swarm also appears as down at first.
  */
-export const topicOf = (kind: Finding): Finding =>
+export const toAlertTopic = (kind: Finding): Finding =>
   kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
 
 const observeFailures = (
@@ -170,11 +177,11 @@ const observeFailures = (
         text: failure.text,
         because: failure.because,
         concerns: failure.concerns,
-        ...getRemedy(failure),
+        ...getSuggestedFix(failure),
       },
     }))
 
-function getRemedy({ stack, isBackup, rule, remedy }: Failure): Pick<AlertDetails, 'remedy' | 'link'> {
+function getSuggestedFix({ stack, isBackup, rule, remedy }: Failure): Pick<AlertDetails, 'remedy' | 'link'> {
   if (stack !== undefined)
     return {
       remedy: 'Review the plan and deploy the stack manually.',
@@ -194,7 +201,7 @@ function getRemedy({ stack, isBackup, rule, remedy }: Failure): Pick<AlertDetail
 }
 
 /** Capitalizes the text, unless it starts with the name of the affected node or service. */
-const asSentence = (text: string, link: AlertDetails['link']): string =>
+const capitalizeUnlessName = (text: string, link: AlertDetails['link']): string =>
   link !== null && text.startsWith(link.name) ? text : text.charAt(0).toUpperCase() + text.slice(1)
 
 export const subjectsOf = (

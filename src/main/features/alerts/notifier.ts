@@ -186,19 +186,19 @@ function findDueMessages(
     ({ rule, alert }) => rule.channels.includes(channel.id) && !isQuiet(channel.quiet, alert, now),
   )
   const unsent = subscribed
-    .filter(({ told }) => told[channel.id] === undefined)
+    .filter(({ told: notifiedAt }) => notifiedAt[channel.id] === undefined)
     .map(({ alert }) => ({ alert }))
-  const reminders = subscribed.flatMap(({ rule, alert, told }) => {
-    const last = told[channel.id]
+  const reminders = subscribed.flatMap(({ rule, alert, told: notifiedAt }) => {
+    const last = notifiedAt[channel.id]
     const isDue =
       last !== undefined && rule.remindHours > 0 && now - Date.parse(last) >= rule.remindHours * HOUR_MS
     return isDue ? [{ alert, isReminder: true }] : []
   })
-  const resolutions = resolved.flatMap(({ alert, told }) =>
-    told[channel.id] === undefined || isQuiet(channel.quiet, alert, now) ? [] : [{ alert }],
+  const resolutions = resolved.flatMap(({ alert, told: notifiedAt }) =>
+    notifiedAt[channel.id] === undefined || isQuiet(channel.quiet, alert, now) ? [] : [{ alert }],
   )
   const oldestEnd = Math.min(...resolutions.map(({ alert }) => Date.parse(alert.endedAt ?? alert.since)))
-  const areAllResolved = firing.every(({ told }) => told[channel.id] === undefined)
+  const areAllResolved = firing.every(({ told: notifiedAt }) => notifiedAt[channel.id] === undefined)
   const isFiring =
     unsent.length + reminders.length > 0 &&
     !isStillGrouping(

@@ -6,7 +6,7 @@ import type { AlertStore } from './alertStore.ts'
 import {
   isInRuleScope,
   subjectsOf,
-  topicOf,
+  toAlertTopic,
   createUsageLookup,
   type ClusterSnapshot,
 } from './evaluateRules.ts'
@@ -49,7 +49,7 @@ async function previewFromMetrics(
           .sort((one, other) => other.percent - one.percent)
           .slice(0, MAX_SERVICES)
           .map(({ link }) => link)
-  const found = await Promise.all(
+  const results = await Promise.all(
     subjects.map(async ({ id, name }) => {
       const total = getCapacity(cluster, of, metric, id)
       const read = async (range: 'lately' | 'week'): Promise<Percents> => {
@@ -58,8 +58,8 @@ async function previewFromMetrics(
         const [combined, ...tasks] = lines
         const rows = of === 'service' && tasks.length > 0 ? tasks : combined === undefined ? [] : [combined]
         const percents = times.map((_, at) => {
-          const known = rows.flatMap(({ values }) => values[at] ?? [])
-          return known.length === 0 || !total ? null : (100 * Math.max(...known)) / total
+          const samples = rows.flatMap(({ values }) => values[at] ?? [])
+          return samples.length === 0 || !total ? null : (100 * Math.max(...samples)) / total
         })
         return { times, percents }
       }
@@ -79,10 +79,10 @@ async function previewFromMetrics(
       }
     }),
   )
-  const [highest] = found.toSorted((a, b) => b.week - a.week || b.peak - a.peak)
+  const [highest] = results.toSorted((a, b) => b.week - a.week || b.peak - a.peak)
   return {
-    day: found.reduce((sum, node) => sum + node.day, 0),
-    week: found.reduce((sum, node) => sum + node.week, 0),
+    day: results.reduce((sum, node) => sum + node.day, 0),
+    week: results.reduce((sum, node) => sum + node.week, 0),
     basis: `averages (1 min for the last 2 days, 15 min before that)${all.length > subjects.length ? ` of the ${MAX_SERVICES} services with the highest current usage` : ''}`,
     highest:
       highest === undefined || highest.percents.every((percent) => percent === null)
@@ -184,7 +184,7 @@ function previewFromAlerts(
       when.kind === 'away'
         ? unreachableRuleIds.has(ruleId)
         : when.kind === 'finding'
-          ? when.findings.some((kind) => topicOf(kind) === subjectParts[1])
+          ? when.findings.some((kind) => toAlertTopic(kind) === subjectParts[1])
           : ruleId === rule.id
     const end = alert.endedAt === null ? now : Date.parse(alert.endedAt)
     const start = Date.parse(alert.since) - (waitMinutes.get(ruleId) ?? 0) * MINUTE_MS

@@ -14,21 +14,22 @@ export function trackUnhealthySince(
   return ({ connectionId, link, problem, worst }) => {
     if (link.state === 'failed' || link.state === 'reconnecting') return link.lastLiveAt ?? link.since
     if (link.state !== 'connected') return null
-    const about = problem?.code ?? (worst === null ? null : (worst.link?.id ?? worst.subject ?? 'cluster'))
-    if (about === null) {
+    const problemKey =
+      problem?.code ?? (worst === null ? null : (worst.link?.id ?? worst.subject ?? 'cluster'))
+    if (problemKey === null) {
       cache.delete(connectionId)
       return null
     }
     const cached = cache.get(connectionId)
-    if (cached?.about === about) return cached.since
+    if (cached?.about === problemKey) return cached.since
     // Match alerts by the affected object and ignore the kind of problem, because the kind keeps changing
     // while a service crashes repeatedly.
     const startTimes = [...store.listFiring(connectionId)].flatMap(([key, { alert }]) => {
       const [, subject, finding] = key.split(' ')
-      return subject === about && finding !== undefined ? [alert.since] : []
+      return subject === problemKey && finding !== undefined ? [alert.since] : []
     })
     const since = startTimes.sort()[0] ?? now().toISOString()
-    cache.set(connectionId, { about, since })
+    cache.set(connectionId, { about: problemKey, since })
     return since
   }
 }

@@ -35,13 +35,13 @@ const SYNC_TIMEOUT_MS = 15_000
  * Converts a backup location so that it no longer depends on this computer's SSH aliases and private keys.
  */
 export async function toRemoteLocation(
-  place: BackupLocation,
+  location: BackupLocation,
   secrets: EndpointSecrets,
   { transportDeps }: AccessDeps,
 ): Promise<BackupLocation> {
-  if (place.kind !== 'ssh' || place.endpoint.kind !== 'ssh') return place
-  const route = await resolveSshRoute(place.endpoint, transportDeps)
-  return { ...place, endpoint: toRemoteEndpoint(place.endpoint, route, secrets) }
+  if (location.kind !== 'ssh' || location.endpoint.kind !== 'ssh') return location
+  const route = await resolveSshRoute(location.endpoint, transportDeps)
+  return { ...location, endpoint: toRemoteEndpoint(location.endpoint, route, secrets) }
 }
 
 /**
@@ -49,7 +49,7 @@ export async function toRemoteLocation(
  * server must therefore already accept the always-on host's key.
  */
 export async function addDestination(
-  { destination: { name, place, encrypted }, remoteName }: DestinationMatch,
+  { destination: { name, place: location, encrypted }, remoteName }: DestinationMatch,
   remote: RemoteHost,
   deps: AccessDeps,
 ): Promise<void> {
@@ -58,10 +58,10 @@ export async function addDestination(
   const passphrase = secrets.get(owners.destinationPassphrase(name)) ?? undefined
   if (encrypted && passphrase === undefined)
     throw new AppError('input.invalid', 'The backup destination’s passphrase is not stored on this computer.')
-  const draft = { name: remoteName, place, passphrase, isNew: true }
+  const draft = { name: remoteName, place: location, passphrase, isNew: true }
   const overrides =
-    place.kind === 'ssh'
-      ? { place: await toRemoteLocation(place, secrets.forEndpoint(owner, place.endpoint), deps) }
+    location.kind === 'ssh'
+      ? { place: await toRemoteLocation(location, secrets.forEndpoint(owner, location.endpoint), deps) }
       : { secretKey: secrets.get(owner) ?? undefined }
   await withHostKeyTrust(
     () => remote.client.backups.saveDestination({ ...draft, ...overrides }),
@@ -173,7 +173,7 @@ export async function trustNodes(
 }
 
 /** Authorizes the always-on host's SSH key on every SSH hop and node. Returns a message for each failure. */
-export async function authorizeHostKey(
+export async function authorizeAlwaysOnKey(
   { id, endpoint }: Connection,
   route: readonly RouteHop[],
   secrets: EndpointSecrets,
@@ -193,7 +193,7 @@ export async function authorizeHostKey(
     const hopSecrets = [index, ...previousHops.map((each) => each.index)].map(
       (each) => secrets.hops[each] ?? null,
     )
-    const reach = async (): Promise<void> => {
+    const connectAndAuthorize = async (): Promise<void> => {
       const host = openHost({ ...endpoint, ...hop, jump }, { hops: hopSecrets })
       try {
         await authorize(host)
@@ -201,7 +201,7 @@ export async function authorizeHostKey(
         await host.close()
       }
     }
-    return [{ where: hop.host, reach }]
+    return [{ where: hop.host, reach: connectAndAuthorize }]
   })
   const syncSignal = AbortSignal.any([signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)])
   const state = await clusters
@@ -213,8 +213,8 @@ export async function authorizeHostKey(
     reach: async () => authorize(await nodeLinks.host(id, node.id, signal)),
   }))
   const problems = await Promise.all(
-    [...routeTargets, ...nodeTargets].map(({ where, reach }) =>
-      reach().then(
+    [...routeTargets, ...nodeTargets].map(({ where, reach: connectAndAuthorize }) =>
+      connectAndAuthorize().then(
         () => [],
         (error: unknown) => [`The key of ${name} was not added to ${where}: ${errorMessage(error)}`],
       ),

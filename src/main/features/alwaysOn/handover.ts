@@ -13,7 +13,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { MovedRule } from '../../../shared/model/alwaysOn.ts'
 import type { AutomationRule, AutomationState } from '../../../shared/model/automation.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { Failure } from '../alerts/index.ts'
 import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
@@ -140,14 +140,16 @@ export class Handovers {
     journal.setRecovery(operationId, state)
     for (const { id } of entries) rules.setEnabled(id, false)
     if (state.followsLabels) rules.followLabels(connectionId, false)
-    return this.#settle({ operationId, connectionId, state })
+    return this.#complete({ operationId, connectionId, state })
   }
 
   /** Finishes the interrupted handover of a cluster, if there is one. */
   async resume(connectionId: string): Promise<Result> {
-    const handover = this.#all().find((each) => each.connectionId === connectionId && !each.isForeign)
+    const handover = this.#listUnfinished().find(
+      (each) => each.connectionId === connectionId && !each.isForeign,
+    )
     if (handover === undefined) return { moved: 0, problems: [] }
-    const result = await this.#settle(handover)
+    const result = await this.#complete(handover)
     this.#deps.journal.forget(handover.operationId)
     return result
   }
@@ -159,19 +161,20 @@ export class Handovers {
    */
   review(error: string | null): string[] {
     const { journal, rules, link } = this.#deps
-    return this.#all().flatMap((handover) => {
+    return this.#listUnfinished().flatMap((handover) => {
       const { operationId, connectionId, state, isForeign } = handover
       if (isForeign) return []
-      const isChosen = link.chosen()?.name === state.host
-      if (isChosen && error === null) return [connectionId]
+      const isCurrentHost = link.chosen()?.name === state.host
+      if (isCurrentHost && error === null) return [connectionId]
       // Give up on the transfer if the user no longer uses this host and has re-enabled or deleted all of the
       // rules on this computer.
-      if (!isChosen && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false)) {
+      if (!isCurrentHost && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false)) {
         if (state.followsLabels) rules.followLabels(connectionId, true)
         journal.setRecovery(operationId, null)
         journal.forget(operationId)
       } else {
-        const reason = isChosen && error !== null ? error : `${state.host} is no longer the always-on host.`
+        const reason =
+          isCurrentHost && error !== null ? error : `${state.host} is no longer the always-on host.`
         if (reason !== state.error) journal.setRecovery(operationId, { ...state, error: reason })
       }
       return []
@@ -183,7 +186,7 @@ export class Handovers {
    * period.
    */
   describe(connectionId: string): string | null {
-    const state = this.#all().find((each) => each.connectionId === connectionId)?.state
+    const state = this.#listUnfinished().find((each) => each.connectionId === connectionId)?.state
     if (state === undefined) return null
     const names = [
       ...state.rules.flatMap(({ id }) => this.#deps.rules.find(id) ?? []).map(({ name }) => `“${name}”`),
@@ -195,7 +198,7 @@ export class Handovers {
   }
 
   failures(connectionId: string): Failure[] {
-    return this.#all().flatMap(({ connectionId: id, state: { host, error } }): Failure[] =>
+    return this.#listUnfinished().flatMap(({ connectionId: id, state: { host, error } }): Failure[] =>
       id !== connectionId || error === undefined
         ? []
         : [
@@ -211,14 +214,14 @@ export class Handovers {
     )
   }
 
-  #all(): Handover[] {
+  #listUnfinished(): Handover[] {
     return this.#deps.journal.recoveries().flatMap(({ id, state, ...rest }) => {
       const { data } = handoverState.safeParse(state)
       return data === undefined ? [] : [{ ...rest, operationId: id, state: data }]
     })
   }
 
-  async #settle(handover: Handover): Promise<Result> {
+  async #complete(handover: Handover): Promise<Result> {
     const { journal, link } = this.#deps
     const { operationId, state } = handover
     try {

@@ -16,16 +16,16 @@ const TIMEOUT_MS = 10_000
  * Each saved URL gets a new ID. Another process that shares the data folder uses the ID to detect that its
  * copy of the URL is outdated.
  */
-const stored = heartbeat.extend({ id: z.string() })
+const storedHeartbeat = heartbeat.extend({ id: z.string() })
 
 export class Heartbeats {
   readonly #core: Pick<Core, 'deps' | 'store' | 'work'>
   readonly #document
-  #sent = { id: '', at: 0 }
+  #lastPing = { id: '', at: 0 }
 
   constructor(core: Pick<Core, 'deps' | 'store' | 'work'>) {
     this.#core = core
-    this.#document = storedDocument(core.store.database, 'heartbeat', stored)
+    this.#document = storedDocument(core.store.database, 'heartbeat', storedHeartbeat)
   }
 
   url(): string | null {
@@ -41,9 +41,12 @@ export class Heartbeats {
   /** Call this every few seconds. Only the process that runs the automation rules should call it. */
   async sendIfDue(now: number): Promise<void> {
     const id = this.#document.read()?.id
-    if (id === undefined || (id === this.#sent.id && Math.abs(now - this.#sent.at) < INTERVAL_MS - 1_000))
+    if (
+      id === undefined ||
+      (id === this.#lastPing.id && Math.abs(now - this.#lastPing.at) < INTERVAL_MS - 1_000)
+    )
       return
-    this.#sent = { id, at: now }
+    this.#lastPing = { id, at: now }
     await this.#send(id)
   }
 

@@ -6,7 +6,7 @@ import type { AlwaysOnHost } from '../../../shared/model/alwaysOn.ts'
 import { endpoint as anyEndpoint, type Endpoint } from '../../../shared/model/connection.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Core } from '../../core/core.ts'
-import { shuttingDown } from '../../core/jobs/runningWork.ts'
+import { createShutdownError } from '../../core/jobs/runningWork.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { splitEndpoint, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
@@ -16,7 +16,7 @@ interface ConfiguredHost {
   readonly name: string
   readonly endpoint: Endpoint
 }
-interface Connected {
+interface OpenConnection {
   readonly host: Pick<Host, 'address' | 'close'>
   readonly remote: RemoteHost
 }
@@ -32,7 +32,7 @@ export async function readStatus(remote: RemoteHost): Promise<NonNullable<Always
 
 export class HostConnection {
   readonly #core: Pick<Core, 'deps' | 'store' | 'openHost'>
-  #connected: Promise<Connected> | null = null
+  #connected: Promise<OpenConnection> | null = null
   #isDisposed = false
 
   constructor(core: Pick<Core, 'deps' | 'store' | 'openHost'>) {
@@ -50,8 +50,8 @@ export class HostConnection {
 
   /** Returns the configured always-on host. Throws `engine.notFound` if there is none. */
   require(): ConfiguredHost {
-    const chosen = this.chosen()
-    if (chosen !== null) return chosen
+    const configured = this.chosen()
+    if (configured !== null) return configured
     throw new AppError('engine.notFound', 'No always-on host is configured.', {
       hint: 'Choose a host in Settings.',
     })
@@ -63,7 +63,7 @@ export class HostConnection {
    */
   async use<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
     for (let isRetry = false; ; isRetry = true) {
-      if (this.#isDisposed) throw shuttingDown()
+      if (this.#isDisposed) throw createShutdownError()
       // The always-on host may have been changed or removed since the first attempt.
       const { endpoint } = this.require()
       const wasOpen = this.#connected !== null
@@ -98,7 +98,7 @@ export class HostConnection {
   }
 
   /** Throws `ssh.*`, `host.*`, `port.closed` or `timeout` if the connection fails. */
-  async connect(endpoint: Endpoint, secrets: EndpointSecrets): Promise<Connected> {
+  async connect(endpoint: Endpoint, secrets: EndpointSecrets): Promise<OpenConnection> {
     const host = this.#core.openHost(endpoint, secrets)
     const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
     try {

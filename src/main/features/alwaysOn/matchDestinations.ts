@@ -20,7 +20,7 @@ const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[?::1\]?)$/i
 export const isLoopbackUrl = (url: string): boolean => LOOPBACK.test(URL.parse(url)?.hostname ?? '')
 
 /** Returns a key for comparing locations, or null if the location is local to this computer. */
-function locationOf(place: BackupLocation): string | null {
+function toLocationKey(place: BackupLocation): string | null {
   if (place.kind === 's3') {
     const url = URL.parse(place.url)
     return url === null || LOOPBACK.test(url.hostname)
@@ -44,18 +44,21 @@ export function matchDestinations(
   remote: readonly BackupDestination[],
 ): DestinationMatch[] {
   const remoteNames = new Set(remote.map(({ name }) => name))
-  const taken = new Set([...remoteNames, ...local.map(({ destination }) => destination.name)])
+  const usedNames = new Set([...remoteNames, ...local.map(({ destination }) => destination.name)])
   return local.map(({ destination, resolved }) => {
     const { name, encrypted } = destination
-    const location = locationOf(resolved)
+    const location = toLocationKey(resolved)
     if (location === null) return { destination, state: 'local', remoteName: name }
-    const same = remote.filter((each) => each.encrypted === encrypted && locationOf(each.place) === location)
-    const found = same.find((each) => each.name === name) ?? same[0]
+    const candidates = remote.filter(
+      (each) => each.encrypted === encrypted && toLocationKey(each.place) === location,
+    )
+    const found = candidates.find((each) => each.name === name) ?? candidates[0]
     if (found !== undefined) return { destination, state: 'found', remoteName: found.name }
     let remoteName = name
     if (remoteNames.has(name))
-      for (let number = 2; taken.has(remoteName); number += 1) remoteName = `${name.slice(0, 55)}-${number}`
-    taken.add(remoteName)
+      for (let number = 2; usedNames.has(remoteName); number += 1)
+        remoteName = `${name.slice(0, 55)}-${number}`
+    usedNames.add(remoteName)
     return { destination, state: 'missing', remoteName }
   })
 }

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { pluralize } from '../../core/actions/consequence.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
 import type { StepsSummary, Outcome, Step } from '../../core/actions/steps.ts'
 import { forEachConcurrent as several } from '../../core/jobs/forEachConcurrent.ts'
 import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
@@ -14,7 +14,7 @@ import { moveStacks, checkRepositoryAccess } from './moveStacks.ts'
 import {
   addDestination,
   toRemoteEndpoint,
-  authorizeHostKey,
+  authorizeAlwaysOnKey,
   withHostKeyTrust,
   trustNodes,
 } from './grantHostAccess.ts'
@@ -59,11 +59,11 @@ export async function prepareMove(
     })
   const planningHost = withDeadline(host, REQUEST_TIMEOUT_MS, options.signal)
   const remoteConnections = await planningHost.client.connections.list()
-  const planned = await planMove({ ...connection, swarmId }, planningHost, remoteConnections, deps)
-  if (planned.plan.obstacle !== null) throw new AppError('input.invalid', `${planned.plan.obstacle}.`)
+  const movePlan = await planMove({ ...connection, swarmId }, planningHost, remoteConnections, deps)
+  if (movePlan.plan.obstacle !== null) throw new AppError('input.invalid', `${movePlan.plan.obstacle}.`)
 
-  let remoteId = planned.remoteConnection?.id ?? ''
-  let rulesToMove = planned.rules
+  let remoteId = movePlan.remoteConnection?.id ?? ''
+  let rulesToMove = movePlan.rules
   let movedCount = 0
   let problemCount = 0
   const keepRulesLocal = (stays: (rule: AutomationState) => boolean): void => {
@@ -79,36 +79,38 @@ export async function prepareMove(
 
   async function connect(remote: RemoteHost, signal: AbortSignal): Promise<string[]> {
     const verify = async (target: Parameters<Client['connections']['test']>[0]): Promise<void> => {
-      const tested = await withHostKeyTrust(() => remote.client.connections.test(target), remote, deps).catch(
-        (cause: unknown) => {
-          if (isInterruption(cause)) throw cause
-          throw new AppError(
-            'connection.notConnected',
-            `${remote.name} cannot reach the cluster: ${errorMessage(cause)}`,
-            {
-              hint: `Correct the connection on ${remote.name}, then retry the move.`,
-              cause,
-            },
-          )
-        },
-      )
-      if (tested.swarmId !== swarmId)
+      const testResult = await withHostKeyTrust(
+        () => remote.client.connections.test(target),
+        remote,
+        deps,
+      ).catch((cause: unknown) => {
+        if (isInterruption(cause)) throw cause
+        throw new AppError(
+          'connection.notConnected',
+          `${remote.name} cannot reach the cluster: ${errorMessage(cause)}`,
+          {
+            hint: `Correct the connection on ${remote.name}, then retry the move.`,
+            cause,
+          },
+        )
+      })
+      if (testResult.swarmId !== swarmId)
         throw new AppError('engine.conflict', `From ${remote.name}, this address points to another swarm.`, {
           hint: 'Use an address that reaches the same manager from both this computer and the always-on host.',
         })
     }
     const { endpoint, name, readOnly } = connection
-    if (planned.remoteConnection !== undefined || endpoint.kind !== 'ssh') {
+    if (movePlan.remoteConnection !== undefined || endpoint.kind !== 'ssh') {
       await verify({ id: remoteId })
       return []
     }
     const secrets = store.secrets.forEndpoint(connection.id, endpoint)
     const createTimeoutSignal = () => AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
     const problems =
-      planned.plan.logins.length > 0
-        ? await authorizeHostKey(connection, planned.route, secrets, remote, deps, createTimeoutSignal())
+      movePlan.plan.logins.length > 0
+        ? await authorizeAlwaysOnKey(connection, movePlan.route, secrets, remote, deps, createTimeoutSignal())
         : []
-    const draft = { name, readOnly, endpoint: toRemoteEndpoint(endpoint, planned.route, secrets) }
+    const draft = { name, readOnly, endpoint: toRemoteEndpoint(endpoint, movePlan.route, secrets) }
     try {
       await verify(draft)
     } catch (error) {
@@ -125,7 +127,7 @@ export async function prepareMove(
 
   async function copyDestinations(remote: RemoteHost): Promise<string[]> {
     const problems: string[] = []
-    for (const match of findMissingDestinations(rulesToMove, planned.destinations))
+    for (const match of findMissingDestinations(rulesToMove, movePlan.destinations))
       await addDestination(match, remote, deps).catch((error: unknown) => {
         if (isInterruption(error)) throw error
         keepRulesLocal((rule) => destinationsUsedBy(rule, [match]).length > 0)
@@ -137,20 +139,22 @@ export async function prepareMove(
   }
 
   async function copyStacks(remote: RemoteHost): Promise<string[]> {
-    const unmoved = await moveStacks(planned.stacks, remoteId, remote, deps)
+    const failedStacks = await moveStacks(movePlan.stacks, remoteId, remote, deps)
     const unreadable = new Map<string, string>()
-    const followed = [...new Set(rulesToMove.flatMap(stacksDeployedBy))].filter(
-      (stack) => !unmoved.has(stack),
+    const trackedStacks = [...new Set(rulesToMove.flatMap(stacksDeployedBy))].filter(
+      (stack) => !failedStacks.has(stack),
     )
-    await several(followed, MAX_PARALLEL_REPO_CHECKS, async (stack) => {
-      const reason = await checkRepositoryAccess(stack, planned.stacks, remote)
+    await several(trackedStacks, MAX_PARALLEL_REPO_CHECKS, async (stack) => {
+      const reason = await checkRepositoryAccess(stack, movePlan.stacks, remote)
       if (reason !== null) unreadable.set(stack, reason)
     })
     keepRulesLocal((rule) =>
-      stacksDeployedBy(rule).some((stack) => unmoved.has(stack) || unreadable.has(stack)),
+      stacksDeployedBy(rule).some((stack) => failedStacks.has(stack) || unreadable.has(stack)),
     )
     return [
-      ...[...unmoved].map(([stack, reason]) => `${stack} and its rules stay on this computer. ${reason}`),
+      ...[...failedStacks].map(
+        ([stack, reason]) => `${stack} and its rules stay on this computer. ${reason}`,
+      ),
       ...[...unreadable].map(
         ([stack, reason]) => `The rule that deploys ${stack} stays on this computer. ${reason}`,
       ),
@@ -158,7 +162,7 @@ export async function prepareMove(
   }
 
   async function copyAlerts(remote: RemoteHost): Promise<string[]> {
-    const disabled = await moveAlerts(planned.alerts, remote)
+    const disabled = await moveAlerts(movePlan.alerts, remote)
     const problems = rulesToMove.flatMap(({ name, when }) =>
       when.kind === 'alert' && disabled.has(when.rule)
         ? `“${name}” stays on this computer, because the alert rule that triggers it is turned off on ${remote.name}.`
@@ -174,10 +178,10 @@ export async function prepareMove(
       remoteId,
       ruleIds: rulesToMove.map(({ id }) => id),
       destinations: Object.fromEntries(
-        planned.destinations.map(({ destination, remoteName }) => [destination.name, remoteName]),
+        movePlan.destinations.map(({ destination, remoteName }) => [destination.name, remoteName]),
       ),
-      followsLabels: planned.followsLabels,
-      heartbeat: options.heartbeat && planned.plan.heartbeat === 'moves',
+      followsLabels: movePlan.followsLabels,
+      heartbeat: options.heartbeat && movePlan.plan.heartbeat === 'moves',
     })
     movedCount = result.moved
     return result.problems
@@ -192,7 +196,7 @@ export async function prepareMove(
         (signal) => connect(withDeadline(host, REQUEST_TIMEOUT_MS, signal), signal),
         'done',
       ),
-      ...(planned.plan.destinations.length > 0 ? [step('Copy backup destinations', copyDestinations)] : []),
+      ...(movePlan.plan.destinations.length > 0 ? [step('Copy backup destinations', copyDestinations)] : []),
       step('Copy stacks and credentials', copyStacks),
       step('Copy alert channels and alert rules', copyAlerts),
       step('Hand over the rules', handOver),
@@ -216,14 +220,14 @@ export async function prepareMove(
 export const moveStep = (
   title: string,
   run: (signal: AbortSignal) => Promise<string[]>,
-  withProblems: 'done' | 'failed' = 'failed',
+  stateOnProblems: 'done' | 'failed' = 'failed',
 ): Step => ({
   title,
   async *run(_, signal) {
     yield { detail: '' }
     return await run(signal).then(
       (problems): Outcome => ({
-        state: problems.length === 0 ? 'done' : withProblems,
+        state: problems.length === 0 ? 'done' : stateOnProblems,
         detail: problems.join('\n'),
       }),
       (error: unknown): Outcome => {

@@ -8,7 +8,7 @@ import type { RemoteHost } from './remoteHost.ts'
 import { readRules } from './handover.ts'
 import { matchDestinations, type DestinationMatch } from './matchDestinations.ts'
 import { planAlerts, type AlertDeps, type AlertPlan } from './moveAlerts.ts'
-import { planStacks, findFollowProblem, type PlannedStacks, type StackDeps } from './moveStacks.ts'
+import { planStacks, findBranchTrackingProblem, type PlannedStacks, type StackDeps } from './moveStacks.ts'
 import { usesKeyAuth, toRemoteLocation, type AccessDeps } from './grantHostAccess.ts'
 
 export type PlanDeps = StackDeps & AlertDeps & AccessDeps
@@ -88,7 +88,9 @@ export async function planMove(
     const local = destinationsUsedBy(rule, destinations).find(({ state }) => state === 'local')
     if (local !== undefined)
       return `${local.destination.name} is on this computer. Back up to an SSH host or to S3 instead.`
-    return stacksDeployedBy(rule).flatMap((stack) => findFollowProblem(stack, stacks) ?? [])[0] ?? null
+    return (
+      stacksDeployedBy(rule).flatMap((stack) => findBranchTrackingProblem(stack, stacks) ?? [])[0] ?? null
+    )
   }
   const rules = all.filter((rule) => !rule.fromLabels && getStayReason(rule) === null)
   const alerts = await planAlerts(rules, remote, deps)

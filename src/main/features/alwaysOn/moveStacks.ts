@@ -9,7 +9,7 @@ import { normalizeRegistry } from '../../../shared/model/registry.ts'
 import { lastReadFromGit } from '../../../shared/model/stack.ts'
 import { MAX_CLIENT_FRAME_LENGTH } from '../../../shared/rpc/frames.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import type { Core } from '../../core/core.ts'
 import { exportRevision, type StoredRevision, type StackStores } from '../stacks/index.ts'
@@ -50,21 +50,21 @@ export async function planStacks(
   { client }: RemoteHost,
   { store, clusters, stacks, savedCredentials }: StackDeps,
 ): Promise<PlannedStacks> {
-  const [remoteRevisions, remoteGitLogins, remoteRegistries] = await Promise.all([
+  const [remoteRevisions, remoteGitCredentials, remoteRegistries] = await Promise.all([
     client.alwaysOn.newestRevisions({ swarmId }),
     client.apps.logins(),
     client.registries.list(),
   ])
   const newest = new Map<string, StoredRevision>()
   const repositories = new Map<string, string>()
-  const ahead = new Map<string, string>()
+  const outdatedOnHost = new Map<string, string>()
   for (const { stack } of stacks.revisions.newest(swarmId)) {
     const history = stacks.revisions.list(swarmId, stack)
     const since = remoteRevisions.find((each) => each.stack === stack)?.at ?? ''
     if (history[0] !== undefined) newest.set(stack, history[0])
     const origin = lastReadFromGit(history.map(({ document }) => document.source))
     if (origin !== undefined) repositories.set(stack, origin.url)
-    if (finishedSince(history, since).length > 0) ahead.set(stack, since)
+    if (finishedSince(history, since).length > 0) outdatedOnHost.set(stack, since)
   }
   const documents = [...newest.values()].map(({ document }) => document)
   const state = clusters.snapshot(id)
@@ -80,11 +80,11 @@ export async function planStacks(
     swarmId,
     newest,
     repositories,
-    ahead,
+    ahead: outdatedOnHost,
     gitLogins: [...new Set(urls.flatMap((url) => gitServerOf(url) ?? []))].filter(
       (server) =>
         store.secrets.get(owners.gitServer(server)) !== null &&
-        !remoteGitLogins.some((each) => each.server === server),
+        !remoteGitCredentials.some((each) => each.server === server),
     ),
     registryLogins: [...new Set(images.map((image) => normalizeRegistry(parseImage(image).registry)))].filter(
       (server) =>
@@ -105,7 +105,10 @@ const finishedSince = (history: readonly StoredRevision[], since: string): Store
  * If the always-on host cannot track this stack's Git branch, returns the reason and a fix. Otherwise returns
  * null.
  */
-export function findFollowProblem(stack: string, { newest, repositories }: PlannedStacks): string | null {
+export function findBranchTrackingProblem(
+  stack: string,
+  { newest, repositories }: PlannedStacks,
+): string | null {
   const stored = newest.get(stack)
   const url = repositories.get(stack)
   if (url === undefined) return `${stack} was not deployed from a repository. Deploy it from Git first.`
@@ -121,7 +124,7 @@ export function findFollowProblem(stack: string, { newest, repositories }: Plann
  * are copied first, because a rule on the host may deploy a revision as soon as it arrives.
  */
 export async function moveStacks(
-  { swarmId, ahead, gitLogins, registryLogins }: PlannedStacks,
+  { swarmId, ahead: outdatedOnHost, gitLogins, registryLogins }: PlannedStacks,
   connectionId: string,
   { client }: RemoteHost,
   { store, stacks, savedCredentials }: StackDeps,
@@ -136,12 +139,12 @@ export async function moveStacks(
     await client.alwaysOn.takeRegistryLogin({ server, username, secret })
   }
   const failed = new Map<string, string>()
-  for (const [stack, since] of ahead) {
+  for (const [stack, since] of outdatedOnHost) {
     const all = finishedSince(stacks.revisions.list(swarmId, stack), since).map((each) =>
       exportRevision(each, stacks),
     )
     try {
-      for (const revisions of splitIntoFrames(all))
+      for (const revisions of splitIntoBatches(all))
         await client.alwaysOn.takeRevisions({ connectionId, swarmId, revisions })
     } catch (error) {
       if (!(error instanceof AppError) || isInterruption(error)) throw error
@@ -155,8 +158,8 @@ export async function moveStacks(
 const MAX_BATCH_BYTES = MAX_CLIENT_FRAME_LENGTH - 4096
 
 /** Splits revisions into batches, because the host closes the connection if an RPC message is too large. */
-function splitIntoFrames(all: readonly TransferredRevision[]): TransferredRevision[][] {
-  const frames: TransferredRevision[][] = []
+function splitIntoBatches(all: readonly TransferredRevision[]): TransferredRevision[][] {
+  const batches: TransferredRevision[][] = []
   let remainingBytes = 0
   for (const each of all) {
     const bytes = Buffer.byteLength(JSON.stringify(each))
@@ -165,13 +168,13 @@ function splitIntoFrames(all: readonly TransferredRevision[]): TransferredRevisi
         hint: 'Deploy the stack on the host instead.',
       })
     if (bytes > remainingBytes) {
-      frames.push([])
+      batches.push([])
       remainingBytes = MAX_BATCH_BYTES
     }
-    frames.at(-1)?.push(each)
+    batches.at(-1)?.push(each)
     remainingBytes -= bytes
   }
-  return frames
+  return batches
 }
 
 /**

@@ -4,7 +4,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { asAppError } from '../../../shared/rpc/dispatch.ts'
-import { pluralize } from '../../core/actions/consequence.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
 import type { SelfCheck } from '../alerts/index.ts'
 import { storedDocument } from '../../core/store/database.ts'
 import { readStatus, type HostConnection } from './hostConnection.ts'
@@ -20,13 +20,13 @@ interface HostStatus {
 }
 
 export class HostWatch {
-  readonly #link: Pick<HostConnection, 'use' | 'chosen'>
+  readonly #connection: Pick<HostConnection, 'use' | 'chosen'>
   #status: HostStatus | null = null
   #checkedAt = -Infinity
   #pending: object | null = null
 
-  constructor(link: Pick<HostConnection, 'use' | 'chosen'>) {
-    this.#link = link
+  constructor(connection: Pick<HostConnection, 'use' | 'chosen'>) {
+    this.#connection = connection
   }
 
   /**
@@ -34,7 +34,7 @@ export class HostWatch {
    * been checked since Swarmdeck started or the computer woke up.
    */
   status(): HostStatus | null {
-    return this.#status?.name === this.#link.chosen()?.name ? this.#status : null
+    return this.#status?.name === this.#connection.chosen()?.name ? this.#status : null
   }
 
   /** Discards the last result and any check in progress. */
@@ -57,10 +57,10 @@ export class HostWatch {
     const delayMs = this.#isLoginRefused() ? REFUSED_LOGIN_DELAY_MS : CHECK_INTERVAL_MS
     if (this.#pending !== null || Math.abs(now - this.#checkedAt) < delayMs) return false
     this.#checkedAt = now
-    const name = this.#link.chosen()?.name
+    const name = this.#connection.chosen()?.name
     if (name === undefined) return true
     const pending = (this.#pending = {})
-    const error = await this.#link.use(readStatus).then(
+    const error = await this.#connection.use(readStatus).then(
       () => null,
       (thrown: unknown) => asAppError(thrown, name).toData(),
     )
@@ -71,7 +71,7 @@ export class HostWatch {
   }
 
   check(): SelfCheck {
-    if (this.#link.chosen() === null) return null
+    if (this.#connection.chosen() === null) return null
     const status = this.status()
     if (status === null) return 'unknown'
     const { name, error } = status
@@ -93,7 +93,7 @@ const RECORD_INTERVAL_MS = 15_000
 /** Shorter downtime, such as a restart or an upgrade, does not raise an alert. */
 const MIN_DOWNTIME_MS = 2 * 60_000
 /** The downtime alert stays active for this long, so that a failed notification can still be retried. */
-const REPORT_FOR_MS = 10 * 60_000
+const DOWNTIME_ALERT_DURATION_MS = 10 * 60_000
 
 const uptime = z.object({
   at: z.number(),
@@ -137,16 +137,16 @@ export class DowntimeWatch {
     if (current !== null) this.#document.write({ ...current, shouldRun: false })
   }
 
-  check(machine: string, now: number): SelfCheck {
+  check(hostname: string, now: number): SelfCheck {
     const outage = this.#document.read()?.lastOutage ?? null
-    if (outage === null || Math.abs(now - outage.to) > REPORT_FOR_MS) return null
+    if (outage === null || Math.abs(now - outage.to) > DOWNTIME_ALERT_DURATION_MS) return null
     const minutes = Math.round((outage.to - outage.from) / 60_000)
     const duration =
       minutes < 120 ? pluralize(minutes, 'minute') : pluralize(Math.round(minutes / 60), 'hour')
     return {
       subject: String(outage.to),
       severity: 'degraded',
-      text: `Swarmdeck on ${machine} was down for ${duration}`,
+      text: `Swarmdeck on ${hostname} was down for ${duration}`,
       because: 'No rules ran and no alerts were sent during that time.',
       remedy: 'Swarmdeck is running again. See the Automation page for late and missed runs.',
     }

@@ -2,7 +2,7 @@
 // revisions and credentials that the desktop app sends. Secret values are never written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { pluralize } from '../../core/actions/consequence.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
 import type { Core } from '../../core/core.ts'
 import type { Registries } from '../registries/index.ts'
 import { importRevisions, type StackStores } from '../stacks/index.ts'

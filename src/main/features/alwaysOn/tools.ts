@@ -1,5 +1,5 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
@@ -73,29 +73,29 @@ export function withNetworks(
   proxyNetwork: string | null,
 ): RawSpec {
   const current = attachmentsOf(spec)
-  const keptIds = new Set([
+  const retainedIds = new Set([
     proxyNetwork,
     all.find(({ name }) => name === proxyNetwork)?.id,
     ...wanted.map(({ id }) => id),
   ])
-  const retainedNetworks = current.filter(({ Target: id }) => keptIds.has(id))
+  const retainedNetworks = current.filter(({ Target: id }) => retainedIds.has(id))
   const added = wanted.filter(({ id }) => !current.some(({ Target }) => Target === id))
   return retainedNetworks.length === current.length && added.length === 0
     ? spec
     : withAttachments(spec, [...retainedNetworks, ...added.map(({ id }) => ({ Target: id }))])
 }
 
-export function attachNetwork(spec: RawSpec, network: string): RawSpec {
+export function attachNetwork(spec: RawSpec, networkId: string): RawSpec {
   const current = attachmentsOf(spec)
-  return current.some(({ Target }) => Target === network)
+  return current.some(({ Target }) => Target === networkId)
     ? spec
-    : withAttachments(spec, [...current, { Target: network }])
+    : withAttachments(spec, [...current, { Target: networkId }])
 }
 
-export const detachNetwork = (spec: RawSpec, network: string): RawSpec =>
+export const detachNetwork = (spec: RawSpec, networkId: string): RawSpec =>
   withAttachments(
     spec,
-    attachmentsOf(spec).filter(({ Target }) => Target !== network),
+    attachmentsOf(spec).filter(({ Target }) => Target !== networkId),
   )
 
 /** Removes the network aliases, so that they keep resolving only to the app's main service. */

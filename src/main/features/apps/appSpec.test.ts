@@ -10,7 +10,7 @@ import {
   type AppResources,
   type Settings,
 } from './appSpec.ts'
-import { parseProxyConfig } from '../../core/proxy/proxy.ts'
+import { parseProxyConfig } from '../../core/proxy/traefikLabels.ts'
 import { parseTraefikArgs } from '../../../shared/apps/traefikOptions.ts'
 
 const record: AppRecord = {

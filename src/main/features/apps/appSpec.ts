@@ -15,7 +15,7 @@ import { rawSpec, type RawService, type RawSpec } from '../../core/state/read/ra
 import { draftToSpec } from '../services/index.ts'
 import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } from './appNetworks.ts'
 import { withVolumes, type ResolvedVolumes } from './appVolumes.ts'
-import { healthCheckOf, type HealthCheck } from './healthCheck.ts'
+import { buildHealthCheck, type HealthCheck } from './healthCheck.ts'
 import type { ImageCapabilities } from './imageCapabilities.ts'
 import {
   noAddress,
@@ -24,7 +24,7 @@ import {
   withoutRoute,
   type Proxy,
   type Route,
-} from '../../core/proxy/proxy.ts'
+} from '../../core/proxy/traefikLabels.ts'
 import { localImageName } from './distributeImage.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
@@ -131,7 +131,7 @@ export function updateAppSpec(
 /** Throws `input.invalid` for `address.password` if the basic auth user has no password yet. */
 export function withSettings(
   baseSpec: RawSpec,
-  { app, env, address, domain, memoryLimit, login: newLogin, labels }: Settings,
+  { app, env, address, domain, memoryLimit, login: newCredentials, labels }: Settings,
   record: AppRecord,
   { proxy, network, previousNetwork, secrets, volumes, networks }: AppResources,
 ): RawSpec {
@@ -149,19 +149,19 @@ export function withSettings(
   }
   const current = readAppAddress(app, labelsOf(spec))
   const fallbackAddress = proxy === null ? undefined : (current ?? undefined)
-  const wanted =
+  const nextAddress =
     address ??
     (domain === undefined
       ? fallbackAddress
       : { ...noAddress, ...current, domains: domain === '' ? [] : [domain] })
-  if (wanted !== undefined) {
+  if (nextAddress !== undefined) {
     const existing = labelsOf(spec)[basicAuthKey(app)] ?? ''
-    if (wanted.user !== '' && newLogin === '' && !existing.startsWith(`${wanted.user}:`))
-      throw new AppError('input.invalid', `Enter a password for ${wanted.user}.`, {
+    if (nextAddress.user !== '' && newCredentials === '' && !existing.startsWith(`${nextAddress.user}:`))
+      throw new AppError('input.invalid', `Enter a password for ${nextAddress.user}.`, {
         field: 'address.password',
       })
-    const login = wanted.user === '' ? '' : newLogin || existing
-    next = withAddress(next, { app, address: wanted, port, login, proxy, network, previousNetwork })
+    const login = nextAddress.user === '' ? '' : newCredentials || existing
+    next = withAddress(next, { app, address: nextAddress, port, login, proxy, network, previousNetwork })
   }
   if (networks !== null) next = withNetworks(next, networks, getProxyNetwork(labelsOf(next)))
   return withRecord(withValidUpdateOrder(next), { ...record, pinnedTo })
@@ -245,7 +245,7 @@ export function withHealthCheck(
       hint: 'Leave the health check empty, or start from an image with /bin/sh.',
     })
   const current = healthCheckSchema.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
-  const found = healthCheckOf(
+  const found = buildHealthCheck(
     requested,
     port,
     healthTiming,

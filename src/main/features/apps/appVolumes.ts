@@ -3,8 +3,8 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { findPinnedNode } from '../../../shared/databases/databaseRecord.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
@@ -45,9 +45,9 @@ export async function findVolumes(
         options: {},
         labels: {},
       } as const
-      const { volumeSpec: volume, usage: context } = await resolveVolume(engine, state, mount, tools, signal)
+      const { volumeSpec: volume, usage } = await resolveVolume(engine, state, mount, tools, signal)
       const isShared = !LOCAL_VOLUME_KINDS.has(volumeKind(volume.driver, volume.options))
-      return { path, volume, places: isShared ? null : context.instances.map(({ node }) => node) }
+      return { path, volume, places: isShared ? null : usage.instances.map(({ node }) => node) }
     }),
   )
   const nodesByLocalVolume = found.flatMap(({ places }) => (places === null ? [] : [places]))
@@ -68,7 +68,7 @@ export async function findVolumes(
   }
 }
 
-export const pinnedWarning = (app: string, hostname: string): Consequence =>
+export const createSingleNodeWarning = (app: string, hostname: string): Consequence =>
   consequence(
     'warn',
     `${app} runs only on ${hostname}, where its data is stored.`,

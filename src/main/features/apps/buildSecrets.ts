@@ -25,23 +25,23 @@ export function createBuildSecretStore(
     values.parse(tryParseJson(secrets.get(owners.app(connectionId, app)) ?? '{}'))
   return {
     get,
-    save: async (app, given) => {
+    save: async (app, entered) => {
       const owner = owners.app(connectionId, app)
-      if (Object.keys(given).length === 0) {
+      if (Object.keys(entered).length === 0) {
         secrets.forgetAll(owner)
         return
       }
-      await secrets.save(owner, 0, JSON.stringify(mergeSecrets(given, get(app))))
+      await secrets.save(owner, 0, JSON.stringify(mergeSecrets(entered, get(app))))
     },
   }
 }
 
 /** Merges entered secrets with stored secrets. An empty value means "keep the stored value". */
 const mergeSecrets = (
-  given: Readonly<Record<string, string>>,
+  entered: Readonly<Record<string, string>>,
   stored: Readonly<Record<string, string>>,
 ): Record<string, string> =>
-  Object.fromEntries(Object.entries(given).map(([name, value]) => [name, value || (stored[name] ?? '')]))
+  Object.fromEntries(Object.entries(entered).map(([name, value]) => [name, value || (stored[name] ?? '')]))
 
 export interface BuildSecretsInput {
   readonly dockerfile: string
@@ -51,11 +51,11 @@ export interface BuildSecretsInput {
 }
 
 /** `missing` lists the secrets that the Dockerfile uses but that have no value. */
-export function resolveBuildSecrets({ dockerfile, given, stored }: BuildSecretsInput): {
+export function resolveBuildSecrets({ dockerfile, given: entered, stored }: BuildSecretsInput): {
   readonly secrets: Record<string, string>
   readonly missing: readonly string[]
 } {
-  const secrets = given === undefined ? { ...stored } : mergeSecrets(given, stored)
+  const secrets = entered === undefined ? { ...stored } : mergeSecrets(entered, stored)
   return { secrets, missing: findBuildSecrets(dockerfile).filter((name) => !secrets[name]) }
 }
 
@@ -63,8 +63,8 @@ export function resolveBuildSecrets({ dockerfile, given, stored }: BuildSecretsI
  * Throws `input.invalid` if a secret that earlier builds used has no value. This happens if those builds were
  * started from another computer, for example.
  */
-export function assertSecretsSaved(missing: readonly string[], names: readonly string[]): void {
-  const unsavedNames = missing.filter((name) => names.includes(name))
+export function assertSecretsSaved(missing: readonly string[], previouslyUsed: readonly string[]): void {
+  const unsavedNames = missing.filter((name) => previouslyUsed.includes(name))
   if (unsavedNames.length === 0) return
   throw new AppError(
     'input.invalid',

@@ -66,8 +66,8 @@ export async function buildVersion(
   const runtimeOnlyVariables = Object.keys(env).filter((name) => !(name in buildArgs))
   let image = ''
   let capabilities: ImageCapabilities = { hasShell: false, hasCheck: false }
-  let shipped: DistributionResult | null = null
-  const built = (): BuiltVersion => ({ image, capabilities, shipped })
+  let distributionResult: DistributionResult | null = null
+  const built = (): BuiltVersion => ({ image, capabilities, shipped: distributionResult })
   const title = `Build ${app} on ${builder.hostname}`
   const done = { state: 'done', detail: `Built commit ${commit}` } as const
 
@@ -128,9 +128,14 @@ export async function buildVersion(
         : `Copy the image to ${otherNodes.length + 1} nodes`,
     async *run(stepTools, stopSignal) {
       const distribution = { image: tag, builder, nodes: otherNodes, label: versionLabelKey(app, commit) }
-      shipped = yield* distributeOverSsh(distribution, tools, (each) => stepTools.engine(each), stopSignal)
-      ;({ image } = shipped)
-      return { state: 'done', detail: describeDistribution(shipped) }
+      distributionResult = yield* distributeOverSsh(
+        distribution,
+        tools,
+        (each) => stepTools.engine(each),
+        stopSignal,
+      )
+      ;({ image } = distributionResult)
+      return { state: 'done', detail: describeDistribution(distributionResult) }
     },
   }
   return { steps: [build, registry === '' ? distributeStep : push], built }

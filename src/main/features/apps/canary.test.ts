@@ -19,7 +19,7 @@ import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
 import { mountsOf } from '../storage/mountVolume.ts'
 import { labelsOf, withPort } from './appSpec.ts'
 import { createCanarySpec, assertSameRoute, promoteCanarySpec, withWeight } from './canarySpec.ts'
-import { routeLabels } from '../../core/proxy/proxy.ts'
+import { routeLabels } from '../../core/proxy/traefikLabels.ts'
 import { getDueAction, monitorCanaries } from './monitorCanaries.ts'
 
 const at = '2026-12-01T10:00:00.000Z'

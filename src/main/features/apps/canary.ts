@@ -12,8 +12,8 @@ import {
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { watchRemoval } from '../../core/actions/watchRemoval.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
@@ -99,12 +99,12 @@ interface CanaryOptions {
 export async function* runCanary(
   stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
-  { app, version, wanted, registryAuth, check }: CanaryOptions,
+  { app, version, wanted: applyVersion, registryAuth, check }: CanaryOptions,
   stopSignal: AbortSignal,
 ): AsyncGenerator<StepProgress, Exclude<StartResult, { state: 'superseded' }>> {
   const engine = await stepTools.engine(stopSignal)
   const { Spec: live } = await readService(engine, app, stopSignal)
-  const body = createCanarySpec(live, wanted(live), {
+  const body = createCanarySpec(live, applyVersion(live), {
     app,
     version,
     since: new Date().toISOString(),
@@ -128,15 +128,15 @@ export async function* runCanary(
   }
   const service = { id, name: canaryName(app) }
   const next = { service, image: version.image, check, isNew: existing === null }
-  const started = yield* watchAppRollout(next, stepTools, tools, stopSignal)
+  const startResult = yield* watchAppRollout(next, stepTools, tools, stopSignal)
   // Another change, such as a new traffic split, interrupted the rollout. That is not a failure.
-  if (started.state === 'superseded') return { state: 'runs', finding: null }
-  if (started.state !== 'runs' && existing === null)
-    await remove(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
-  return started
+  if (startResult.state === 'superseded') return { state: 'runs', finding: null }
+  if (startResult.state !== 'runs' && existing === null)
+    await removeService(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
+  return startResult
 }
 
-const remove = (engine: Engine, id: string): Promise<unknown> =>
+const removeService = (engine: Engine, id: string): Promise<unknown> =>
   engineRequest(
     engine,
     { method: 'DELETE', path: `/services/${id}`, about: 'the new version' },
@@ -163,17 +163,17 @@ export async function startCanary(
   const { app, image } = action
   const { spec, id, version, record } = await findBuiltVersion(engine, app, image, signal)
   await requireTraefik3(engine, tools, signal)
-  const wanted = (live: RawSpec): RawSpec => withVersion(live, app, version)
-  createCanarySpec(spec, wanted(spec), { app, version, since: '', ...INITIAL_CANARY_STATE })
+  const applyVersion = (live: RawSpec): RawSpec => withVersion(live, app, version)
+  createCanarySpec(spec, applyVersion(spec), { app, version, since: '', ...INITIAL_CANARY_STATE })
   const registryAuth = (await tools.logins(image)) ?? undefined
   const start: Step = {
     title: `Start ${version.commit} as a canary`,
     async *run(stepTools, stopSignal) {
-      const next = { app, version, wanted, registryAuth, check: record }
-      const started = yield* runCanary(stepTools, tools, next, stopSignal)
-      if (started.state === 'failed') throw started.error
-      return started.state === 'stopped'
-        ? started
+      const next = { app, version, wanted: applyVersion, registryAuth, check: record }
+      const startResult = yield* runCanary(stepTools, tools, next, stopSignal)
+      if (startResult.state === 'failed') throw startResult.error
+      return startResult.state === 'stopped'
+        ? startResult
         : { state: 'done', detail: 'Running, but not receiving requests yet' }
     },
   }
@@ -217,7 +217,7 @@ async function applySplit(
   const weights = weightsFor(percent, tasks)
   const weightOf = ({ Spec: spec }: RawService): number => Number(labelsOf(spec)[weightKey(app)] ?? 1)
   const isUnchanged = !grows && weightOf(live) === weights.present && weightOf(next) === weights.next
-  const changed: CanaryRecord = {
+  const updatedRecord: CanaryRecord = {
     ...record,
     since: isUnchanged ? record.since : new Date().toISOString(),
     grows,
@@ -234,7 +234,7 @@ async function applySplit(
       {
         apply: ({ Spec: spec }) => {
           const weighted = withWeight(spec, app, weights.next)
-          return { ...weighted, Labels: { ...labelsOf(weighted), ...toCanaryLabel(changed) } }
+          return { ...weighted, Labels: { ...labelsOf(weighted), ...toCanaryLabel(updatedRecord) } }
         },
       },
       signal,
@@ -252,7 +252,7 @@ async function applySplit(
       ? [updateLive, updateCanary]
       : [updateCanary, updateLive]
   for (const step of steps) await step()
-  return changed
+  return updatedRecord
 }
 
 /**
@@ -293,7 +293,7 @@ export async function finishCanary(
   const { present: live, next, record } = await readLiveAndCanary(engine, app, signal)
   const { version } = record
   const registryAuth = (await tools.logins(version.image)) ?? undefined
-  const send = (title: string, percent: 0 | 100): Step => ({
+  const createTrafficStep = (title: string, percent: 0 | 100): Step => ({
     title,
     async *run(stepTools, stopSignal) {
       const { since } = await applySplit(
@@ -321,12 +321,12 @@ export async function finishCanary(
   const removeCanary: Step = {
     title: `Remove ${canaryName(app)}`,
     async *run(stepTools, stopSignal) {
-      await remove(await stepTools.engine(stopSignal), next.ID)
+      await removeService(await stepTools.engine(stopSignal), next.ID)
       const outcome = yield* watch(stepTools, stopSignal, watchRemoval(next.ID, canaryName(app)))
       return outcome === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
     },
   }
-  const sendToLive = send(`Send all requests to ${app}`, 0)
+  const sendToLive = createTrafficStep(`Send all requests to ${app}`, 0)
   return {
     target: { kind: 'service', id: live.ID, name: app },
     follow: {
@@ -335,7 +335,12 @@ export async function finishCanary(
         runSteps(
           keep === 'present'
             ? [sendToLive, removeCanary]
-            : [send(`Send all requests to ${canaryName(app)}`, 100), replace, sendToLive, removeCanary],
+            : [
+                createTrafficStep(`Send all requests to ${canaryName(app)}`, 100),
+                replace,
+                sendToLive,
+                removeCanary,
+              ],
           {
             done: () =>
               keep === 'next'

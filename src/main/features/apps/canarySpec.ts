@@ -7,7 +7,7 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { mountAt, mountsOf, withMounts, type RawMount } from '../storage/index.ts'
 import { adoptTaskTemplate, withoutAliases } from './appNetworks.ts'
 import { labelsOf, withPort, withRecord } from './appSpec.ts'
-import { portKey } from '../../core/proxy/proxy.ts'
+import { portKey } from '../../core/proxy/traefikLabels.ts'
 
 export const canaryName = (app: string): string => `${app}-next`
 
@@ -21,7 +21,7 @@ const missingMounts = (live: RawSpec, next: RawSpec): RawMount[] =>
   mountsOf(live).filter(({ Target }) => mountAt(next, Target) === undefined)
 
 /** Returns the Traefik labels that must match in both versions: all except the weight and the port. */
-const routeOf = (spec: RawSpec, app: string): [string, string][] =>
+const getRoutingLabels = (spec: RawSpec, app: string): [string, string][] =>
   Object.entries(labelsOf(spec)).filter(
     ([key]) => key.startsWith('traefik.') && key !== weightKey(app) && key !== portKey(app),
   )
@@ -30,15 +30,15 @@ const routeOf = (spec: RawSpec, app: string): [string, string][] =>
  * Throws `input.invalid` if Traefik does not route to the app.
  * @param newSpec the live service's spec with the new version applied
  */
-export function createCanarySpec(live: RawSpec, wanted: RawSpec, record: CanaryRecord): RawSpec {
+export function createCanarySpec(live: RawSpec, newSpec: RawSpec, record: CanaryRecord): RawSpec {
   const { app } = record
-  const route = Object.fromEntries(routeOf(live, app))
-  const port = labelsOf(wanted)[portKey(app)]
+  const route = Object.fromEntries(getRoutingLabels(live, app))
+  const port = labelsOf(newSpec)[portKey(app)]
   if (labelsOf(live)['traefik.enable'] !== 'true')
     throw new AppError('input.invalid', `Traefik does not route to ${app}.`, {
       hint: 'Splitting requests between two versions requires Traefik. Give the app a domain.',
     })
-  const unmounted = missingMounts(live, wanted).map(({ Target }) => Target)
+  const unmounted = missingMounts(live, newSpec).map(({ Target }) => Target)
   return {
     Name: canaryName(app),
     Labels: {
@@ -48,9 +48,9 @@ export function createCanarySpec(live: RawSpec, wanted: RawSpec, record: CanaryR
       ...toCanaryLabel(record),
       ...(unmounted.length > 0 && { [UNMOUNTED_LABEL]: unmounted.join('\n') }),
     },
-    TaskTemplate: withoutAliases(wanted.TaskTemplate),
-    Mode: wanted.Mode,
-    UpdateConfig: wanted.UpdateConfig,
+    TaskTemplate: withoutAliases(newSpec.TaskTemplate),
+    Mode: newSpec.Mode,
+    UpdateConfig: newSpec.UpdateConfig,
     EndpointSpec: { Mode: 'vip' },
   }
 }
@@ -68,7 +68,7 @@ export const withoutWeight = (spec: RawSpec, app: string): RawSpec => ({
 /** Throws `engine.conflict` if the live service and the canary have different Traefik routing labels. */
 export function assertSameRoute(app: string, live: RawSpec, next: RawSpec): void {
   const route = (spec: RawSpec): string =>
-    JSON.stringify(routeOf(spec, app).toSorted(([a], [b]) => a.localeCompare(b)))
+    JSON.stringify(getRoutingLabels(spec, app).toSorted(([a], [b]) => a.localeCompare(b)))
   if (route(live) !== route(next))
     throw new AppError(
       'engine.conflict',
@@ -83,7 +83,7 @@ export function promoteCanarySpec(live: RawSpec, next: RawSpec, app: string): Ra
   const port = Number(labelsOf(next)[portKey(app)] ?? record?.port)
   const rerouted =
     record === null ? live : withRecord(withPort(live, app, record.port, port), { ...record, port })
-  return adoptTaskTemplate(rerouted, withPinsOf(live, withAddedMounts(live, next)))
+  return adoptTaskTemplate(rerouted, withNodeConstraintsOf(live, withAddedMounts(live, next)))
 }
 
 /** Copies mounts that were added to the live service after the canary started. */
@@ -93,13 +93,13 @@ function withAddedMounts(live: RawSpec, next: RawSpec): RawSpec {
   return added.length === 0 ? next : withMounts(next, [...mountsOf(next), ...added])
 }
 
-const isPin = (constraint: string): boolean => /^node\.(?:hostname|id)\s*==/i.test(constraint)
+const isNodeConstraint = (constraint: string): boolean => /^node\.(?:hostname|id)\s*==/i.test(constraint)
 
 /** Copies the live service's node constraints, which may have been added after the canary started. */
-function withPinsOf(live: RawSpec, next: RawSpec): RawSpec {
-  const pins = (live.TaskTemplate.Placement?.Constraints ?? []).filter(isPin)
+function withNodeConstraintsOf(live: RawSpec, next: RawSpec): RawSpec {
+  const nodeConstraints = (live.TaskTemplate.Placement?.Constraints ?? []).filter(isNodeConstraint)
   const constraints = next.TaskTemplate.Placement?.Constraints ?? []
-  if (pins.length === 0 || constraints.some(isPin)) return next
-  const Placement = { ...next.TaskTemplate.Placement, Constraints: [...constraints, ...pins] }
+  if (nodeConstraints.length === 0 || constraints.some(isNodeConstraint)) return next
+  const Placement = { ...next.TaskTemplate.Placement, Constraints: [...constraints, ...nodeConstraints] }
   return { ...next, TaskTemplate: { ...next.TaskTemplate, Placement } }
 }

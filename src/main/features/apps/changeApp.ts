@@ -6,8 +6,8 @@ import { readAppRecord, type AppRecord } from '../../../shared/apps/appRecord.ts
 import { isClientVariable } from '../../../shared/apps/parseDockerfile.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -22,12 +22,12 @@ import {
   withSettings,
 } from './appSpec.ts'
 import { describeNetworkChanges } from './appNetworks.ts'
-import { pinnedWarning } from './appVolumes.ts'
+import { createSingleNodeWarning } from './appVolumes.ts'
 import { hasCanary, canaryConflictError } from './canary.ts'
 import { withoutWeight } from './canarySpec.ts'
 import { chooseBuilder } from './chooseBuilder.ts'
 import { toHtpasswdEntry, resolveAppResources } from './resolveAppResources.ts'
-import { certificateRetryLabel } from './certificateWatch.ts'
+import { certificateRetryLabel } from './certificateRetrier.ts'
 import type { AppTools } from './appTools.ts'
 
 export type ChangeApp = ActionOf<'app.settings'>
@@ -84,9 +84,14 @@ export async function planSettingsChange(
   const isCanaryRunning = hasCanary(state, app)
   if (isCanaryRunning && LOCKED_DURING_CANARY.some((field) => action[field] !== undefined))
     throw canaryConflictError(app)
-  const choice = { buildOn: '', builtOn: '', connected: state.info?.nodeId, metrics: tools.nodeMetrics() }
+  const builderCriteria = {
+    buildOn: '',
+    builtOn: '',
+    connected: state.info?.nodeId,
+    metrics: tools.nodeMetrics(),
+  }
   const fallbackHostname = action.volumes?.length
-    ? chooseBuilder(state.nodes.values(), choice).node.hostname
+    ? chooseBuilder(state.nodes.values(), builderCriteria).node.hostname
     : ''
   const resources = await resolveAppResources(engine, state, action, tools, fallbackHostname, signal)
   const login = await toHtpasswdEntry(action.address, hashPassword)
@@ -106,14 +111,14 @@ export async function planSettingsChange(
     // The image is not inspected here. Setting `hasCheck` prevents a default health check from being added if
     // the last build did not add one.
     const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
-    const checked = affectsHealthCheck
+    const specWithHealthCheck = affectsHealthCheck
       ? withHealthCheck(next, record, capabilities, resources.healthTiming)
       : next
-    const labels = labelsOf(checked)
+    const labels = labelsOf(specWithHealthCheck)
     const withCertificateRetry = action.asksCertificates
-      ? { ...checked, Labels: { ...labels, ...certificateRetryLabel(app, labels) } }
-      : checked
-    return isCanaryRunning ? checked : withoutWeight(withCertificateRetry, app)
+      ? { ...specWithHealthCheck, Labels: { ...labels, ...certificateRetryLabel(app, labels) } }
+      : specWithHealthCheck
+    return isCanaryRunning ? specWithHealthCheck : withoutWeight(withCertificateRetry, app)
   }
   return { apply, pinnedTo: resources.volumes?.pinnedTo ?? '' }
 }
@@ -164,7 +169,7 @@ export async function previewChange(
             ),
           ]),
       ...describeNetworkChanges(action.app, spec, after, networks.values()),
-      ...(pinnedTo === '' ? [] : [pinnedWarning(action.app, pinnedTo)]),
+      ...(pinnedTo === '' ? [] : [createSingleNodeWarning(action.app, pinnedTo)]),
     ],
     confirm: 'Change settings',
     destructive: false,

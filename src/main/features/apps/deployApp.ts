@@ -8,8 +8,8 @@ import {
 } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { formatList } from '../../core/actions/consequence.ts'
-import { runSiteGuard, unverifiedSuffix, type SiteVerdict } from '../../core/actions/siteGuard.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import { runSiteGuard, unverifiedSuffix, type SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -29,7 +29,7 @@ import { shouldResumeDeploy, recordBuild } from './recordBuild.ts'
 import { runPreDeployJob } from './preDeployJob.ts'
 import { findCommitToSkip, withSkipped } from './skippedCommit.ts'
 import { buildAppRecord, buildVersionSpec } from './versionSpec.ts'
-import type { PortFinding } from './watchPort.ts'
+import type { PortProblem } from './watchPort.ts'
 import type { AppTools } from './appTools.ts'
 
 /**
@@ -65,7 +65,7 @@ export async function deployApp(
   const registryAuth = registry === '' ? undefined : (credentials ?? undefined)
   const deployInfo = { plan, at: new Date().toISOString(), by, login: passwordHash }
   const buildSpec = (current: RawSpec | null): RawSpec => buildVersionSpec(built(), deployInfo, current)
-  let finding: PortFinding | null = null
+  let portProblem: PortProblem | null = null
   let serviceId = existing?.id ?? ''
   const check = { port, healthCheck: action.healthCheck ?? currentRecord?.healthCheck }
 
@@ -89,10 +89,10 @@ export async function deployApp(
       const [version] = buildAppRecord(built(), deployInfo, null).versions
       if (version === undefined) throw new AppError('internal', 'The deploy did not produce a version.')
       const next = { app, version, wanted: buildSpec, registryAuth, check }
-      const started = yield* runCanary(stepTools, tools, next, stopSignal)
-      if (started.state === 'stopped') return started
-      ;({ finding } = started)
-      if (started.state === 'failed') throw withStageHint(started.error, plan)
+      const startResult = yield* runCanary(stepTools, tools, next, stopSignal)
+      if (startResult.state === 'stopped') return startResult
+      ;({ finding: portProblem } = startResult)
+      if (startResult.state === 'failed') throw withStageHint(startResult.error, plan)
       // Record the new version on the live service. Keep the recorded port, because the old version still
       // uses it.
       const apply = ({ Spec: spec }: { readonly Spec: RawSpec }): RawSpec => {
@@ -105,7 +105,7 @@ export async function deployApp(
       await changeService(await stepTools.engine(stopSignal), app, { apply }, stopSignal)
       return {
         state: 'done',
-        detail: `Commit ${commit} is running, but not receiving requests yet${findingSuffix(finding)}`,
+        detail: `Commit ${commit} is running, but not receiving requests yet${portProblemSuffix(portProblem)}`,
       }
     },
   }
@@ -133,15 +133,15 @@ export async function deployApp(
         await changeService(stepEngine, existing.id, { apply, registryAuth }, stopSignal)
       }
       wasSpecSubmitted = true
-      const started = yield* watchAppRollout(
+      const startResult = yield* watchAppRollout(
         { service: { id: serviceId, name: app }, image: built().image, check, isNew: existing === undefined },
         stepTools,
         tools,
         stopSignal,
       )
-      if (started.state === 'stopped' || started.state === 'superseded') return started
-      ;({ finding } = started)
-      if (started.state === 'failed') throw withStageHint(started.error, plan)
+      if (startResult.state === 'stopped' || startResult.state === 'superseded') return startResult
+      ;({ finding: portProblem } = startResult)
+      if (startResult.state === 'failed') throw withStageHint(startResult.error, plan)
       if (siteGuard !== undefined) {
         siteVerdict = yield* runSiteGuard(siteGuard, (detail) => ({ detail, log: [detail] }), stopSignal)
         const { state, detail } = siteVerdict
@@ -154,7 +154,7 @@ export async function deployApp(
       }
       return {
         state: 'done',
-        detail: `${app} is running commit ${commit}${unverifiedSuffix(siteVerdict)}${findingSuffix(finding)}`,
+        detail: `${app} is running commit ${commit}${unverifiedSuffix(siteVerdict)}${portProblemSuffix(portProblem)}`,
       }
     },
   }
@@ -166,11 +166,11 @@ export async function deployApp(
       const services = await Promise.all(
         [app, canaryName(app)].map((name) => findService(stepEngine, name, stopSignal)),
       )
-      const kept = getRetainedVersions(
+      const retainedVersions = getRetainedVersions(
         app,
         services.filter((each) => each !== null),
       )
-      const failedHosts = await pruneVersions(stepEngine, tools, { app, kept }, stopSignal)
+      const failedHosts = await pruneVersions(stepEngine, tools, { app, kept: retainedVersions }, stopSignal)
       return {
         state: 'done',
         detail: failedHosts.length === 0 ? 'Done' : `Could not clean up ${formatList(failedHosts)}`,
@@ -200,7 +200,7 @@ export async function deployApp(
             subject: action.subject,
             by,
             node: plan.builder.node.hostname,
-            listensOn: () => finding?.instead ?? null,
+            listensOn: () => portProblem?.instead ?? null,
             wasInterrupted: () => isShutdown(stopSignal),
           },
           runSteps(
@@ -214,8 +214,8 @@ export async function deployApp(
             {
               done: () =>
                 isCanary
-                  ? `Commit ${commit} is running as a canary of ${app}${findingSuffix(finding)}`
-                  : `${app} is running commit ${commit}${unverifiedSuffix(siteVerdict)}${findingSuffix(finding)}`,
+                  ? `Commit ${commit} is running as a canary of ${app}${portProblemSuffix(portProblem)}`
+                  : `${app} is running commit ${commit}${unverifiedSuffix(siteVerdict)}${portProblemSuffix(portProblem)}`,
               describeState: () => describeState(stopSignal.aborted),
             },
             stepTools,
@@ -230,7 +230,8 @@ export async function deployApp(
   }
 }
 
-const findingSuffix = (finding: PortFinding | null): string => (finding === null ? '' : `. ${finding.text}`)
+const portProblemSuffix = (portProblem: PortProblem | null): string =>
+  portProblem === null ? '' : `. ${portProblem.text}`
 
 /** Reports a canceled step as stopped instead of failed. */
 export const stoppable = (step: Step): Step => ({
@@ -285,18 +286,22 @@ async function withSavedDockerfile(
 function claimCommit(
   engine: Engine,
   service: string,
-  wanted: DeployClaim,
+  claim: DeployClaim,
   manual: { readonly skipped: string | undefined } | null,
   signal: AbortSignal,
 ): Promise<unknown> {
   const apply = ({ Spec: spec }: { readonly Spec: RawSpec }): RawSpec => {
     const labels = labelsOf(spec)
-    const other = readDeployClaim(labels)
-    if (manual === null && other?.commit === wanted.commit)
-      throw new AppError('engine.conflict', `${other.by} has already started deploying ${wanted.commit}.`, {
-        details: { claimed: true },
-      })
-    const claimed = { ...spec, Labels: { ...labels, ...claimLabel(wanted) } }
+    const existingClaim = readDeployClaim(labels)
+    if (manual === null && existingClaim?.commit === claim.commit)
+      throw new AppError(
+        'engine.conflict',
+        `${existingClaim.by} has already started deploying ${claim.commit}.`,
+        {
+          details: { claimed: true },
+        },
+      )
+    const claimed = { ...spec, Labels: { ...labels, ...claimLabel(claim) } }
     // A manual deploy can mark a commit for auto-deploy to skip. An automatic deploy clears that mark, so the
     // commit can still be deployed if the branch is reset to it later.
     return withSkipped(claimed, manual?.skipped)

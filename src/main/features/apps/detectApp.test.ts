@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { AppOverrides } from '../../../shared/model/app.ts'
 import { detectApp } from './detectApp.ts'
-import { subfolderOf } from './detectors/detect.ts'
+import { subfolderOf } from './detectors/detectorHelpers.ts'
 
 const detect = (files: Readonly<Record<string, string>>, overrides?: AppOverrides) =>
   detectApp({ paths: new Set(Object.keys(files)), read: async (path) => files[path] ?? null }, overrides)

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AppPlan, AppType, AppOverrides } from '../../../shared/model/app.ts'
 import { detectAppData } from './detectors/appData.ts'
 import { deno } from './detectors/deno.ts'
-import { envExampleFiles, type AppFolder, type Detect } from './detectors/detect.ts'
+import { envExampleFiles, type AppFolder, type Detect } from './detectors/detectorHelpers.ts'
 import { dotnet } from './detectors/dotnet.ts'
 import { go } from './detectors/go.ts'
 import { java } from './detectors/java.ts'
@@ -129,7 +129,7 @@ const readProcfileCommand = async ({ read }: AppFolder): Promise<string | undefi
   /^web:\s*(.+?)\s*$/m.exec((await read('Procfile')) ?? '')?.[1]
 
 /** Whether the name suggests a secret, or the value is a URL that contains a password. */
-const maybeSecret = (name: string, value: string): boolean =>
+const looksLikeSecret = (name: string, value: string): boolean =>
   /secret|passw|pass$|pwd|token|credential|private|salt|(?:^|_)(?:key|dsn|auth)(?:$|_)/i.test(name) ||
   /:\/\/[^/\s]*:[^/\s]*@/.test(value)
 
@@ -146,7 +146,8 @@ async function detectVariables(
     const [, quoted] = /^(?:"([^"]*)"|'([^']*)')/.exec(rest)?.filter((each) => each !== undefined) ?? []
     const value = quoted ?? rest.replace(/(?:^|[ \t]+)#.*$/, '')
     // The image already sets the port and listen address.
-    if (!['PORT', 'HOST', 'HOSTNAME'].includes(name)) found.set(name, maybeSecret(name, value) ? '' : value)
+    if (!['PORT', 'HOST', 'HOSTNAME'].includes(name))
+      found.set(name, looksLikeSecret(name, value) ? '' : value)
   }
   return [...found].slice(0, 200).map(([name, value]) => ({ name, value }))
 }

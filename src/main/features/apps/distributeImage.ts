@@ -4,8 +4,8 @@
 // does not try to pull it again after the tunnel closes.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import { formatTimeout } from '../../core/actions/timeouts.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -67,16 +67,22 @@ export async function* distributeOverSsh(
   const from = await tools.nodeHost(builder.id, signal)
   const pinnedImageRef = yield* streamOutput(async (log) => {
     const digest = await withRegistryTunnel(registry, from, log, signal, async () =>
-      pushImage(await from.engine(signal), image, encodeRegistryAuth(credentialsOf(registry)), log, signal),
+      pushImage(
+        await from.engine(signal),
+        image,
+        encodeRegistryAuth(getTunnelCredentials(registry)),
+        log,
+        signal,
+      ),
     )
     return `${image.slice(0, image.lastIndexOf(':'))}@${digest}`
   })
   await setImageLabel(manager, builder, label, true, signal)
   yield { detail: `Sending missing layers to ${pluralize(nodes.length, 'node')}` }
-  const pulled = yield* streamOutput((log) =>
+  const pullResult = yield* streamOutput((log) =>
     pullOnNodes(nodes, { image: pinnedImageRef, label }, { registry, tools, manager }, log, signal),
   )
-  return { image: pinnedImageRef, nodeIds: pulled.nodeIds.add(builder.id), missing: pulled.missing }
+  return { image: pinnedImageRef, nodeIds: pullResult.nodeIds.add(builder.id), missing: pullResult.missing }
 }
 
 interface CopyOptions {
@@ -112,7 +118,13 @@ export async function copyImage(
     } as const
     await engineRequest(engine, tagRequest, signal)
     await withRegistryTunnel(registry, host, discardLog, signal, () =>
-      pushImage(engine, `${repo}:${tag}`, encodeRegistryAuth(credentialsOf(registry)), discardLog, signal),
+      pushImage(
+        engine,
+        `${repo}:${tag}`,
+        encodeRegistryAuth(getTunnelCredentials(registry)),
+        discardLog,
+        signal,
+      ),
     )
   }
   return pullOnNodes(nodes, { image, label }, { registry, tools, manager }, discardLog, signal)
@@ -142,7 +154,7 @@ async function pullOnNodes(
         pullImage(
           await host.engine(deadline),
           image,
-          async () => encodeRegistryAuth(credentialsOf(registry)),
+          async () => encodeRegistryAuth(getTunnelCredentials(registry)),
           deadline,
         ),
       )
@@ -226,7 +238,10 @@ export const pushToRegistry = (
     return `${image}@${digest}`
   })
 
-const credentialsOf = ({ login }: ImageRegistry) => ({ ...login, serveraddress: `127.0.0.1:${TUNNEL_PORT}` })
+const getTunnelCredentials = ({ login }: ImageRegistry) => ({
+  ...login,
+  serveraddress: `127.0.0.1:${TUNNEL_PORT}`,
+})
 
 /** Opens a reverse tunnel from the node to the embedded registry while `work` runs. */
 async function withRegistryTunnel<T>(
@@ -236,7 +251,7 @@ async function withRegistryTunnel<T>(
   signal: AbortSignal,
   work: () => Promise<T>,
 ): Promise<T> {
-  const stop = await listen(host, serve, log, signal)
+  const stop = await openTunnelPort(host, serve, log, signal)
   try {
     return await work()
   } finally {
@@ -247,7 +262,7 @@ async function withRegistryTunnel<T>(
 const PORT_TIMEOUT_MS = 60 * 60_000
 
 /** Opens the tunnel port on the node. Waits if another image transfer is using the port. */
-async function listen(
+async function openTunnelPort(
   host: Host,
   serve: ImageRegistry['serve'],
   log: (line: string) => void,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
-import { healthCheckOf, parseListeners, getHealthTiming } from './healthCheck.ts'
+import { buildHealthCheck, parseListeners, getHealthTiming } from './healthCheck.ts'
 
 const servers: Server[] = []
 afterEach(() => {
@@ -24,7 +24,7 @@ it.runIf(process.platform === 'linux')(
   async () => {
     const [open, own] = [await listenOn('0.0.0.0'), await listenOn('127.0.0.1')]
     const isHealthy = (port: number): boolean => {
-      const [, script = ''] = healthCheckOf(undefined, port, {})?.Test ?? []
+      const [, script = ''] = buildHealthCheck(undefined, port, {})?.Test ?? []
       return spawnSync('sh', ['-c', script]).status === 0
     }
     expect([isHealthy(open), isHealthy(own), isHealthy(9)]).toEqual([true, false, false])
@@ -59,7 +59,7 @@ it.each(['curl', 'node', 'python3'])(
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     const { port } = server.address() as AddressInfo
     const codeFor = async (host?: string): Promise<number | null> => {
-      const [, script = ''] = healthCheckOf('/', port, {}, null, host)?.Test ?? []
+      const [, script = ''] = buildHealthCheck('/', port, {}, null, host)?.Test ?? []
       // Simulate an image that has only this client.
       const only = `command() { [ "$2" = ${client} ]; }; ${script}`
       return new Promise((done) => {
@@ -76,15 +76,15 @@ it('supports path and command checks, and keeps an existing custom check', () =>
   expect(getHealthTiming([{ engineVersion: '28.5.2' }, { engineVersion: '20.10.24' }])).not.toHaveProperty(
     'StartInterval',
   )
-  expect(healthCheckOf('/healthz', 3000, timing)?.Test[1]).toContain('http://127.0.0.1:3000/healthz')
-  expect(healthCheckOf('pg_isready', 3000, timing)).toMatchObject({
+  expect(buildHealthCheck('/healthz', 3000, timing)?.Test[1]).toContain('http://127.0.0.1:3000/healthz')
+  expect(buildHealthCheck('pg_isready', 3000, timing)).toMatchObject({
     Test: ['CMD-SHELL', 'pg_isready'],
     ...timing,
   })
-  expect(healthCheckOf('', 3000, timing)).toEqual({ Test: ['NONE'] })
+  expect(buildHealthCheck('', 3000, timing)).toEqual({ Test: ['NONE'] })
   const own = { Test: ['CMD', '/check'] }
-  expect(healthCheckOf(undefined, 3000, timing, own)).toBe(own)
-  expect(healthCheckOf(undefined, 3000, timing, healthCheckOf(undefined, 80, timing))?.Test[1]).toContain(
-    ':0BB8',
-  )
+  expect(buildHealthCheck(undefined, 3000, timing, own)).toBe(own)
+  expect(
+    buildHealthCheck(undefined, 3000, timing, buildHealthCheck(undefined, 80, timing))?.Test[1],
+  ).toContain(':0BB8')
 })

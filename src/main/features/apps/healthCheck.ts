@@ -71,7 +71,7 @@ export const isPath = (check: string): boolean => /^\/\S*$/.test(check)
  * @param current the service's existing check. If `check` is undefined, an existing custom check is kept.
  * @param host the Host header for an HTTP check. An empty string means 127.0.0.1.
  */
-export function healthCheckOf(
+export function buildHealthCheck(
   check: string | undefined,
   port: number,
   timing: Partial<HealthCheck>,
@@ -112,9 +112,10 @@ export function parseListeners(table: string): Listener[] {
     const port = Number.parseInt(hex, 16)
     const isLocal = address.endsWith('7F') || address === `${'0'.repeat(24)}01000000`
     const before = found.get(port)
-    const isOnAll = /^0+$/.test(address)
-    const binding = isLocal || isOnAll || address.length > 8 ? {} : { address: hexToIpv4(address) }
-    if (before === undefined || before.isLocal || isOnAll) found.set(port, { port, isLocal, ...binding })
+    const isOnAllInterfaces = /^0+$/.test(address)
+    const binding = isLocal || isOnAllInterfaces || address.length > 8 ? {} : { address: hexToIpv4(address) }
+    if (before === undefined || before.isLocal || isOnAllInterfaces)
+      found.set(port, { port, isLocal, ...binding })
   }
   return [...found.values()].sort((a, b) => a.port - b.port)
 }

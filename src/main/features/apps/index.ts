@@ -6,8 +6,8 @@ import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import type { RunAction } from '../../core/actions/acceptedAction.ts'
-import type { GuardedDeploy } from '../../core/actions/siteGuard.ts'
-import type { ActionTools, GetTools } from '../../core/actions/tools.ts'
+import type { GuardedDeploy } from '../../core/actions/siteCheckAfterDeploy.ts'
+import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { BuildContext, ExpiringStore } from '../images/index.ts'
 import type { Core } from '../../core/core.ts'
 import { getLatestCommit, listRecentCommits } from '../../core/git/queryGit.ts'
@@ -26,7 +26,7 @@ import { appsHandlers } from './handlers.ts'
 import { createPreviews } from './previews/index.ts'
 import { readRegistryAuth } from './registry/builtInRegistry.ts'
 import { saveDockerfile } from './saveDockerfile.ts'
-import { CertificateWatch } from './certificateWatch.ts'
+import { CertificateRetrier } from './certificateRetrier.ts'
 import { syncImages } from './syncImages.ts'
 import { forEachPeriodically, monitorCanaries } from './monitorCanaries.ts'
 import { CommitWatch, type CommitWatchDeps, type WatchedApp } from './watchCommits.ts'
@@ -47,14 +47,14 @@ export {
 export { hasCanary, findService, canaryConflictError } from './canary.ts'
 export { createBuildSecretStore } from './buildSecrets.ts'
 export { copyImage, localImageName } from './distributeImage.ts'
-export { healthCheckOf, getHealthTiming } from './healthCheck.ts'
+export { buildHealthCheck, getHealthTiming } from './healthCheck.ts'
 export { detectImageCapabilities } from './imageCapabilities.ts'
 export { readFailedTaskLog } from './logTail.ts'
 export { recordInterruptedBuilds } from './recordBuild.ts'
 export { predictAppSpec, type AppAction } from './predictAppSpec.ts'
 export type { AppTools } from './appTools.ts'
 export { stoppable } from './deployApp.ts'
-export { createRegistryLogin } from './registry/registryFiles.ts'
+export { createRegistryCredentials } from './registry/registryFiles.ts'
 export { restoreAppImage } from './restoreAppImage.ts'
 export type { FollowedBranch } from './watchCommits.ts'
 export type { ReceiveWebhook } from './webhooks/index.ts'
@@ -192,7 +192,7 @@ export function createAppsFeature(
     },
     background: (lease: Lease) => {
       const holdsLease = (): boolean => lease.held
-      const certificates = new CertificateWatch({
+      const certificates = new CertificateRetrier({
         probe: (id, app, domain) =>
           sites.checkApp(id, app, domain, AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)),
         run,

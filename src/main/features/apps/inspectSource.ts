@@ -20,7 +20,7 @@ import { getHeadCommit } from '../../core/git/queryGit.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import { parseComposeRoot } from '../stacks/index.ts'
 import { detectApp } from './detectApp.ts'
-import { envExampleFiles, subfolderOf, type AppFolder } from './detectors/detect.ts'
+import { envExampleFiles, subfolderOf, type AppFolder } from './detectors/detectorHelpers.ts'
 
 export interface InspectedSource extends RepositoryCommit {
   readonly plan: AppPlan

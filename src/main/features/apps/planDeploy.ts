@@ -8,7 +8,7 @@ import { defaultDomain, defaultReplicas, volumesFor } from '../../../shared/apps
 import type { AppData } from '../../../shared/model/app.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { checkPortConflicts } from '../services/index.ts'
@@ -117,8 +117,8 @@ export async function planDeploy(
       field: 'app',
       hint: 'Choose another name.',
     })
-  const existingMark = readPreviewMark(existing?.labels ?? {})
-  if (input.preview !== undefined && existing !== undefined && existingMark?.of !== input.preview.of)
+  const existingPreviewInfo = readPreviewMark(existing?.labels ?? {})
+  if (input.preview !== undefined && existing !== undefined && existingPreviewInfo?.of !== input.preview.of)
     throw new AppError(
       'engine.conflict',
       `${app} already exists and is not a preview of ${input.preview.of}.`,
@@ -126,8 +126,8 @@ export async function planDeploy(
         field: 'app',
       },
     )
-  const mark = input.preview ?? existingMark
-  const parentApp = services.find(({ name }) => name === mark?.of)
+  const previewInfo = input.preview ?? existingPreviewInfo
+  const parentApp = services.find(({ name }) => name === previewInfo?.of)
   assertPortAvailable(input, existing, services)
   const env =
     input.env ??
@@ -174,7 +174,7 @@ export async function planDeploy(
     data,
     labels: input.preview === undefined ? {} : inheritedLabels(app, input.preview, parentApp?.labels ?? {}),
     storedSecrets: {
-      ...(mark?.isFork === false && tools.buildSecrets.get(mark.of)),
+      ...(previewInfo?.isFork === false && tools.buildSecrets.get(previewInfo.of)),
       ...tools.buildSecrets.get(app),
     },
     currentRecord,

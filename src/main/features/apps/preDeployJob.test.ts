@@ -1,5 +1,5 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { jobSpec, runPreDeployJob } from './preDeployJob.ts'
+import { createJobSpec, runPreDeployJob } from './preDeployJob.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { mockClock, startFastClock } from '../../../testing/fastClock.ts'
 
@@ -20,7 +20,7 @@ test("the job copies the app's spec except for the health check, aliases and res
     RestartPolicy: { Condition: 'any' },
     Resources: { Limits: { MemoryBytes: 1 } },
   }
-  expect(jobSpec({ name: 'shop-before-1234567', command: 'npm run migrate', template })).toEqual({
+  expect(createJobSpec({ name: 'shop-before-1234567', command: 'npm run migrate', template })).toEqual({
     Name: 'shop-before-1234567',
     Labels: {},
     TaskTemplate: {

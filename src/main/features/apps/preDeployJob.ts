@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import { StallTimer } from '../../core/actions/follower.ts'
+import { StallTimer } from '../../core/actions/progressPoller.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
@@ -36,7 +36,7 @@ export interface PreDeployJob {
  * Builds the job's service spec. Network aliases are dropped, so that the job never receives the app's
  * traffic.
  */
-export function jobSpec({
+export function createJobSpec({
   name,
   command,
   template: taskTemplate,
@@ -78,7 +78,7 @@ export async function runPreDeployJob(
 ): Promise<void> {
   const about = `the job ${job.name}`
   const { registryAuth } = job
-  const body = jobSpec(job)
+  const body = createJobSpec(job)
   const request = { method: 'POST', path: '/services/create', body, registryAuth, about } as const
   const { ID: id } = createResponse.parse(await engineRequest(await engine(signal), request, signal))
   try {

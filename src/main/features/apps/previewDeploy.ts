@@ -2,15 +2,15 @@ import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { findRegistryStore, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { prepareBuildContext } from './inspectSource.ts'
 import { describeUpdateOrder, type DeployApp } from './appSpec.ts'
-import { noAddress, routeLabels } from '../../core/proxy/proxy.ts'
+import { noAddress, routeLabels } from '../../core/proxy/traefikLabels.ts'
 import { describeJoinedNetworks } from './appNetworks.ts'
-import { pinnedWarning } from './appVolumes.ts'
+import { createSingleNodeWarning } from './appVolumes.ts'
 import { resolveBuildSecrets } from './buildSecrets.ts'
 import { planDeploy, type DeployPlan } from './planDeploy.ts'
 import { findPushBlocker } from './registry/builtInRegistry.ts'
@@ -166,7 +166,7 @@ export async function previewDeploy(
         app,
         resources.networks?.wanted.filter(({ id }) => !existing?.networks.includes(id)) ?? [],
       ),
-      ...(pinnedTo === '' ? [] : [pinnedWarning(app, pinnedTo)]),
+      ...(pinnedTo === '' ? [] : [createSingleNodeWarning(app, pinnedTo)]),
       domains.length > 0
         ? consequence(
             'ok',

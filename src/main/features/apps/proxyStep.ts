@@ -2,10 +2,10 @@
 // also predicts Traefik's configuration.
 import type { ProxySettings } from '../../../shared/model/proxy.ts'
 import { proxyArgs, proxyImage, proxyNetwork } from '../../../shared/apps/proxyService.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseProxyConfig, type Proxy } from '../../core/proxy/proxy.ts'
+import { parseProxyConfig, type Proxy } from '../../core/proxy/traefikLabels.ts'
 import { setUpProxy } from './setUpProxy.ts'
 import { parseTraefikArgs } from '../../../shared/apps/traefikOptions.ts'
 

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { readCanaryRecord, readAppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { changeNode } from '../nodes/index.ts'
@@ -61,14 +61,14 @@ const CONCURRENCY = 4
 export async function pruneVersions(
   engine: Engine,
   tools: ActionTools,
-  { app, kept }: { readonly app: string; readonly kept: RetainedVersions },
+  { app, kept: retained }: { readonly app: string; readonly kept: RetainedVersions },
   signal: AbortSignal,
 ): Promise<string[]> {
   const failedHosts: string[] = []
   const { nodes } = await tools.clusterState(signal)
   const pruneNode = async (node: SwarmNode): Promise<void> => {
     const isObsolete = (label: string): boolean =>
-      label.startsWith(versionLabelKey(app, '')) && !kept.labels.has(label)
+      label.startsWith(versionLabelKey(app, '')) && !retained.labels.has(label)
     try {
       if (Object.keys(node.labels).some(isObsolete)) {
         const apply = ({ Spec: spec }: Parameters<Parameters<typeof changeNode>[2]>[0]) => ({
@@ -79,7 +79,7 @@ export async function pruneVersions(
         })
         await changeNode(engine, node.id, apply, signal)
       }
-      await removeImages(await (await tools.nodeHost(node.id, signal)).engine(signal), kept, signal)
+      await removeImages(await (await tools.nodeHost(node.id, signal)).engine(signal), retained, signal)
     } catch {
       signal.throwIfAborted()
       failedHosts.push(node.hostname)
@@ -90,21 +90,21 @@ export async function pruneVersions(
     CONCURRENCY,
     pruneNode,
   )
-  failedHosts.push(...(await pruneRegistry(tools, { app, images: kept.images }, signal)))
+  failedHosts.push(...(await pruneRegistry(tools, { app, images: retained.images }, signal)))
   return [...new Set(failedHosts)].sort()
 }
 
-async function removeImages(engine: Engine, kept: RetainedVersions, signal: AbortSignal): Promise<void> {
-  const filters = JSON.stringify({ reference: [...kept.names] })
-  const keptDigests = new Set([...kept.images].flatMap((image) => image.split('@')[1] ?? []))
+async function removeImages(engine: Engine, retained: RetainedVersions, signal: AbortSignal): Promise<void> {
+  const filters = JSON.stringify({ reference: [...retained.names] })
+  const retainedDigests = new Set([...retained.images].flatMap((image) => image.split('@')[1] ?? []))
   const request = { method: 'GET', path: '/images/json', query: { filters }, about: 'the images' } as const
   for (const { RepoTags: tags, RepoDigests: digests } of images.parse(
     await engineRequest(engine, request, signal),
   )) {
     const references = [...(tags ?? []), ...(digests ?? [])].filter((name) =>
-      kept.names.has(repositoryOf(name)),
+      retained.names.has(repositoryOf(name)),
     )
-    if (references.some((name) => keptDigests.has(name.split('@')[1] ?? '') || kept.images.has(name)))
+    if (references.some((name) => retainedDigests.has(name.split('@')[1] ?? '') || retained.images.has(name)))
       continue
     for (const name of references) {
       // Force the removal, because stopped containers still reference the image. Even then, Docker does not

@@ -7,8 +7,8 @@ import { databasesOf } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { watchRemoval } from '../../core/actions/watchRemoval.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
@@ -57,8 +57,8 @@ export async function previewRemoval(
   const volumes = getVolumesToRemove(action, services[0], state)
   const previews = previewsOf(app, state.services.values()).map(({ name }) => name)
   const isPreview = readPreviewMark(services[0].labels) !== null
-  const used = services.flatMap(({ data }) => data.localVolumes)
-  const keptVolumes = used.filter((name) => !volumes.some((each) => each.name === name))
+  const usedVolumes = services.flatMap(({ data }) => data.localVolumes)
+  const keptVolumes = usedVolumes.filter((name) => !volumes.some((each) => each.name === name))
   const record = readAppRecord(services[0].labels)
   const tasks = services.reduce((sum, { running }) => sum + running, 0)
   return {

@@ -21,8 +21,8 @@ import {
 } from '../../../shared/apps/proxyService.ts'
 import { shellLine, shlexJoin } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
@@ -124,8 +124,8 @@ async function assertPortsAvailable(
   const portsInUse = [...ingressPorts, ...hostPorts].filter(({ port }) => ports.has(port))
   if (portsInUse.length === 0) return
   const holders = Map.groupBy(portsInUse, ({ holder }) => holder)
-  const messages = [...holders].map(([holder, held]) => {
-    const numbers = [...new Set(held.map(({ port }) => port.replace('/tcp', '')))]
+  const messages = [...holders].map(([holder, usedPorts]) => {
+    const numbers = [...new Set(usedPorts.map(({ port }) => port.replace('/tcp', '')))]
     return `${holder} uses port ${formatList(numbers)} on ${node.hostname}.`
   })
   throw new AppError('engine.conflict', messages.join(' '), {

@@ -2,7 +2,7 @@
 // replace the version that the user chose.
 import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf, withRecord } from './appSpec.ts'
 import type { AppTools } from './appTools.ts'

@@ -3,13 +3,13 @@
 import type { AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
-import type { Follower } from '../../core/actions/follower.ts'
+import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
 import { watch, type StepProgress } from '../../core/actions/steps.ts'
 import { isPath } from './healthCheck.ts'
 import { readFailedTaskLog } from './logTail.ts'
-import { diagnosePort, watchPort, type PortFinding } from './watchPort.ts'
+import { diagnosePort, watchPort, type PortProblem } from './watchPort.ts'
 
 export interface NewVersion {
   readonly service: { readonly id: string; readonly name: string }
@@ -24,8 +24,8 @@ export interface NewVersion {
 
 /** `finding` is set if the app does not listen on the expected port. */
 export type StartResult =
-  | { readonly state: 'runs'; readonly finding: PortFinding | null }
-  | { readonly state: 'failed'; readonly finding: PortFinding | null; readonly error: AppError }
+  | { readonly state: 'runs'; readonly finding: PortProblem | null }
+  | { readonly state: 'failed'; readonly finding: PortProblem | null; readonly error: AppError }
   | { readonly state: 'superseded'; readonly detail: string }
   | { readonly state: 'stopped' }
 
@@ -39,7 +39,7 @@ export async function* watchAppRollout(
   const port = check.healthCheck === '' ? null : check.port
   const ports = watchPort({ id: service.id, image, port }, stepTools, tools)
   const follower = watchServiceUpdate(service.id, false)
-  const poll: Follower['poll'] = async (...args) => {
+  const poll: ProgressPoller['poll'] = async (...args) => {
     const status = await follower.poll(...args)
     const { done, total } = status.progress ?? { done: 0, total: 0 }
     if (status.state !== 'running' || done === total || !ports.failsCheck) return status
@@ -94,7 +94,7 @@ function describePendingCheck(check: NewVersion['check']): string {
   return `${describeFailedCheck(check)} ${isPath(healthCheck) ? 'yet' : 'so far'}`
 }
 
-const portHint = ({ instead }: PortFinding): string =>
+const portHint = ({ instead }: PortProblem): string =>
   instead === null
     ? 'Set the port that the app listens on. If it serves no requests, leave its health check empty.'
     : `Set the app’s port to ${instead}.`

@@ -137,7 +137,7 @@ export class CommitWatch {
       return this.#runCheck(`app ${key}`, async () => {
         const commits = await this.check(watched.connectionId, watched.app, this.#abortController.signal)
         this.#checkedAt.set(key, now)
-        await this.#deployNew(watched, commits, now)
+        await this.#deployNewCommit(watched, commits, now)
       })
     })
     const branchChecks = followed().map(async ({ id, repository, check: checkBranch }) => {
@@ -182,7 +182,7 @@ export class CommitWatch {
     try {
       const readAt = new Date().toISOString()
       const commit = await newest(app, signal)
-      const problem = this.#problemOf(connectionId, app, commit)
+      const problem = this.#findRejectionReason(connectionId, app, commit)
       // A commit that is about to be deployed automatically does not count as pending.
       const isPending = newCommitOf(app, { newest: commit }) !== null && (!app.autoDeploy || problem !== null)
       const isListed = storedCommits?.recent[0]?.commit === commit
@@ -215,7 +215,7 @@ export class CommitWatch {
     const readAt = new Date().toISOString()
     const recent = await this.#deps.recent(app, signal)
     const newest = recent[0]?.commit ?? null
-    const problem = newest === null ? null : this.#problemOf(connectionId, app, newest)
+    const problem = newest === null ? null : this.#findRejectionReason(connectionId, app, newest)
     const isPending = newCommitOf(app, { newest }) !== null
     const storedCommits = { app: app.name, newest, recent: isPending ? recent : [], readAt, problem }
     this.#deps.store.setCommits(connectionId, storedCommits)
@@ -223,21 +223,21 @@ export class CommitWatch {
   }
 
   /** Returns the reason that this commit's deploy could not start, or null. */
-  #problemOf(connectionId: string, app: App, commit: string): string | null {
+  #findRejectionReason(connectionId: string, app: App, commit: string): string | null {
     const rejection = this.#rejected.get(keyOf(connectionId, app))
     return rejection?.commit === commit ? rejection.why : null
   }
 
-  async #deployNew(watched: WatchedApp, commits: AppCommits, now: number): Promise<void> {
+  async #deployNewCommit(watched: WatchedApp, commits: AppCommits, now: number): Promise<void> {
     const { connectionId, app } = watched
     const key = keyOf(connectionId, app)
     const commit = commitToDeploy(watched, commits, this.#deps.store.builds(connectionId, app.name))
     if (commit === null) return
     const rejection = this.#rejected.get(key)
-    const isRefused = rejection?.commit === commit
+    const wasRejected = rejection?.commit === commit
     // Do not deploy if the last repository check failed, because the commit may be outdated.
-    if (commits.problem !== null && !isRefused) return
-    if (isRefused && now - rejection.at < RETRY_DELAY_MS) return
+    if (commits.problem !== null && !wasRejected) return
+    if (wasRejected && now - rejection.at < RETRY_DELAY_MS) return
     try {
       await this.#deps.deploy(connectionId, app, this.#abortController.signal)
     } catch (error) {

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -128,21 +128,25 @@ async function inspectNewestTask(
     .sort((a, b) => b.createdAt.localeCompare(a.createdAt))[0]
   if (task === undefined || task.nodeId === null || task.containerId === null) return null
   const host = await tools.nodeHost(task.nodeId, signal)
-  const state = await stateOf(host, task.containerId, signal)
+  const state = await readContainerState(host, task.containerId, signal)
   const recentChecks = (state.Health?.Log ?? []).slice(-MIN_FAILED_CHECKS)
   return {
-    ports: isPortKnown ? null : await portsOf(host, state, signal),
+    ports: isPortKnown ? null : await readPorts(host, state, signal),
     failsCheck:
       recentChecks.length === MIN_FAILED_CHECKS && recentChecks.every(({ ExitCode: code }) => code !== 0),
   }
 }
 
-async function stateOf(host: Host, container: string, signal: AbortSignal): Promise<ContainerState> {
+async function readContainerState(
+  host: Host,
+  container: string,
+  signal: AbortSignal,
+): Promise<ContainerState> {
   const request = { method: 'GET', path: `/containers/${container}/json`, about: 'container' } as const
   return inspectResponse.parse(await engineRequest(await host.engine(signal), request, signal)).State
 }
 
-async function portsOf(
+async function readPorts(
   host: Host,
   { Pid: pid }: ContainerState,
   signal: AbortSignal,
@@ -158,9 +162,9 @@ export const readListeners = async (
   host: Host,
   container: string,
   signal: AbortSignal,
-): Promise<Listener[] | null> => portsOf(host, await stateOf(host, container, signal), signal)
+): Promise<Listener[] | null> => readPorts(host, await readContainerState(host, container, signal), signal)
 
-export interface PortFinding {
+export interface PortProblem {
   readonly text: string
   /**
    * The port that the app listens on instead of the expected port. Null if there is no such port or there are
@@ -170,7 +174,7 @@ export interface PortFinding {
 }
 
 /** Returns null if the app listens on the expected port or its ports are unknown. */
-export function diagnosePort(found: readonly Listener[] | null, port: number): PortFinding | null {
+export function diagnosePort(found: readonly Listener[] | null, port: number): PortProblem | null {
   if (found === null || isOpen(found, port)) return null
   if (found.some((each) => each.port === port))
     return {

@@ -8,7 +8,7 @@ import {
   type CronjobProposals,
 } from '../../../shared/model/cronjob.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService } from '../../core/state/read/rawService.ts'

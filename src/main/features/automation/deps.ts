@@ -36,7 +36,7 @@ export interface AutomationDeps {
   readonly getStallReason: (connectionId: string, action: Action) => string | null
   readonly isConnected: (connectionId: string) => boolean
   /** Returns the alerts that an alert rule has raised since the given cursor, oldest first. */
-  readonly alertsAfter: (connectionId: string, ruleId: string, mark: AlertCursor) => readonly RaisedAlert[]
+  readonly alertsAfter: (connectionId: string, ruleId: string, cursor: AlertCursor) => readonly RaisedAlert[]
   readonly alertRules: () => ReadonlyArray<Pick<AlertRule, 'id' | 'name'>>
   /** Returns the service's current image, or undefined if the cluster is not connected or has no such service. */
   readonly imageOf?: (connectionId: string, service: string) => string | undefined
@@ -70,7 +70,7 @@ export interface Load extends LoadSample {
    * Estimates how many of the requested additional tasks fit on the nodes, and explains why the remaining
    * tasks do not fit.
    */
-  readonly checkCapacity: (more: number) => Pick<CapacityEstimate, 'placed' | 'reasons'>
+  readonly checkCapacity: (additionalTasks: number) => Pick<CapacityEstimate, 'placed' | 'reasons'>
 }
 
 /** A service whose labels request autoscaling. */

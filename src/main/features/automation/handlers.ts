@@ -102,8 +102,8 @@ export function automationHandlers(
         if (!isDeepStrictEqual(rules.get(id).rule.actions, rule.actions)) throw concurrentChangeError(rule)
       }
       rules.change(id, to, context.caller)
-      const isSwitch = to.on !== undefined && Object.keys(to).length === 1
-      const text = isSwitch ? `rule switched ${to.on === true ? 'on' : 'off'}` : 'rule changed'
+      const isToggle = to.on !== undefined && Object.keys(to).length === 1
+      const text = isToggle ? `rule switched ${to.on === true ? 'on' : 'off'}` : 'rule changed'
       recordRuleChange(deps, context.caller, next, 'rule.change', text)
     },
     remove: async ({ id }, { caller }) => {
@@ -153,10 +153,11 @@ async function rejectMissingServices(
   const state = clusters.snapshot(connectionId)
   if (!isLive(state)) return
   const serviceOf = (action: Action): string | undefined => ('service' in action ? action.service : undefined)
-  const known = new Set(previous.map(serviceOf))
+  const previousServices = new Set(previous.map(serviceOf))
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(SERVICE_LOOKUP_TIMEOUT_MS)])
   for (const [index, service] of actions.map(serviceOf).entries()) {
-    if (service === undefined || known.has(service) || findService(state, service) !== undefined) continue
+    if (service === undefined || previousServices.has(service) || findService(state, service) !== undefined)
+      continue
     try {
       // Query Docker directly, because a newly created service may not be in the cached cluster state yet.
       await inspectService(await clusters.engine(connectionId, deadline), service, deadline)

@@ -1,6 +1,6 @@
 // Runs autoscaling rules, which change a service's replica count based on its CPU or memory usage.
 import type { AutomationRule, ByLoad } from '../../../shared/model/automation.ts'
-import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { Autoscaler } from './autoscaler.ts'
 import type { Runner } from './ruleRunner.ts'
@@ -66,8 +66,8 @@ export class LoadTrigger {
   }
 
   #stateOf(ruleId: string, key: string): ScalingState {
-    const known = this.#states.get(ruleId)
-    if (known?.key === key) return known
+    const existing = this.#states.get(ruleId)
+    if (existing?.key === key) return existing
     const state = { key, scaler: new Autoscaler(), measuredAt: 0, blockedSince: null }
     this.#states.set(ruleId, state)
     return state

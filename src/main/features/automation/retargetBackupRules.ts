@@ -3,7 +3,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'
-import type { DataMove } from '../../core/actions/tools.ts'
+import type { DataMove } from '../../core/actions/actionTools.ts'
 
 /** Points backup actions at the new volume. Returns the same array if the move affects none of the actions. */
 export function actionsAfterMove(actions: readonly Action[], move: DataMove): readonly Action[] {

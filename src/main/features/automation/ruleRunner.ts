@@ -3,7 +3,7 @@ import { getActionLabels } from '../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import { commandResults, storedResults, type Operation } from '../../../shared/model/operation.ts'
-import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { RunOutcome, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 
@@ -164,10 +164,14 @@ export class Runner {
   }
 
   /** Records a result even if the run throws. Without a result, the rule would count as running forever. */
-  async #runAndRecord(runId: number, rule: AutomationRule, cancelled: AbortSignal): Promise<RunOutcome> {
+  async #runAndRecord(runId: number, rule: AutomationRule, cancelSignal: AbortSignal): Promise<RunOutcome> {
     try {
       return await this.#deps.track(rule, async () =>
-        this.#record(runId, rule, this.#summarize(rule, await this.#runActions(rule, cancelled), cancelled)),
+        this.#record(
+          runId,
+          rule,
+          this.#summarize(rule, await this.#runActions(rule, cancelSignal), cancelSignal),
+        ),
       )
     } catch (error) {
       const { message: detail } = this.#asAppError(error)
@@ -200,14 +204,14 @@ export class Runner {
   /** Runs the rule's actions. Later actions still run if an earlier action fails, times out or is skipped. */
   async #runActions(
     { id, connectionId, actions }: AutomationRule,
-    cancelled: AbortSignal,
+    cancelSignal: AbortSignal,
   ): Promise<RunReport> {
     const { run, isJobRunning, caller } = this.#deps
-    const signal = AbortSignal.any([this.#closing.signal, cancelled])
+    const signal = AbortSignal.any([this.#closing.signal, cancelSignal])
     const report: RunReport = { lines: [], operations: [], failures: [] }
     for (const action of actions) {
       try {
-        cancelled.throwIfAborted()
+        cancelSignal.throwIfAborted()
         if (isJobRunning(connectionId, action)) {
           report.lines.push(
             `Skipped ${getActionLabels(action).target.name}, because the job is still running`,
@@ -231,7 +235,7 @@ export class Runner {
   #summarize(
     { actions, when }: AutomationRule,
     { lines, operations, failures }: RunReport,
-    cancelled: AbortSignal,
+    cancelSignal: AbortSignal,
   ): RunOutcome {
     const results = storedResults(operations.flatMap(commandResults))
     const output = { log: lines.slice(-MAX_LOG_LINES), ...(results.length > 0 && { results }) }
@@ -247,8 +251,8 @@ export class Runner {
       const detail = 'Interrupted because Swarmdeck quit'
       return { outcome: 'failed', code: 'interrupted', detail, ...output, ...retry }
     }
-    if (cancelled.reason instanceof AppError)
-      return { outcome: 'skipped', code: 'cancelled', detail: cancelled.reason.message, ...output }
+    if (cancelSignal.reason instanceof AppError)
+      return { outcome: 'skipped', code: 'cancelled', detail: cancelSignal.reason.message, ...output }
     const count =
       failures.length > 1 ? `; ${pluralize(failures.length, 'action')} of ${actions.length} failed` : ''
     const errorCode = first.error?.code

@@ -46,7 +46,7 @@ export class Rules {
       throw new AppError('engine.conflict', `A rule with the same ID as “${draft.name}” already exists.`)
     const rule = skipPastAlerts(this.#deps, {
       ...draft,
-      ...(keepId === undefined && { actions: this.#withImageMemory(draft, []) }),
+      ...(keepId === undefined && { actions: this.#withImageState(draft, []) }),
       when,
       id,
       by: caller.user,
@@ -68,7 +68,7 @@ export class Rules {
     const when =
       to.when === undefined || isDeepStrictEqual(to.when, rule.when) ? rule.when : this.#resolveAlert(to.when)
     const next = { ...rule, ...to, when, changedBy: caller.user, tokenId: caller.access?.id ?? null }
-    if (to.actions !== undefined) next.actions = this.#withImageMemory(next, rule.actions)
+    if (to.actions !== undefined) next.actions = this.#withImageState(next, rule.actions)
     if (changesBehavior(to)) validateRule(next)
     const hasSameTrigger = rule.on && next.on && isDeepStrictEqual(rule.when, next.when)
     if (hasSameTrigger) store.save(next, nextAt)
@@ -100,7 +100,7 @@ export class Rules {
     })
   }
 
-  #withImageMemory({ connectionId, actions }: AutomationDraft, saved: readonly Action[]): Action[] {
+  #withImageState({ connectionId, actions }: AutomationDraft, saved: readonly Action[]): Action[] {
     return withImageState(actions, saved, (service) => this.#deps.imageOf?.(connectionId, service))
   }
 }

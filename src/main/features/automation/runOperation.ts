@@ -39,11 +39,11 @@ export async function runOperation(
     stopTimer ??= setTimeout(() => watchController.abort(), STOP_TIMEOUT_MS).unref()
     if (operations.find(id)?.state === 'running') operations.detach(id)
   }
-  const stopIfCancelled = (): void => {
+  const stopIfCanceled = (): void => {
     if (signal.reason instanceof AppError) stop()
   }
-  signal.addEventListener('abort', stopIfCancelled, { signal: watchController.signal })
-  stopIfCancelled()
+  signal.addEventListener('abort', stopIfCanceled, { signal: watchController.signal })
+  stopIfCanceled()
   try {
     for await (const { reset, operations: changed, removed } of operations.watch(watchController.signal)) {
       const current = changed.find((each) => each.id === id)

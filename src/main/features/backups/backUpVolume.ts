@@ -4,9 +4,9 @@ import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
 import type { NodeVolume } from '../../../shared/model/volume.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import {
   listVolumeContainers,
@@ -22,7 +22,7 @@ import type { NodeCompressor } from './nodeCompression.ts'
 import { isScratch, cleanUpScratch } from './scratchContainers.ts'
 import { readArchive, withMountedVolume } from './volumeFiles.ts'
 import type { TransferProgress } from './transferProgress.ts'
-import { refuseFloatingDatabases } from '../services/index.ts'
+import { assertNoFloatingDatabaseTags } from '../services/index.ts'
 import type { BackupTools } from './backupTools.ts'
 
 export interface BackupContext {
@@ -71,7 +71,7 @@ export async function backUpVolume(
   })
   if (stoppedServices.length === 0) return readFromAnyNode(item, context, progress, signal)
   if (tools.caller.ruleId !== undefined)
-    await refuseFloatingDatabases(
+    await assertNoFloatingDatabaseTags(
       await steps.engine(signal),
       stoppedServices.map(({ id }) => id),
       'Or edit the backup rule to pause the service instead of stopping it.',
@@ -90,11 +90,11 @@ export async function backUpVolume(
     return backup
   } finally {
     progress.setStatus('Restarting the stopped services')
-    await restart(stoppedServices, context, backup)
+    await restartServices(stoppedServices, context, backup)
   }
 }
 
-async function restart(
+async function restartServices(
   stoppedServices: readonly StoppedService[],
   { tools, steps }: BackupContext,
   backup: StoredBackup | undefined,
@@ -133,18 +133,18 @@ async function waitUntilStopped(
     task && stoppedServices.some((service) => name.startsWith(`${service.name}.`))
   for (const { volume, on } of uses) {
     const host = await tools.nodeHost(on.nodeId, signal)
-    while (Date.now() < deadline && (await listRunningHolders(host, volume, signal)).some(isStopping))
+    while (Date.now() < deadline && (await listRunningContainers(host, volume, signal)).some(isStopping))
       await pause(POLL_INTERVAL_MS, signal)
   }
 }
 
-const listRunningHolders = async (
+const listRunningContainers = async (
   host: Host,
   volume: string,
   signal: AbortSignal,
 ): Promise<VolumeContainer[]> =>
   (await listVolumeContainers(await host.engine(signal), volume, signal)).filter(
-    (holder) => holder.running && !isScratch(holder),
+    (container) => container.running && !isScratch(container),
   )
 
 async function readFromAnyNode(
@@ -174,7 +174,7 @@ async function readOnNode(
   signal: AbortSignal,
 ): Promise<StoredBackup> {
   const shouldPause = action.meanwhile !== 'run' || databases.length > 0
-  async function* holdVolume(
+  async function* mountAndRead(
     use: VolumeUse,
     read: Parameters<typeof withMountedVolume>[3],
   ): AsyncGenerator<Uint8Array> {
@@ -182,7 +182,7 @@ async function readOnNode(
     await cleanUpScratch(await host.engine(signal), signal)
     const options = {
       volume: use.volume,
-      paused: shouldPause ? (await listRunningHolders(host, use.volume, signal)).map(({ id }) => id) : [],
+      paused: shouldPause ? (await listRunningContainers(host, use.volume, signal)).map(({ id }) => id) : [],
       logins: tools.logins,
       setStatus: progress.setStatus,
       onPaused: (ids: readonly string[]) => onPaused(use.volume, use.on, ids),
@@ -190,13 +190,13 @@ async function readOnNode(
     yield* withMountedVolume(host, options, signal, read)
   }
   const compressor = await compressorOf(await tools.nodeHost(on.nodeId, signal), signal)
-  let files = holdVolume({ volume, on }, (engine, holder) =>
-    readArchive(engine, holder, { volume, compressor, onBytes: progress.add }, signal),
+  let files = mountAndRead({ volume, on }, (engine, container) =>
+    readArchive(engine, container, { volume, compressor, onBytes: progress.add }, signal),
   )
   // Also pause the containers on other nodes that use the same network share.
   for (const use of shouldPause ? uses.filter((each) => each.on !== on) : []) {
     const inner = files
-    files = holdVolume(use, () => inner)
+    files = mountAndRead(use, () => inner)
   }
   const newBackup: NewBackup = {
     kind: 'volume',

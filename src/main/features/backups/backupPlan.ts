@@ -4,7 +4,7 @@ import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import type { ClusterData, DataSource, UnsupportedMount } from '../../../shared/model/backup.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { NodeReadStatus, NodeVolume, Volume } from '../../../shared/model/volume.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import {
   describeVolume,
@@ -17,7 +17,7 @@ import {
   volumeData,
   type OtherMount,
   type SwarmObjects,
-} from './findData.ts'
+} from './findClusterData.ts'
 import { dataIdOf, dataIdOfBackup } from './backupIdentity.ts'
 
 export type BackupAction = ActionOf<'backup.create'>
@@ -81,7 +81,7 @@ export function planBackup(
     meanwhile,
     reportedServices = [],
   }: Pick<BackupAction, 'sources' | 'stack' | 'meanwhile' | 'reportedServices'>,
-  earlier: readonly EarlierBackup[] = [],
+  earlierBackups: readonly EarlierBackup[] = [],
 ): BackupPlan {
   const { state, volumes, mounts } = inventory
   const context = { ...inventory, all: findData(state, volumes), isQuiesced: meanwhile !== 'run' }
@@ -92,7 +92,7 @@ export function planBackup(
     const reported = [...state.services.values()].filter(({ name }) => reportedServices.includes(name))
     return {
       items: [
-        ...items.map((item) => markAbandoned(item, items, state, earlier)),
+        ...items.map((item) => markAbandoned(item, items, state, earlierBackups)),
         ...checkUnreadNodes(reported, false, context).failed,
       ],
       excluded: [],
@@ -108,7 +108,7 @@ export function planBackup(
   // A stack's services may mount a volume that belongs to another stack, or to none.
   const names = new Set([...state.services.values()].filter(isInScope).map(({ name }) => name))
   const data = context.all.filter((each) => isInScope(each) || each.services.some((name) => names.has(name)))
-  const scoped = unsupported.filter(isInScope)
+  const unsupportedInScope = unsupported.filter(isInScope)
   const { failed, skippedNodes } = checkUnreadNodes(services, stack === undefined, context)
   return {
     items: withoutDuplicates([
@@ -117,9 +117,11 @@ export function planBackup(
     ]),
     excluded: [
       ...new Set(data.flatMap(({ name, excluded }) => (excluded ? name : []))),
-      ...scoped.flatMap(({ service, target, excluded }) => (excluded ? `${service} at ${target}` : [])),
+      ...unsupportedInScope.flatMap(({ service, target, excluded }) =>
+        excluded ? `${service} at ${target}` : [],
+      ),
     ],
-    unsupported: scoped.filter(({ excluded }) => !excluded),
+    unsupported: unsupportedInScope.filter(({ excluded }) => !excluded),
     skippedNodes,
   }
 }
@@ -155,7 +157,7 @@ function mergeUsers(item: BackupItem, other: BackupItem): BackupItem {
 const missingItem = (name: string, error: AppError): BackupItem => ({ kind: 'missing', name, error })
 
 function itemsOf(source: DataSource, context: Context): BackupItem[] {
-  return source.kind === 'database' ? databaseItems(source.service, context) : [namedVolume(source, context)]
+  return source.kind === 'database' ? databaseItems(source.service, context) : [planVolume(source, context)]
 }
 
 /** Plans a database dump. If the database is stopped or cannot be dumped, its volumes are backed up instead. */
@@ -233,7 +235,7 @@ function volumeItem(volume: Volume, on: NodeVolume, state: SwarmObjects): Volume
   }
 }
 
-function namedVolume(
+function planVolume(
   { volume: name, node: reference }: Extract<DataSource, { kind: 'volume' }>,
   { state, nodes, volumes, all, isQuiesced }: Context,
 ): BackupItem {
@@ -271,14 +273,14 @@ function markAbandoned(
   item: BackupItem,
   items: readonly BackupItem[],
   state: SwarmObjects,
-  earlier: readonly EarlierBackup[],
+  earlierBackups: readonly EarlierBackup[],
 ): BackupItem {
   if (item.kind !== 'volume' || !item.isUnused) return item
   const { name, node } = item.data
   const current = items.flatMap((each) =>
     each.kind === 'missing' || (each.kind === 'volume' && each.isUnused) ? [] : each.data.services,
   )
-  const previousBackups = earlier.filter((backup) => dataIdOfBackup(backup) === dataIdOf(item.data))
+  const previousBackups = earlierBackups.filter((backup) => dataIdOfBackup(backup) === dataIdOf(item.data))
   const names = new Set([...item.data.services, ...previousBackups.map(({ service }) => service)])
   const moved = [...state.services.values()].flatMap((service) =>
     names.has(service.name) && !current.includes(service.name) ? service.name : [],

@@ -4,7 +4,7 @@ import type { ClusterData, DataSource } from '../../../shared/model/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { StoredBackup } from './backupTypes.ts'
-import type { DataSnapshot } from './findData.ts'
+import type { DataSnapshot } from './findClusterData.ts'
 import {
   belongsTo,
   dataIdOf,
@@ -47,7 +47,7 @@ export function getBackupStatuses(
     backups.filter((backup) => belongsTo(backup, swarm)),
     dataIdOfBackup,
   )
-  const foreign = Map.groupBy(
+  const unknownSwarmBackups = Map.groupBy(
     backups.filter((backup) => ![swarm, ...others].some((each) => belongsTo(backup, each))),
     seriesIdOf,
   )
@@ -67,44 +67,46 @@ export function getBackupStatuses(
     const matchingRules = rules.filter(({ sources, stack = each.stack }) =>
       sources.length === 0 ? stack === each.stack : sources.some((source) => matchesSource(source, each)),
     )
-    const status = getLostDatabaseStatus(each, series, isLost) ?? stateOf(each, series, matchingRules)
+    const status = getLostDatabaseStatus(each, series, isLost) ?? computeStatus(each, series, matchingRules)
     return { ...each, ...status, dataId, cluster: null, copies: toSummaries(series) }
   })
   for (const { dataId } of present) backupsByDataId.delete(dataId)
-  const absent = [...backupsByDataId.values(), ...foreign.values()].flatMap((series): DataWithBackups[] => {
-    const [newest] = series
-    if (newest === undefined) return []
-    const { kind, node, service, image, bytes, swarmId, mounts = [] } = newest
-    const origin = originOf(newest)
-    const isOwn = belongsTo(newest, swarm)
-    const isUnreachable = isOwn && kind === 'volume' && origin.share === null && unreachable.has(node)
-    const status: Status = isUnreachable
-      ? {
-          state: 'unreached',
-          why: hungNodes.has(node)
-            ? `${node} cannot list its volumes, because a share is not responding.`
-            : `${node} cannot be reached. If the node is lost, restore this volume on another node.`,
-        }
-      : { state: 'unused', why: isOwn ? (findBackupProblems(series)[0]?.why ?? null) : null }
-    return [
-      {
-        ...origin,
-        ...status,
-        dataId: dataIdOfBackup(newest),
-        kind,
-        services: [...new Set([service ?? [], ...mounts.map((mount) => mount.service)].flat())],
-        stack: null,
-        node,
-        image,
-        version: null,
-        sizeBytes: bytes,
-        excluded: false,
-        cluster: isOwn ? null : newest.cluster,
-        ...(isOwn || swarmId === undefined ? {} : { otherSwarmId: swarmId }),
-        copies: toSummaries(series),
-      },
-    ]
-  })
+  const absent = [...backupsByDataId.values(), ...unknownSwarmBackups.values()].flatMap(
+    (series): DataWithBackups[] => {
+      const [newest] = series
+      if (newest === undefined) return []
+      const { kind, node, service, image, bytes, swarmId, mounts = [] } = newest
+      const origin = originOf(newest)
+      const isOwn = belongsTo(newest, swarm)
+      const isUnreachable = isOwn && kind === 'volume' && origin.share === null && unreachable.has(node)
+      const status: Status = isUnreachable
+        ? {
+            state: 'unreached',
+            why: hungNodes.has(node)
+              ? `${node} cannot list its volumes, because a share is not responding.`
+              : `${node} cannot be reached. If the node is lost, restore this volume on another node.`,
+          }
+        : { state: 'unused', why: isOwn ? (findBackupProblems(series)[0]?.why ?? null) : null }
+      return [
+        {
+          ...origin,
+          ...status,
+          dataId: dataIdOfBackup(newest),
+          kind,
+          services: [...new Set([service ?? [], ...mounts.map((mount) => mount.service)].flat())],
+          stack: null,
+          node,
+          image,
+          version: null,
+          sizeBytes: bytes,
+          excluded: false,
+          cluster: isOwn ? null : newest.cluster,
+          ...(isOwn || swarmId === undefined ? {} : { otherSwarmId: swarmId }),
+          copies: toSummaries(series),
+        },
+      ]
+    },
+  )
   return [...present, ...absent]
 }
 
@@ -182,7 +184,7 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
   return problems
 }
 
-function stateOf(
+function computeStatus(
   { excluded, node, share }: ClusterData,
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],

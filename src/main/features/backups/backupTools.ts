@@ -1,4 +1,4 @@
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ScopedBackups } from './backupTypes.ts'
 import type { DefinitionStore } from './definitions/definitionStore.ts'
 import type { Settings, SettingsRequest } from './definitions/readSettings.ts'

@@ -5,7 +5,7 @@ import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isAvailable } from '../../../shared/model/backupOverview.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import type { ActionTools, GetTools } from '../../core/actions/tools.ts'
+import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import type { Lease } from '../../core/store/lease.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
@@ -81,7 +81,7 @@ export function openCatalog(
       common.caller,
     ),
   })
-  const backupsOf = ({ actions }: ScheduledRule) =>
+  const backupActionsOf = ({ actions }: ScheduledRule) =>
     actions.flatMap((action) => backUpData.schema.safeParse(action).data ?? [])
   const handlers = backupsHandlers({
     clusters,
@@ -93,7 +93,7 @@ export function openCatalog(
     log: deps.log,
     rules: (connectionId) =>
       rules(connectionId).flatMap((rule) =>
-        backupsOf(rule).map(({ sources, stack }) => ({ ...rule, sources, stack })),
+        backupActionsOf(rule).map(({ sources, stack }) => ({ ...rule, sources, stack })),
       ),
     findRulesUsing: (destination) =>
       clusters
@@ -101,7 +101,7 @@ export function openCatalog(
         .filter(serves)
         .flatMap(({ id }) => rules(id))
         .flatMap((rule) =>
-          backupsOf(rule).some((each) => each.destination === destination) ? rule.name : [],
+          backupActionsOf(rule).some((each) => each.destination === destination) ? rule.name : [],
         ),
   })
   /**
@@ -110,7 +110,7 @@ export function openCatalog(
    */
   const destinationFailures = (connectionId: string, stored: readonly StoredBackup[]): Failure[] => {
     const ruleTargets = rules(connectionId).flatMap((rule) =>
-      backupsOf(rule).map(({ destination }) => ({ destination, failed: rule.failed !== null })),
+      backupActionsOf(rule).map(({ destination }) => ({ destination, failed: rule.failed !== null })),
     )
     return destinationStore.list().flatMap((saved): Failure[] => {
       const { name, problem } = saved

@@ -1,7 +1,7 @@
 // Cleans up if Swarmdeck was killed during a backup or restore. Removes the temporary containers and staging
 // volumes, and unpauses any containers that were left paused. The cleanup runs as soon as the cluster is
 // connected.
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { removeAbandonedReaders } from './definitions/readSecretValues.ts'

@@ -115,7 +115,7 @@ const mysqlPrograms = [
   'client=$(command -v mariadb || command -v mysql) || exit 127',
   'dump=$(command -v mariadb-dump || command -v mysqldump) || exit 127',
 ]
-const mysqlScratch = `export MYSQL_PWD=${password}`
+const exportTemporaryPassword = `export MYSQL_PWD=${password}`
 
 export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
   postgres: {
@@ -196,13 +196,13 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     folderOption: '--datadir',
     ready: [
       ...mysqlPrograms,
-      mysqlScratch,
+      exportTemporaryPassword,
       '"$client" -h 127.0.0.1 -P "${SWARMDECK_PORT:-3306}" -uroot -e "DO 1"',
     ].join('\n'),
     loadsFile: false,
     load: [
       ...mysqlPrograms,
-      mysqlScratch,
+      exportTemporaryPassword,
       // Read the password that the health check of the MariaDB image uses. Loading the dump overwrites this
       // password, so it must be set again afterward.
       `check=$(sed -n 's/^password=//p' "$SWARMDECK_FOLDER/.my-healthcheck.cnf" 2>/dev/null)`,

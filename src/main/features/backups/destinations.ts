@@ -97,8 +97,8 @@ export class Destinations {
     const previous = isNew ? null : this.find(draft.name)
     const { place, credentials } = this.#extractSecrets(draft, previous)
     const passphrase = draft.passphrase ?? null
-    const known = previous === null ? null : this.passphrase(draft.name)
-    if (passphrase !== null && known !== null && passphrase !== known)
+    const stored = previous === null ? null : this.passphrase(draft.name)
+    if (passphrase !== null && stored !== null && passphrase !== stored)
       throw new AppError('input.invalid', 'The passphrase cannot be changed: older backups need it.', {
         field: 'passphrase',
         hint: 'To use another passphrase, add a destination with another folder.',
@@ -106,7 +106,7 @@ export class Destinations {
     await this.#testAccess(
       place,
       credentials,
-      known === null ? passphrase : null,
+      stored === null ? passphrase : null,
       draft.requireBackups === true,
       signal,
     )
@@ -121,10 +121,14 @@ export class Destinations {
   /** Saves the destination's current error. Pass null to clear it. */
   recordProblem(name: string, error: AppError | null): void {
     const { destinationStore: store } = this.#deps
-    const known = store.list().find((each) => each.name === name)
-    if (known === undefined) return
+    const stored = store.list().find((each) => each.name === name)
+    if (stored === undefined) return
     const problem = error?.toData() ?? null
-    store.save({ ...known, seenAt: isAvailable(problem) ? new Date().toISOString() : known.seenAt, problem })
+    store.save({
+      ...stored,
+      seenAt: isAvailable(problem) ? new Date().toISOString() : stored.seenAt,
+      problem,
+    })
   }
 
   /** Does not delete the backups at the destination. */

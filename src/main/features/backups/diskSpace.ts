@@ -2,8 +2,8 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 
 /** Free bytes by node id. */
 export const getFreeDiskBytes = ({

@@ -31,7 +31,7 @@ export async function* dumpDatabase(
     {
       name,
       stallTimeoutMs: tools.stallTimeoutMs,
-      start: (until) => exec(engine, container, ['sh', '-c', tools.dump], { signal: until, env }),
+      start: (dumpSignal) => exec(engine, container, ['sh', '-c', tools.dump], { signal: dumpSignal, env }),
       stop: () =>
         execInContainer(engine, container, ['sh', '-c', tools.stop], {
           signal: AbortSignal.timeout(STOP_TIMEOUT_MS),

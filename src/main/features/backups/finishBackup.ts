@@ -3,7 +3,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import { pluralize } from '../../core/actions/consequence.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { DAY_MS, latestTest, findSizeDrops } from './retention.ts'

@@ -2,7 +2,7 @@
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupOverview, DestinationState } from '../../../shared/model/backupOverview.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
@@ -12,7 +12,7 @@ import { findNewestBackups } from './coverage.ts'
 import type { DestinationStore } from './destinationStore.ts'
 import { visibleDestination } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
-import type { DataSnapshot } from './findData.ts'
+import type { DataSnapshot } from './findClusterData.ts'
 import { belongsTo, dataIdOfBackup } from './backupIdentity.ts'
 import { previewRetention } from './previewBackup.ts'
 import { readData } from './readDataInventory.ts'
@@ -39,7 +39,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
   const { clusters, audit, destinationStore: store, destinations, backupStore } = deps
   const recordAudit = (
     caller: Caller,
-    what: string,
+    auditAction: string,
     target: string,
     text: string,
     connection?: ActionTools['connection'],
@@ -49,7 +49,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
       connectionName: connection?.name ?? '',
       who: caller.user,
       via: caller.via,
-      what,
+      what: auditAction,
       target,
       text,
       command: null,
@@ -68,19 +68,19 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
   const buildResponse = (
     connectionId: string,
     caller: Caller,
-    found: DataSnapshot,
-    ended: boolean,
+    snapshot: DataSnapshot,
+    isComplete: boolean,
   ): BackupOverview => {
     const swarm = clusters.connection(connectionId)
     const canSeeAllClusters = (caller.access?.clusters ?? null) === null
     const visible = backupStore.listCached().filter((backup) => canSeeAllClusters || belongsTo(backup, swarm))
     const others = clusters.all().filter(({ id }) => id !== connectionId)
     return {
-      nodes: [...found.nodes],
-      data: getBackupStatuses(swarm, others, found, visible, deps.rules(connectionId)),
-      unsupported: [...found.unsupported],
+      nodes: [...snapshot.nodes],
+      data: getBackupStatuses(swarm, others, snapshot, visible, deps.rules(connectionId)),
+      unsupported: [...snapshot.unsupported],
       destinations: listDestinationStates(caller),
-      ended,
+      ended: isComplete,
     }
   }
   return {
@@ -91,22 +91,22 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
       const pendingListings = new Map(
         store.list().map((each) => {
           // Ignore errors here. `list` stores the error with the destination, so it appears in the response.
-          const listed = backupStore.list(each.name, signal).then(
+          const listing = backupStore.list(each.name, signal).then(
             () => each.name,
             () => each.name,
           )
-          return [each.name, listed]
+          return [each.name, listing]
         }),
       )
-      let found: DataSnapshot = { nodes: [], data: [], unsupported: [], ended: false }
-      for await (found of readData({ engine, state, tools: deps.tools({ id, name }) }, false, signal))
-        yield buildResponse(connectionId, caller, found, false)
+      let snapshot: DataSnapshot = { nodes: [], data: [], unsupported: [], ended: false }
+      for await (snapshot of readData({ engine, state, tools: deps.tools({ id, name }) }, false, signal))
+        yield buildResponse(connectionId, caller, snapshot, false)
       while (pendingListings.size > 0) {
         pendingListings.delete(await Promise.race(pendingListings.values()))
         signal.throwIfAborted()
-        if (pendingListings.size > 0) yield buildResponse(connectionId, caller, found, false)
+        if (pendingListings.size > 0) yield buildResponse(connectionId, caller, snapshot, false)
       }
-      yield buildResponse(connectionId, caller, found, true)
+      yield buildResponse(connectionId, caller, snapshot, true)
     },
     newest: async ({ connectionId }) =>
       findNewestBackups(backupStore.listCached(), clusters.connection(connectionId)),
@@ -149,10 +149,10 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
           'connection.readOnly',
           `${connection.name} is read-only, so its backups cannot be changed.`,
         )
-      const own = backupStore
+      const ownBackups = backupStore
         .listCached()
         .filter((backup) => belongsTo(backup, connection) && dataIdOfBackup(backup) === dataId)
-      if (own[0] === undefined)
+      if (ownBackups[0] === undefined)
         throw new AppError(
           'backup.notFound',
           `${connection.name} has no backup with the data id ${dataId}.`,
@@ -161,7 +161,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
             hint: 'Use a dataId from the list of backups.',
           },
         )
-      for (const series of Map.groupBy(own, ({ destination }) => destination).values()) {
+      for (const series of Map.groupBy(ownBackups, ({ destination }) => destination).values()) {
         const newest = series.find(({ fileProblem }) => fileProblem === undefined)
         if (newest === undefined || findSizeDrops(series).length === 0) continue
         await backupStore.updateManifest(newest, { sizeAcceptedAt: newest.createdAt }, signal)

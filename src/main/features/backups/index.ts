@@ -20,7 +20,7 @@ export { loadDatabase, type NewServer } from './loadDatabase.ts'
 export { checkDiskSpace, getFreeDiskBytes } from './diskSpace.ts'
 export type { BackupTools } from './backupTools.ts'
 export type { StoredBackup } from './backupTypes.ts'
-export { acceptsLogin, type DatabaseLogin } from './databaseLogins.ts'
+export { acceptsPassword, type DatabaseCredentials } from './databasePasswords.ts'
 export { restoreIntoNewVolume } from './restoreNewVolume.ts'
 export { pinConstraints, serverFromSpec } from './restorePlan.ts'
 export { findSizeDrops } from './retention.ts'
@@ -42,15 +42,21 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     demo && deps.worksInBackground === true
   const isDemo = (connectionId: string | undefined): boolean =>
     connectionId !== undefined && isSeparate(clusters.connection(connectionId))
-  const real = openCatalog(core, featureDeps, store.database, (connection) => !isSeparate(connection))
+  const realCatalog = openCatalog(core, featureDeps, store.database, (connection) => !isSeparate(connection))
   const openDemo = () => {
     const database = openMemoryDatabase()
     const catalog = openCatalog(core, featureDeps, database, isSeparate, DEMO_PASSPHRASE)
     const path = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
     // Write the file synchronously, because an action that needs this destination may already be running.
     writeFileSync(join(path, MARKER_FILE), '')
-    const place = { kind: 'folder', path } as const
-    catalog.book.save({ name: DEMO_DESTINATION, place, encrypted: true, seenAt: null, problem: null })
+    const location = { kind: 'folder', path } as const
+    catalog.book.save({
+      name: DEMO_DESTINATION,
+      place: location,
+      encrypted: true,
+      seenAt: null,
+      problem: null,
+    })
     const close = (): Promise<void> => {
       try {
         rmSync(path, { recursive: true, force: true })
@@ -63,9 +69,9 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
   }
   let demo: ReturnType<typeof openDemo> | undefined
   const catalogOf = (connectionId: string | undefined) =>
-    isDemo(connectionId) ? (demo ??= openDemo()) : real
+    isDemo(connectionId) ? (demo ??= openDemo()) : realCatalog
   const handlers: Handlers['backups'] = {
-    ...real.handlers,
+    ...realCatalog.handlers,
     read: (input, context) => catalogOf(input.connectionId).handlers.read(input, context),
     newest: async (input, context) => catalogOf(input.connectionId).handlers.newest(input, context),
     definitions: async (input, context) => catalogOf(input.connectionId).handlers.definitions(input, context),
@@ -78,15 +84,16 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
   return {
     actions: bindTools(backupActions, (tools) => catalogOf(tools.connection.id).extendTools(tools)),
     handlers: { backups: handlers },
-    failures: (connectionId: string) => (isDemo(connectionId) ? demo : real)?.failures(connectionId) ?? [],
+    failures: (connectionId: string) =>
+      (isDemo(connectionId) ? demo : realCatalog)?.failures(connectionId) ?? [],
     moveHistory: (connectionId: string, relocation: VolumeRelocation): void => {
       const { swarmId } = clusters.connection(connectionId)
       if (swarmId !== undefined)
         catalogOf(connectionId).book.addMove({ ...relocation, swarmId, at: new Date().toISOString() })
     },
     catalogOf,
-    background: real.background,
-    cutOff: real.cutOff,
-    close: () => void Promise.all([real.close(), demo?.close()]),
+    background: realCatalog.background,
+    cutOff: realCatalog.cutOff,
+    close: () => void Promise.all([realCatalog.close(), demo?.close()]),
   }
 }

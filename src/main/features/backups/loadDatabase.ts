@@ -20,9 +20,9 @@ import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { checkDataFiles, inspectServer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, loadError, type ToolFailure } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
-import { appendPasswordChanges, setMongoPassword, type DatabaseLogin } from './databaseLogins.ts'
+import { appendPasswordChanges, setMongoPassword, type DatabaseCredentials } from './databasePasswords.ts'
 import { databaseTools } from './databaseTools.ts'
-import { scratchLabels, scratchName } from './scratchContainers.ts'
+import { scratchLabels, createScratchName } from './scratchContainers.ts'
 import { putFiles } from './volumeFiles.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
@@ -37,7 +37,7 @@ export interface NewServer {
   readonly args: readonly string[]
   readonly user: string | null
   /** Passwords that replace the ones in the dump. */
-  readonly passwords?: readonly DatabaseLogin[]
+  readonly passwords?: readonly DatabaseCredentials[]
 }
 
 interface Dump {
@@ -96,7 +96,7 @@ export async function loadDatabase(
       ],
     },
   }
-  const id = await createContainer(engine, body, { about, logins, name: scratchName() }, signal)
+  const id = await createContainer(engine, body, { about, logins, name: createScratchName() }, signal)
   const post = (verb: string, query: Record<string, number> = {}): Promise<unknown> =>
     engineRequest(engine, { method: 'POST', path: `/containers/${id}/${verb}`, query, about }, signal)
   try {
@@ -251,8 +251,11 @@ export async function preparePostgresDump(
     head += Buffer.from(next.value).toString('latin1')
   }
   const name = /^-- Superuser: (.+)\n/.exec(head)?.[1] ?? 'postgres'
-  const created = [`\nCREATE ROLE ${name};\n`, `\nCREATE ROLE "${name.replaceAll('"', '""')}";\n`]
-  for (const line of created) head = head.replace(line, () => '\n')
+  const createRoleStatements = [
+    `\nCREATE ROLE ${name};\n`,
+    `\nCREATE ROLE "${name.replaceAll('"', '""')}";\n`,
+  ]
+  for (const line of createRoleStatements) head = head.replace(line, () => '\n')
   return {
     superuser: Buffer.from(name, 'latin1').toString(),
     data: (async function* () {

@@ -119,17 +119,21 @@ export async function canDecryptExistingBackups(
     .sort((a, b) => b.changedAt.getTime() - a.changedAt.getTime())
   // Try each cluster's newest and oldest backup, because passphrases can differ between clusters and over time.
   const byCluster = Map.groupBy(files, ({ path }) => path.slice(0, path.indexOf('/')))
-  const samples = new Set([...byCluster.values()].flatMap((own) => [own[0] ?? [], own.at(-1) ?? []].flat()))
+  const samples = new Set(
+    [...byCluster.values()].flatMap((clusterFiles) =>
+      [clusterFiles[0] ?? [], clusterFiles.at(-1) ?? []].flat(),
+    ),
+  )
   let wasRejected = false
   for (const { path } of [...samples].slice(0, MAX_PASSPHRASE_TRIES)) {
-    const unreadable = (cause: unknown): AppError =>
+    const toDecryptError = (cause: unknown): AppError =>
       new AppError('backup.damaged', `${path} cannot be decrypted.`, { cause })
     try {
       for await (const _ of cryptStream(
         'decrypt',
         storage.read(path, signal),
         passphrase,
-        unreadable,
+        toDecryptError,
         signal,
       ))
         break

@@ -83,22 +83,22 @@ export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
     const commandLine = shellLine(['docker', 'exec', ...flags, container, ...command])
     let stderr = ''
     let hasOutput = false
-    const packed = compressOnNode(compressor, exports + commandLine, signal, (text) => {
+    const compressed = compressOnNode(compressor, exports + commandLine, signal, (text) => {
       if (stderr.length < MAX_STDERR_LENGTH) stderr += text
     })
     let code: number | null = 0
     // Record the exit code instead of throwing. A failure without any output falls back to the Docker API below.
     async function* untilFailure(): AsyncGenerator<Uint8Array> {
       try {
-        yield* packed
+        yield* compressed
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'host.commandFailed') throw error
         const status = error.details?.['code']
         code = typeof status === 'number' ? status : null
       }
     }
-    const unpack = compressor.format === 'zstd' ? decompressStream : gunzipStream
-    for await (const chunk of unpack(batchChunks(untilFailure()), signal)) {
+    const decompress = compressor.format === 'zstd' ? decompressStream : gunzipStream
+    for await (const chunk of decompress(batchChunks(untilFailure()), signal)) {
       hasOutput = true
       yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
     }

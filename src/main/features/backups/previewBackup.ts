@@ -1,7 +1,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { formatUtcTime } from '../cluster/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan, type VolumeItem } from './backupPlan.ts'
@@ -14,7 +14,7 @@ import { describeDefinition, predictExpiredDefinitions } from './definitions/pre
 import { readPlan } from './readDataInventory.ts'
 import type { BackupTools } from './backupTools.ts'
 
-const MAX_LISTED = 8
+const MAX_LISTED_NAMES = 8
 
 /** Throws `input.invalid` if there is nothing to back up. */
 export async function previewBackup(
@@ -56,7 +56,7 @@ export function describePlan(
   const { items } = plan
   const volumes = items.filter((item) => item.kind === 'volume')
   const summary = (group: readonly BackupItem[], noun: string, verb: string): Consequence[] => {
-    const names = formatList([...new Set(group.map(nameOf))], MAX_LISTED)
+    const names = formatList([...new Set(group.map(nameOf))], MAX_LISTED_NAMES)
     const text = `${pluralize(group.length, noun)} ${isOrAre(group.length)} ${verb}: ${names}.`
     return group.length === 0 ? [] : [consequence('ok', text)]
   }
@@ -70,7 +70,7 @@ export function describePlan(
     ...describeInterruptions(volumes, meanwhile),
     ...items.flatMap(describeProblem),
     ...describeOmissions(plan).map(({ tone, summary: text, names, advice }) =>
-      consequence(tone, `${text}: ${formatList(names, MAX_LISTED)}.`, advice),
+      consequence(tone, `${text}: ${formatList(names, MAX_LISTED_NAMES)}.`, advice),
     ),
   ]
 }
@@ -108,7 +108,7 @@ function describeInterruptions(
     pause: '',
     stop: 'Global services, jobs and standalone containers are paused instead of stopped. ',
   }[meanwhile]
-  const during = (names: ReadonlySet<string>, verb: string, detail: string): Consequence[] => {
+  const describeInterruption = (names: ReadonlySet<string>, verb: string, detail: string): Consequence[] => {
     const [is, its] = names.size === 1 ? ['is', 'its volume is'] : ['are', 'their volumes are']
     return names.size === 0
       ? []
@@ -116,12 +116,16 @@ function describeInterruptions(
   }
   const running = [...groups.run].filter((name) => !groups.pause.has(name))
   return [
-    ...during(
+    ...describeInterruption(
       groups.stop,
       'stopped',
       'Afterward, the replicas start again on the nodes that hold their data.',
     ),
-    ...during(groups.pause, 'paused', `${pauseReason}Requests are delayed until the copy finishes.`),
+    ...describeInterruption(
+      groups.pause,
+      'paused',
+      `${pauseReason}Requests are delayed until the copy finishes.`,
+    ),
     ...(running.length === 0
       ? []
       : [

@@ -1,7 +1,7 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { formatUtcTime } from '../cluster/index.ts'
 import { readService } from '../../core/state/read/rawService.ts'
@@ -9,8 +9,8 @@ import { assessChanges } from '../services/index.ts'
 import { movedSpec, withStackFiles } from '../storage/index.ts'
 import {
   findLostDatabases,
-  moveOf,
-  otherVolumeChanges,
+  toVolumeMove,
+  getOtherVolumeChanges,
   pinConstraints,
   planRestore,
   type RestoreAction,
@@ -32,7 +32,7 @@ export async function previewRestore(
   const names = formatList(users.map(({ name }) => name))
   const isSingleService = users.length === 1
   const backupTime = formatUtcTime(backup.createdAt)
-  const pins = users.flatMap((service) => {
+  const constraintChanges = users.flatMap((service) => {
     const newConstraints = pinConstraints(node, service.constraints, state)
     const removed = service.constraints.filter((each) => !newConstraints.includes(each))
     const added = newConstraints.filter((each) => !service.constraints.includes(each))
@@ -66,7 +66,7 @@ export async function previewRestore(
             `The new volume is on the disk of ${node.hostname}, so all replicas run there and go down if that node fails. To stay on the share, restore in place.`,
           ),
         ]),
-    ...pins.map(({ name, removed, added }) =>
+    ...constraintChanges.map(({ name, removed, added }) =>
       consequence(
         'warn',
         `${name} will run on ${node.hostname} only, where its data is.`,
@@ -103,7 +103,7 @@ export async function previewRestore(
     title: isInPlace ? `Restore ${backup.name} in place?` : `Restore ${backup.name} into ${volume}?`,
     intro: `Backup from ${backupTime}: ${formatPreciseBytes(backup.bytes)} from ${backup.node}.`,
     consequences: [
-      ...sourceWarnings(plan, tools),
+      ...getSourceWarnings(plan, tools),
       loadConsequence,
       ...(isInPlace ? replaceConsequences : moveConsequences),
       // A file backup is written directly to a network share, so it needs no space on the node. A database
@@ -124,10 +124,10 @@ export async function previewRestore(
   const changes = await Promise.all(
     users.map(async (service) => {
       const { Spec } = await readService(context.engine, service.id, signal)
-      return { id: service.id, specs: [Spec, movedSpec(Spec, moveOf(plan, service, state))] as const }
+      return { id: service.id, specs: [Spec, movedSpec(Spec, toVolumeMove(plan, service, state))] as const }
     }),
   )
-  const { assessments } = await assessChanges(await otherVolumeChanges(plan, state, context), {
+  const { assessments } = await assessChanges(await getOtherVolumeChanges(plan, state, context), {
     ...context,
     state,
     lastLocation: () => null,
@@ -140,7 +140,7 @@ export async function previewRestore(
 }
 
 /** Warns if the user may have selected the wrong backup. */
-function sourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTools): Consequence[] {
+function getSourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTools): Consequence[] {
   const warnings: Consequence[] = []
   if (!copies.isOwn(backup))
     warnings.push(

@@ -5,7 +5,7 @@ import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { collectFromServices, listRawServices } from '../../core/state/read/rawServices.ts'
 import { groupByVolume, readVolumes, volumeMounts, type ReadVolumesDeps } from '../storage/index.ts'
 import { planBackup, type BackupAction, type BackupPlan, type Inventory } from './backupPlan.ts'
-import { findData, findUnsupported, type DataSnapshot, type OtherMount } from './findData.ts'
+import { findData, findUnsupported, type DataSnapshot, type OtherMount } from './findClusterData.ts'
 import type { BackupTools } from './backupTools.ts'
 
 const mountRecord = z.object({ Type: text, Source: text, Target: text })
@@ -17,7 +17,7 @@ const serviceRecord = z.object({
 })
 
 /** Returns all mounts except named volumes from a service object of the Docker API. */
-export function otherMounts(raw: unknown): OtherMount[] {
+export function parseOtherMounts(raw: unknown): OtherMount[] {
   const { ID, Spec } = parseRecord(serviceRecord, raw, 'a service')
   return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source, Target }) =>
     Type === 'volume' && Source !== ''
@@ -33,7 +33,7 @@ export async function* readInventory(
 ): AsyncGenerator<Inventory & { readonly ended: boolean }> {
   const services = await collectFromServices(
     deps.engine,
-    (raw) => ({ named: volumeMounts(raw), other: otherMounts(raw) }),
+    (raw) => ({ named: volumeMounts(raw), other: parseOtherMounts(raw) }),
     signal,
   )
   const mounts = groupByVolume(services.flatMap(({ named }) => named))
@@ -72,7 +72,10 @@ export async function readPlan(
   const hasOnlyDatabases = [...names].every((name) => running.has(name)) && !action.reportedServices?.length
   if (names.size > 0 && names.size <= MAX_FILTER_IDS && hasOnlyDatabases) {
     const ids = [...state.services.values()].flatMap(({ id, name }) => (names.has(name) ? id : []))
-    inventory = { ...inventory, mounts: (await listRawServices(engine, ids, signal)).flatMap(otherMounts) }
+    inventory = {
+      ...inventory,
+      mounts: (await listRawServices(engine, ids, signal)).flatMap(parseOtherMounts),
+    }
   } else for await (inventory of readInventory({ engine, state, tools }, false, signal)) continue
   signal.throwIfAborted()
   const plan = planBackup(inventory, action)

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -29,8 +29,8 @@ import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from
 import {
   findLostDatabases,
   hasStarted,
-  moveOf,
-  otherVolumeChanges,
+  toVolumeMove,
+  getOtherVolumeChanges,
   planRestore,
   volumeExistsError,
   type RestoreAction,
@@ -118,9 +118,9 @@ async function createMoveSteps(
 ): Promise<Step[]> {
   const { tools } = context
   const state = await tools.clusterState(context.signal)
-  await tools.guardData?.(await otherVolumeChanges(plan, state, context))
+  await tools.guardData?.(await getOtherVolumeChanges(plan, state, context))
   return plan.users.map((service) => {
-    const move = moveOf(plan, service, state)
+    const move = toVolumeMove(plan, service, state)
     const options = { service: service.id, stackFile }
     const prepareFileSave: PrepareFileSave = (engine, signal) =>
       tools.stackFile.prepareWrite({ ...context, engine, signal }, options, (spec) => movedSpec(spec, move))
@@ -136,7 +136,7 @@ export class Restore {
   /** Set while a staging volume may exist. */
   #staging: Staging | null = null
   /** Name of the volume or folder that the replaced data is moved to. */
-  readonly #before: string | null
+  readonly #previousDataName: string | null
   /** True while the new volume contains only part of the backup. */
   #isPartial = false
   #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'
@@ -150,13 +150,13 @@ export class Restore {
     this.#tools = tools
     const stamp = new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
     const prefix = plan.share === null ? `${plan.volume}-before-` : SHARE_BEFORE_PREFIX
-    this.#before = plan.isInPlace ? prefix + stamp : null
+    this.#previousDataName = plan.isInPlace ? prefix + stamp : null
   }
 
   /** Tells the user where the previous data and the restored data are at this point of the restore. */
   describe(): string {
     const { volume, node, share } = this.#plan
-    const before = share === null ? this.#before : `its folder ${this.#before ?? ''}`
+    const before = share === null ? this.#previousDataName : `its folder ${this.#previousDataName ?? ''}`
     if (this.#mayBeMixed) return this.#describeMixedShare()
     if (this.#phase === 'unchanged') return 'The current data was not changed'
     if (before === null) return `${volume} on ${node.hostname} holds the backup`
@@ -168,7 +168,7 @@ export class Restore {
   #describeMixedShare(): string {
     const { share, volume } = this.#plan
     const stoppedServices = this.#stoppedServices
-    const files = `${share?.address ?? volume} may hold a mix of earlier and restored files. Nothing was deleted. The remaining earlier files are in the folder ${this.#before ?? ''}. The remaining backup files are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
+    const files = `${share?.address ?? volume} may hold a mix of earlier and restored files. Nothing was deleted. The remaining earlier files are in the folder ${this.#previousDataName ?? ''}. The remaining backup files are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
     const repair = 'Check the share. If it is incomplete, restore in place again or move the files manually'
     if (stoppedServices.length === 0) return `${files}. ${repair}`
     const names = formatList(stoppedServices.map(({ name }) => name))
@@ -189,7 +189,7 @@ export class Restore {
   async checkShareEmpty(signal: AbortSignal): Promise<ScriptResult> {
     const host = await this.#tools.nodeHost(this.#plan.node.id, signal)
     const image = (await this.#findImage(await host.engine(signal), signal)) ?? FALLBACK_IMAGE
-    return checkShareEmpty(this.#job(host, { image }), signal)
+    return checkShareEmpty(this.#createScriptJob(host, { image }), signal)
   }
 
   loadStep(): Step {
@@ -261,7 +261,9 @@ export class Restore {
     this.#expected = expected
     if (staging !== null && folder !== null && !isUpload) {
       yield { detail: `Copying the database to ${volume}` }
-      this.#check(await runShareScript(this.#job(host, staging), 'upload', staging, signal))
+      this.#assertSucceeded(
+        await runShareScript(this.#createScriptJob(host, staging), 'upload', staging, signal),
+      )
     }
     const location =
       folder === null ? { volume: target.volume, folder: '' } : { volume, folder: `${folder}/volume` }
@@ -293,12 +295,17 @@ export class Restore {
     const needsStaging = isInPlace || share !== null
     const image = (await this.#findImage(engine, signal)) ?? (needsStaging ? FALLBACK_IMAGE : null)
     if (image !== null) {
-      const staging = newStaging({ target: volume, before: this.#before, isShare: share !== null, image })
+      const staging = newStaging({
+        target: volume,
+        before: this.#previousDataName,
+        isShare: share !== null,
+        image,
+      })
       this.#staging = staging
       await createStaging(host, staging, signal)
-      const job = this.#job(host, staging)
+      const job = this.#createScriptJob(host, staging)
       try {
-        this.#check(
+        this.#assertSucceeded(
           await (share === null
             ? runVolumeScript(job, 'probe', staging, signal)
             : runShareScript(job, 'prepare', staging, signal)),
@@ -345,7 +352,7 @@ export class Restore {
 
   async *#replace(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { node, volume, share, mounted } = this.#plan
-    const [staging, before] = [this.#staging, this.#before]
+    const [staging, before] = [this.#staging, this.#previousDataName]
     if (staging === null || before === null) throw new AppError('internal', 'The backup was not loaded.')
     yield { detail: `Waiting until nothing uses ${volume}` }
     for (const each of mounted)
@@ -369,10 +376,10 @@ export class Restore {
   /** Moves the staged data into the target volume. Cannot be canceled, because that would leave it half done. */
   async #swap(host: Host, staging: Staging): Promise<void> {
     const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
-    this.#check(
+    this.#assertSucceeded(
       await (staging.isShare
         ? this.#swapShare(host, staging, signal)
-        : runVolumeScript(this.#job(host, staging), 'swap', staging, signal)),
+        : runVolumeScript(this.#createScriptJob(host, staging), 'swap', staging, signal)),
     )
     const content = {
       volume: staging.target,
@@ -388,7 +395,7 @@ export class Restore {
     let result: ScriptResult | undefined
     try {
       const script = this.#plan.isInPlace ? 'swap' : 'fill'
-      result = await runShareScript(this.#job(host, staging), script, staging, signal)
+      result = await runShareScript(this.#createScriptJob(host, staging), script, staging, signal)
       // Exit status 1 means that the script rolled back its changes.
       if (result.status === 1) this.#phase = 'unchanged'
       return result
@@ -407,9 +414,11 @@ export class Restore {
   async #isShareIntact(host: Host, staging: Staging): Promise<boolean> {
     const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
     try {
-      const holders = await listVolumeContainers(await host.engine(signal), staging.staging, signal)
-      if (holders.some(({ running }) => running)) return false
-      return (await runShareScript(this.#job(host, staging), 'check', staging, signal)).status === 0
+      const containers = await listVolumeContainers(await host.engine(signal), staging.staging, signal)
+      if (containers.some(({ running }) => running)) return false
+      return (
+        (await runShareScript(this.#createScriptJob(host, staging), 'check', staging, signal)).status === 0
+      )
     } catch {
       return false
     }
@@ -441,11 +450,11 @@ export class Restore {
     }
   }
 
-  #job(host: Host, { image }: Pick<Staging, 'image'>): ScriptJob {
+  #createScriptJob(host: Host, { image }: Pick<Staging, 'image'>): ScriptJob {
     return { host, image, logins: this.#tools.logins, volume: this.#plan.volume }
   }
 
-  #check(result: ScriptResult): void {
+  #assertSucceeded(result: ScriptResult): void {
     if (result.status === 0) return
     const { backup, volume, share, isInPlace } = this.#plan
     const error = new AppError(
@@ -461,23 +470,23 @@ export class Restore {
 
 /** Throws `volume.inUse` if a container still uses the volume after `STOP_TIMEOUT_MS`. */
 async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal): Promise<void> {
-  const readHolders = async (): Promise<string[]> => {
+  const listBlockingContainers = async (): Promise<string[]> => {
     const engine = await host.engine(signal)
     const names: string[] = []
-    for (const holder of await listVolumeContainers(engine, volume, signal)) {
+    for (const container of await listVolumeContainers(engine, volume, signal)) {
       // `running` is also true for containers that were created but not started. Ignore those, with two
       // exceptions: a task container may be about to start, and a backup reads the volume through a
       // container that is never started.
       if (
-        holder.running &&
-        (holder.task || isScratch(holder) || (await hasStarted(engine, holder.id, signal)))
+        container.running &&
+        (container.task || isScratch(container) || (await hasStarted(engine, container.id, signal)))
       )
-        names.push(isScratch(holder) ? 'A running backup' : holder.name)
+        names.push(isScratch(container) ? 'A running backup' : container.name)
     }
     return names
   }
   await waitUntil({
-    read: readHolders,
+    read: listBlockingContainers,
     isDone: (names) => names.length === 0,
     intervalMs: 500,
     timeoutMs: STOP_TIMEOUT_MS,

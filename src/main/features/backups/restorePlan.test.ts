@@ -29,7 +29,7 @@ describe('preparePostgresDump', () => {
     const text = Buffer.from(dump(name, role))
     // Chunk boundaries must not matter.
     const chunks = async function* () {
-      for (let at = 0; at < text.length; at += 7) yield text.subarray(at, at + 7)
+      for (let offset = 0; offset < text.length; offset += 7) yield text.subarray(offset, offset + 7)
     }
     const { superuser, data } = await preparePostgresDump(chunks())
     expect(superuser).toBe(name)

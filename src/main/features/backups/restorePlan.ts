@@ -9,13 +9,13 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { SpecChange } from '../../core/actions/tools.ts'
+import type { SpecChange } from '../../core/actions/actionTools.ts'
 import {
   movedSpec,
   resolveNodes,
@@ -93,7 +93,8 @@ export async function planRestore(
   const backup = await tools.copies.find({ destination, path }, signal)
   const context = { ...actionContext, state, mounts: await readServiceMounts(engine, signal) }
   const service = [...state.services.values()].find(({ name }) => name === backup.service)
-  const server = backup.kind === 'volume' ? null : await serverOf(backup, backup.kind, service, actionContext)
+  const server =
+    backup.kind === 'volume' ? null : await resolveServerConfig(backup, backup.kind, service, actionContext)
   const database = service?.database?.kind === backup.kind ? service.database : null
   const from =
     backup.kind === 'volume'
@@ -240,9 +241,9 @@ async function planShare(
     ['same', 'within'].includes(compareLocations(share.volume, other))
   let volumes: readonly Volume[] = []
   let unreachable: readonly string[] = []
-  for await (const reading of readVolumes(context, false, context.signal)) {
-    volumes = reading.volumes
-    unreachable = reading.nodes.flatMap(({ nodeId, error }) => (error === null ? [] : nodeId))
+  for await (const snapshot of readVolumes(context, false, context.signal)) {
+    volumes = snapshot.volumes
+    unreachable = snapshot.nodes.flatMap(({ nodeId, error }) => (error === null ? [] : nodeId))
   }
   const instances = volumes.flatMap((volume) =>
     volume.on.filter(isOnShare).map((on) => ({ ...on, volume: volume.name })),
@@ -280,10 +281,10 @@ export async function hasStarted(
   id: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const about = 'a container'
+  const subject = 'a container'
   try {
-    const raw = await requestJson(engine, { path: `/containers/${id}/json`, about }, signal)
-    return parseRecord(containerState, raw, about).State.Status !== 'created'
+    const raw = await requestJson(engine, { path: `/containers/${id}/json`, about: subject }, signal)
+    return parseRecord(containerState, raw, subject).State.Status !== 'created'
   } catch (error) {
     if (error instanceof AppError && error.code === 'engine.notFound') return false
     throw error
@@ -371,7 +372,7 @@ const container = z.object({
  * Configures the temporary database server from the service's settings. If the service no longer exists,
  * uses the image that is recorded in the backup.
  */
-export async function serverOf(
+export async function resolveServerConfig(
   backup: StoredBackup,
   kind: DatabaseKind,
   service: Service | undefined,
@@ -389,8 +390,8 @@ export async function serverOf(
 }
 
 export function serverFromSpec(kind: DatabaseKind, spec: RawSpec): Omit<NewServer, 'volume'> {
-  const about = `service ${spec.Name}`
-  const { Env, Command, Args, User } = parseRecord(container, spec.TaskTemplate.ContainerSpec ?? {}, about)
+  const subject = `service ${spec.Name}`
+  const { Env, Command, Args, User } = parseRecord(container, spec.TaskTemplate.ContainerSpec ?? {}, subject)
   return {
     kind,
     image: imageOf(spec),
@@ -401,7 +402,7 @@ export function serverFromSpec(kind: DatabaseKind, spec: RawSpec): Omit<NewServe
 }
 
 /** The spec changes for a service that moves to the new volume. */
-export const moveOf = (
+export const toVolumeMove = (
   { node, from, volume }: RestorePlan,
   { constraints }: Service,
   state: Pick<ClusterState, 'nodes'>,
@@ -418,7 +419,7 @@ const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().
  * Returns the spec changes for the services that the restore moves. The restored mount is omitted, so that
  * only their other volumes are checked for data loss.
  */
-export async function otherVolumeChanges(
+export async function getOtherVolumeChanges(
   plan: RestorePlan,
   state: ClusterState,
   { engine, signal }: ActionContext,
@@ -436,7 +437,13 @@ export async function otherVolumeChanges(
         ...Spec,
         TaskTemplate: { ...Spec.TaskTemplate, ContainerSpec: { ...ContainerSpec, Mounts } },
       }
-      return { id, name, before, after: movedSpec(before, moveOf(plan, service, state)), restarts: true }
+      return {
+        id,
+        name,
+        before,
+        after: movedSpec(before, toVolumeMove(plan, service, state)),
+        restarts: true,
+      }
     }),
   )
 }
@@ -453,7 +460,7 @@ export function pinConstraints(
   const all = [...nodes.values()]
   const node = all.filter((each) => each.id === id)
   const satisfiedConstraints = constraints.filter((each) =>
-    node.every((one) => meetsConstraints(one, [each])),
+    node.every((candidate) => meetsConstraints(candidate, [each])),
   )
   if (all.every((each) => each.id === id || !meetsConstraints(each, satisfiedConstraints)))
     return satisfiedConstraints

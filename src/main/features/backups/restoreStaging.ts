@@ -36,7 +36,7 @@ const stagingRecord = z.object({
 export type Staging = z.infer<typeof stagingRecord>
 
 /** Staging volumes of the restores that this process is running. */
-const active = new Set<string>()
+const activeStagingVolumes = new Set<string>()
 
 export const newStaging = (restore: Omit<Staging, 'staging' | 'createdAt'>): Staging => ({
   ...restore,
@@ -45,14 +45,14 @@ export const newStaging = (restore: Omit<Staging, 'staging' | 'createdAt'>): Sta
 })
 
 export async function createStaging(host: Host, staging: Staging, signal: AbortSignal): Promise<void> {
-  active.add(staging.staging)
+  activeStagingVolumes.add(staging.staging)
   const labels = { ...scratchLabels(), [stagingLabel]: JSON.stringify(staging) }
   const volume = { name: staging.staging, driver: 'local', options: {}, labels }
   await createVolume(await host.engine(signal), volume, signal)
 }
 
 /** Marks the staging volume as unused, so that the next restore on the node can remove it. */
-export const releaseStaging = ({ staging }: Staging): void => void active.delete(staging)
+export const releaseStaging = ({ staging }: Staging): void => void activeStagingVolumes.delete(staging)
 
 /**
  * Removes the staged backup. The volume that was created for the previous data is removed only if it is empty.
@@ -70,19 +70,19 @@ export async function removeStaging(
   const engine = await host.engine(signal)
   if ((await inspectVolume(engine, staging.staging, signal)) === null) return { isUntouched }
   const job = { host, image, logins, volume: target }
-  const failure = (result: ScriptResult): AppError =>
+  const toError = (result: ScriptResult): AppError =>
     result.status === EXIT_SWAP_INCOMPLETE
       ? mixedShareError(staging)
       : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
   // Check that the volume still exists, because mounting a missing volume would create it.
   if (isShare && (await inspectVolume(engine, target, signal)) !== null) {
     const result = await runShareScript(job, 'clean', staging, signal)
-    if (result.status !== 0) throw failure(result)
+    if (result.status !== 0) throw toError(result)
   } else if (!isShare && needsRepair) {
     const result = await runVolumeScript(job, 'repair', staging, signal)
     isUntouched = result.status === EXIT_SWAP_NOT_STARTED
     if (isUntouched && before !== null) await removeVolume(engine, before, false, signal)
-    else if (result.status !== 0) throw failure(result)
+    else if (result.status !== 0) throw toError(result)
   }
   await removeVolume(engine, staging.staging, false, signal)
   return { isUntouched }
@@ -107,16 +107,16 @@ export async function removeAbandonedStaging(
   signal: AbortSignal,
 ): Promise<void> {
   const engine = await host.engine(signal)
-  const about = 'the staging volumes of restores'
+  const subject = 'the staging volumes of restores'
   const query = { filters: { label: [stagingLabel] } }
-  const raw = await requestJson(engine, { path: '/volumes', query, about }, signal)
+  const raw = await requestJson(engine, { path: '/volumes', query, about: subject }, signal)
   const errors: unknown[] = []
-  for (const { Name, Labels } of parseRecord(volumeList, raw, about).Volumes) {
+  for (const { Name, Labels } of parseRecord(volumeList, raw, subject).Volumes) {
     const staging = parseStaging(Labels[stagingLabel] ?? '')
     // Check that the label names this volume, because a backup and restore can copy labels to another volume.
-    if (staging?.staging !== Name || active.has(Name)) continue
-    const isOwn = Labels[scratchLabel] === scratchLabels()[scratchLabel]
-    if (!isOwn && !isAbandoned(Labels, staging.createdAt)) continue
+    if (staging?.staging !== Name || activeStagingVolumes.has(Name)) continue
+    const isFromThisProcess = Labels[scratchLabel] === scratchLabels()[scratchLabel]
+    if (!isFromThisProcess && !isAbandoned(Labels, staging.createdAt)) continue
     try {
       if ((await listVolumeContainers(engine, Name, signal)).length > 0) continue
       await removeStaging(host, staging, { logins, needsRepair: true }, signal)

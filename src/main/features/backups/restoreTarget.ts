@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { BackupManifest } from '../../../shared/model/backup.ts'
 import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import {
   getVolumeLocation,
   type VolumeInstance,

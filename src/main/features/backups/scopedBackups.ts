@@ -24,13 +24,13 @@ export function createScopedBackups(
   { access, ruleId }: Caller,
 ): ScopedBackups {
   const isRestricted = (access?.clusters ?? null) !== null
-  const onlyOwn = (backups: readonly StoredBackup[]): StoredBackup[] => {
+  const filterBySwarm = (backups: readonly StoredBackup[]): StoredBackup[] => {
     const current = swarm()
     return backups.filter((backup) => belongsTo(backup, current))
   }
   const isOwn: ScopedBackups['isOwn'] = (backup) => belongsTo(backup, swarm())
   const listOwn: ScopedBackups['listOwn'] = async (destination, signal) =>
-    onlyOwn(await store.list(destination, signal))
+    filterBySwarm(await store.list(destination, signal))
   const find: ScopedBackups['find'] = async (backup, signal) => {
     const found = await store.find(backup, signal)
     if (!isRestricted || isOwn(found)) return found
@@ -42,11 +42,11 @@ export function createScopedBackups(
   const checkAccess = async (backup: BackupRef, signal: AbortSignal): Promise<void> => {
     if (isRestricted) await find(backup, signal)
   }
-  const sameData = (backups: readonly StoredBackup[], backup: StoredBackup): StoredBackup[] =>
-    onlyOwn(backups).filter(
+  const selectSeries = (backups: readonly StoredBackup[], backup: StoredBackup): StoredBackup[] =>
+    filterBySwarm(backups).filter(
       (each) => each.destination === backup.destination && dataIdOfBackup(each) === dataIdOfBackup(backup),
     )
-  const effectiveKeep = (keep: RetentionPolicy | undefined): RetentionPolicy | undefined =>
+  const getEffectiveRetention = (keep: RetentionPolicy | undefined): RetentionPolicy | undefined =>
     keep ?? (ruleId === undefined ? undefined : retentionPolicy.parse({}))
 
   return {
@@ -55,7 +55,7 @@ export function createScopedBackups(
     listOwn,
     list: (destination, signal) =>
       isRestricted ? listOwn(destination, signal) : store.list(destination, signal),
-    seriesOf: (backup) => sameData(store.listCached(), backup),
+    seriesOf: (backup) => selectSeries(store.listCached(), backup),
     add: async (destination, backup, data, signal) => {
       const { swarmId, name } = swarm()
       if (swarmId === undefined)
@@ -72,7 +72,7 @@ export function createScopedBackups(
       await store.remove(backups, signal)
     },
     wouldDelete: async (destination, dataIds, requested, signal) => {
-      const keep = effectiveKeep(requested)
+      const keep = getEffectiveRetention(requested)
       if (keep === undefined) return []
       const byData = Map.groupBy(await listOwn(destination, signal), dataIdOfBackup)
       return [...new Set(dataIds)].flatMap((dataId) => {
@@ -86,12 +86,12 @@ export function createScopedBackups(
       })
     },
     prune: async (added, requested, signal) => {
-      const keep = effectiveKeep(requested)
+      const keep = getEffectiveRetention(requested)
       if (keep === undefined) return []
       // Backups of the same data can be in several folders. This happens after renaming the connection or the
       // volume of a network share.
-      const folders = [added, ...sameData(store.listCached(), added)].map(({ path }) => folderOf(path))
-      const series = sameData(await store.listFolders(added.destination, folders, signal), added)
+      const folders = [added, ...selectSeries(store.listCached(), added)].map(({ path }) => folderOf(path))
+      const series = selectSeries(await store.listFolders(added.destination, folders, signal), added)
       // Never delete the backup that was just added, even if a concurrent run created a newer one.
       const expired = findExpiredBackups(series, ruleId, keep, now()).filter(
         ({ path }) => path !== added.path,

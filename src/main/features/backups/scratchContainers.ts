@@ -24,20 +24,20 @@ export const scratchLabels = (paused: readonly string[] = []): Record<string, st
   ...(paused.length === 0 ? {} : { [pausedLabel]: paused.join(' ') }),
 })
 
-const namePrefix = 'swarmdeck-backup-'
+const NAME_PREFIX = 'swarmdeck-backup-'
 /** Generates a name for a temporary container. `isScratch` recognizes these containers by the name's prefix. */
-export const scratchName = (): string => namePrefix + randomBytes(6).toString('hex')
+export const createScratchName = (): string => NAME_PREFIX + randomBytes(6).toString('hex')
 export const isScratch = ({ name }: { readonly name: string }): boolean =>
-  name.startsWith(namePrefix) || name.startsWith(MOVE_HELPER_PREFIX)
+  name.startsWith(NAME_PREFIX) || name.startsWith(MOVE_HELPER_PREFIX)
 
 const containerRecord = z.object({ Id: z.string(), Created: numberOrZero, State: text, Labels: labelMap })
 
 /** Whether the process that created a container or volume with these labels is gone. */
 export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt: string): boolean {
-  const [host = '', ...program] = (labels[scratchLabel] ?? '').split(' ')
+  const [host = '', ...instanceIdParts] = (labels[scratchLabel] ?? '').split(' ')
   // The PID of a process on another machine cannot be checked, so rely on the age of the container or volume.
   const isAlive = host === hostname() ? undefined : () => true
-  return hasInstanceExited({ program: program.join(' '), at: createdAt }, currentProcess, isAlive)
+  return hasInstanceExited({ program: instanceIdParts.join(' '), at: createdAt }, currentProcess, isAlive)
 }
 
 /**
@@ -45,14 +45,14 @@ export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt:
  * containers that they left paused.
  */
 export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promise<void> {
-  const about = 'leftover backup containers'
+  const subject = 'leftover backup containers'
   const query = { all: true, filters: { label: [scratchLabel] } }
-  const found = parseList(
-    await requestJson(engine, { path: '/containers/json', query, about }, signal),
-    about,
+  const containers = parseList(
+    await requestJson(engine, { path: '/containers/json', query, about: subject }, signal),
+    subject,
   )
-  for (const { Id, Created, State, Labels } of found.map((each) =>
-    parseRecord(containerRecord, each, about),
+  for (const { Id, Created, State, Labels } of containers.map((each) =>
+    parseRecord(containerRecord, each, subject),
   )) {
     if (!isAbandoned(Labels, new Date(Created * 1000).toISOString())) continue
     if (State === 'running' && uninterruptibleLabel in Labels) continue

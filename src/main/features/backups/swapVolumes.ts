@@ -60,7 +60,7 @@ export interface ScriptResult {
   readonly output: string
 }
 
-const SYSTEM_REASONS = new RegExp(
+const OS_ERROR_PATTERN = new RegExp(
   [
     'no space left on device',
     '(?:dis[ck] )?quota exceeded',
@@ -85,7 +85,7 @@ const SYSTEM_REASONS = new RegExp(
 
 /** Extracts only OS error messages, such as `Permission denied`, because the full output contains user file names. */
 export function describeFileFailure({ status, output }: ScriptResult): string {
-  return [...new Set(output.match(SYSTEM_REASONS))].join('; ') || `status ${status}`
+  return [...new Set(output.match(OS_ERROR_PATTERN))].join('; ') || `status ${status}`
 }
 
 /**
@@ -140,10 +140,10 @@ export async function runVolumeScript(
   { staging, target, before }: SwapNames,
   signal: AbortSignal,
 ): Promise<ScriptResult> {
-  const about = `volume ${staging}`
+  const subject = `volume ${staging}`
   const path = `/volumes/${encodeURIComponent(staging)}`
-  const raw = await requestJson(await job.host.engine(signal), { path, about }, signal)
-  const { Mountpoint } = parseRecord(volumeRecord, raw, about)
+  const raw = await requestJson(await job.host.engine(signal), { path, about: subject }, signal)
+  const { Mountpoint } = parseRecord(volumeRecord, raw, subject)
   if (!Mountpoint.endsWith(`/${staging}/_data`)) throw notSwappableError(target)
   const mount = { Type: 'bind', Source: dirname(dirname(Mountpoint)), Target: '/volumes' }
   return runScript(job, [volumeScripts[script], mount.Target, staging, target, before ?? ''], [mount], signal)

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Step } from '../../core/actions/steps.ts'
 import { formatUtcTime } from '../cluster/index.ts'
@@ -13,7 +13,7 @@ import type { StoredBackup } from './backupTypes.ts'
 import { loadBackup, type LoadSource } from './loadBackup.ts'
 import { isEmptySummary } from './manifests.ts'
 import { checkDiskSpace } from './diskSpace.ts'
-import { serverOf } from './restorePlan.ts'
+import { resolveServerConfig } from './restorePlan.ts'
 import type { BackupTools } from './backupTools.ts'
 
 type TestAction = ActionOf<'backup.test'>
@@ -34,7 +34,9 @@ export async function planTest(
       : await tools.copies.find({ destination, path }, signal)
   const service = [...state.services.values()].find((each) => each.name === backup.service)
   const server =
-    backup.kind === 'volume' ? null : await serverOf(backup, backup.kind, service, { engine, signal })
+    backup.kind === 'volume'
+      ? null
+      : await resolveServerConfig(backup, backup.kind, service, { engine, signal })
   const ready = [...state.nodes.values()]
     .filter((each) => each.state === 'ready')
     .toSorted((a, b) => Number(b.hostname === backup.node) - Number(a.hostname === backup.node))

@@ -5,8 +5,8 @@ import { findContainingMount } from '../../../shared/databases/databaseStorage.t
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { isTransientError } from '../../core/actions/follow.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { isTransientError } from '../../core/actions/pollProgress.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import { retryRequest, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
@@ -170,18 +170,18 @@ async function* verifyService(
     ))?.value
     if (tasks === undefined) return null
     const running = tasks.filter(({ state }) => state === 'running')
-    const isSettled = running.length > 0 && running.length === tasks.length
+    const areAllRunning = running.length > 0 && running.length === tasks.length
     // Check one container per node, because a service's containers on the same node have the same mounts.
     const containers = new Map(running.map((task) => [task.nodeId ?? '', task.containerId ?? '']))
-    if (share === null && isSettled && !containers.has(node.id))
+    if (share === null && areAllRunning && !containers.has(node.id))
       throw dataNotUsedError(service, `it runs on ${hostnameOf(running[0]?.nodeId ?? '')}`, plan)
-    const verified: string[] = []
+    const verifiedHostnames: string[] = []
     for (const [nodeId, container] of containers) {
-      if (share === null ? nodeId !== node.id : !isSettled && attempt.elapsedMs() < timeoutMs) continue
+      if (share === null ? nodeId !== node.id : !areAllRunning && attempt.elapsedMs() < timeoutMs) continue
       try {
         const engine = await (await tools.nodeHost(nodeId, signal)).engine(signal)
         await verifyContainer(engine, { service, container, hostname: hostnameOf(nodeId) }, plan, signal)
-        verified.push(hostnameOf(nodeId))
+        verifiedHostnames.push(hostnameOf(nodeId))
       } catch (error) {
         if (signal.aborted) return null
         if (!(error instanceof AppError) || error.code === 'operation.failed') throw error
@@ -190,8 +190,8 @@ async function* verifyService(
         reason = `its container on ${hostnameOf(nodeId)} could not be inspected`
       }
     }
-    if (verified.length > 0)
-      return `${service.name} uses the restored data on ${verified.toSorted().join(', ')}`
+    if (verifiedHostnames.length > 0)
+      return `${service.name} uses the restored data on ${verifiedHostnames.toSorted().join(', ')}`
     if (attempt.elapsedMs() > timeoutMs) throw dataNotUsedError(service, reason, plan)
   }
   return null

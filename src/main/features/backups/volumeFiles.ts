@@ -15,7 +15,7 @@ import { pause } from '../../../shared/util/pause.ts'
 import { inspectVolume } from '../storage/index.ts'
 import { compressOnNode, type NodeCompressor } from './nodeCompression.ts'
 import { compressStream, gunzipStream, batchChunks, inspectZstdStream } from './compression.ts'
-import { pauseContainer, unpauseContainer, scratchLabels, scratchName } from './scratchContainers.ts'
+import { pauseContainer, unpauseContainer, scratchLabels, createScratchName } from './scratchContainers.ts'
 import { describeFileFailure } from './swapVolumes.ts'
 
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
@@ -83,14 +83,14 @@ export async function* readArchive(
 ): AsyncGenerator<Uint8Array> {
   let bytes = 0
   let tail = Buffer.alloc(0)
-  const onPlain = (chunk: Uint8Array): void => {
+  const onUncompressedChunk = (chunk: Uint8Array): void => {
     bytes += chunk.length
     tail = Buffer.concat([tail, chunk.subarray(-TAR_END_BYTES)]).subarray(-TAR_END_BYTES)
     onBytes(chunk.length)
   }
-  async function* observed(plain: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  async function* trackChunks(plain: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const chunk of plain) {
-      onPlain(chunk)
+      onUncompressedChunk(chunk)
       yield chunk
     }
   }
@@ -99,11 +99,11 @@ export async function* readArchive(
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
     // The fallback below is possible only if nothing has been yielded. If the Docker CLI fails immediately,
     // the compressor still writes a few bytes. Batching holds those bytes back until the error is thrown.
-    const packed = batchChunks(compressOnNode(compressor, command, signal))
+    const compressed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'
-        ? inspectZstdStream(packed, onPlain, signal)
-        : compressStream(observed(gunzipStream(packed, signal)), signal)) {
+        ? inspectZstdStream(compressed, onUncompressedChunk, signal)
+        : compressStream(trackChunks(gunzipStream(compressed, signal)), signal)) {
         hasOutput = true
         yield chunk
       }
@@ -113,7 +113,7 @@ export async function* readArchive(
     }
   }
   if (!hasOutput)
-    yield* compressStream(observed(batchChunks(requestArchive(engine, helperId, volume, signal))), signal)
+    yield* compressStream(trackChunks(batchChunks(requestArchive(engine, helperId, volume, signal))), signal)
   // Check for the tar end marker, because Docker truncates the archive without reporting an error.
   if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < TAR_END_BYTES || tail.some((byte) => byte !== 0))
     throw new AppError('engine.conflict', `Files in ${volume} changed while they were read.`, {
@@ -127,17 +127,17 @@ async function* requestArchive(
   volume: string,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const about = `the files of ${volume}`
+  const subject = `the files of ${volume}`
   const query = { path: `/${ARCHIVE_ROOT}` }
   const archive = await requestStream(
     engine,
-    { path: `/containers/${helperId}/archive`, query, about },
+    { path: `/containers/${helperId}/archive`, query, about: subject },
     signal,
   )
   try {
     for await (const chunk of archive) if (Buffer.isBuffer(chunk)) yield chunk
   } catch (error) {
-    throw toAppError(error, about)
+    throw toAppError(error, subject)
   }
 }
 
@@ -252,7 +252,7 @@ export async function createHelperContainer(
   return createContainer(
     engine,
     body,
-    { about: `volume ${volume ?? ''}`, logins, name: scratchName() },
+    { about: `volume ${volume ?? ''}`, logins, name: createScratchName() },
     signal,
   )
 }
@@ -261,8 +261,11 @@ const imageRecord = z.object({ Id: z.string(), RepoTags: list(z.string()), Size:
 
 /** Returns the node's smallest image, or BusyBox if the node has no images. */
 async function pickHelperImage(engine: Engine, signal: AbortSignal): Promise<string> {
-  const about = 'the images'
-  const images = parseList(await requestJson(engine, { path: '/images/json', about }, signal), about)
+  const subject = 'the images'
+  const images = parseList(
+    await requestJson(engine, { path: '/images/json', about: subject }, signal),
+    subject,
+  )
   const smallest = images
     .map((raw) => parseRecord(imageRecord, raw, 'an image'))
     .sort((a, b) => a.Size - b.Size)[0]

@@ -11,7 +11,7 @@ export const REDIRECT_TTL_SECONDS = 900
 export const iptablesBinary = (address: string): string =>
   hostOf(address).includes(':') ? 'ip6tables' : 'iptables'
 
-const rule = ({ told, now }: Addresses): string =>
+const formatRule = ({ told, now }: Addresses): string =>
   [
     'OUTPUT -p tcp',
     `-d ${hostOf(told)} --dport ${portOf(told)}`,
@@ -21,7 +21,7 @@ const rule = ({ told, now }: Addresses): string =>
 
 /** Formats the iptables command for display. It is not executed. */
 export const redirectCommand = (verb: 'open' | 'close', addresses: Addresses): string =>
-  `${iptablesBinary(addresses.told)} -t nat ${verb === 'open' ? '-I' : '-D'} ${rule(addresses)}`
+  `${iptablesBinary(addresses.told)} -t nat ${verb === 'open' ? '-I' : '-D'} ${formatRule(addresses)}`
 
 /**
  * Returns a script that adds the redirect unless it already exists. The addresses are not escaped, so the
@@ -29,15 +29,15 @@ export const redirectCommand = (verb: 'open' | 'close', addresses: Addresses): s
  */
 export function addRedirectScript(addresses: Addresses): string {
   const tool = `${iptablesBinary(addresses.told)} -w -t nat`
-  const ruleSpec = rule(addresses)
+  const ruleSpec = formatRule(addresses)
   return [
     `${tool} -C ${ruleSpec} 2>/dev/null || ${tool} -I ${ruleSpec} || exit 1`,
-    `setsid sh -c 'sleep ${REDIRECT_TTL_SECONDS}; ${deleteRules(addresses)}' </dev/null >/dev/null 2>&1 &`,
+    `setsid sh -c 'sleep ${REDIRECT_TTL_SECONDS}; ${deleteRulesScript(addresses)}' </dev/null >/dev/null 2>&1 &`,
   ].join('\n')
 }
 
 /** Succeeds even if the rule does not exist. */
-export const removeRedirectScript = (addresses: Addresses): string => `${deleteRules(addresses)}; true`
+export const removeRedirectScript = (addresses: Addresses): string => `${deleteRulesScript(addresses)}; true`
 
-const deleteRules = (addresses: Addresses): string =>
-  `while ${iptablesBinary(addresses.told)} -w -t nat -D ${rule(addresses)} 2>/dev/null; do :; done`
+const deleteRulesScript = (addresses: Addresses): string =>
+  `while ${iptablesBinary(addresses.told)} -w -t nat -D ${formatRule(addresses)} 2>/dev/null; do :; done`

@@ -8,8 +8,8 @@ import { listNodes } from '../../core/state/read/nodes.ts'
 import { readUnlockKey } from './unlockKey.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { isAvailableManager } from '../nodes/index.ts'
-import { formatList } from '../../core/actions/consequence.ts'
-import { changeSwarm, isAutolocked, readSwarm, unchanged } from './rawSwarm.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import { changeSwarm, isAutolocked, readSwarm, keepSpec } from './rawSwarm.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
 export type AutolockAction = ActionOf<'swarm.autolock'>
@@ -35,7 +35,7 @@ export async function setAutolock(
     ? action.keepKey || replacesSavedKey
       ? await saveKey(engine, unlockKeys, before.ID, signal)
       : null
-    : await releaseKey(engine, unlockKeys, before.ID, signal)
+    : await deleteKeyIfUnused(engine, unlockKeys, before.ID, signal)
   const state = action.on ? 'on' : 'off'
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
@@ -62,7 +62,7 @@ export async function rotateUnlockKey(
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   if (!isAutolocked(await readSwarm(engine, signal))) throw autolockOffError()
-  const before = await changeSwarm(engine, unchanged, { rotateManagerUnlockKey: 'true' }, signal)
+  const before = await changeSwarm(engine, keepSpec, { rotateManagerUnlockKey: 'true' }, signal)
   const saveMessage =
     unlockKeys.current(before.ID) === null ? null : await saveKey(engine, unlockKeys, before.ID, signal)
   return {
@@ -97,7 +97,7 @@ async function findReasonToKeepKey(engine: Engine, signal: AbortSignal): Promise
   }
 }
 
-async function releaseKey(
+async function deleteKeyIfUnused(
   engine: Engine,
   unlockKeys: ClusterTools['unlockKeys'],
   swarmId: string,

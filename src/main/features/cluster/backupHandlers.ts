@@ -21,9 +21,24 @@ export function backupHandlers(
   deps: BackupHandlerDeps,
 ): Pick<Handlers['swarm'], 'backups' | 'readBackup' | 'removeBackup'> {
   const { backups, backupKeys, clusters, unlockKeys } = deps
-  const record = ({ user: who, via }: Caller, what: string, backup: Backup, text: string): void => {
+  const recordAudit = (
+    { user: who, via }: Caller,
+    auditAction: string,
+    backup: Backup,
+    text: string,
+  ): void => {
     const { connectionName, node: target, path: detail } = backup
-    const entry = { who, via, what, text, target, connectionName, connectionId: null, command: null, detail }
+    const entry = {
+      who,
+      via,
+      what: auditAction,
+      text,
+      target,
+      connectionName,
+      connectionId: null,
+      command: null,
+      detail,
+    }
     deps.audit.add({ ...entry, outcome: 'done' })
   }
   return {
@@ -38,7 +53,7 @@ export function backupHandlers(
     },
     readBackup: async function* ({ id }, { signal, caller }) {
       const backup = await backups.get(id)
-      record(caller, 'backup.read', backup, 'downloaded the Raft state backup')
+      recordAudit(caller, 'backup.read', backup, 'downloaded the Raft state backup')
       for await (const bytes of backups.read(id, signal)) {
         for (let offset = 0; offset < bytes.length; offset += CHUNK_BYTES) {
           yield Buffer.from(bytes.subarray(offset, offset + CHUNK_BYTES)).toString('base64')
@@ -49,7 +64,7 @@ export function backupHandlers(
       const backup = await backups.get(id).catch(() => null)
       await backups.remove(id)
       backupKeys.forget(id)
-      if (backup !== null) record(caller, 'backup.remove', backup, 'deleted the Raft state backup')
+      if (backup !== null) recordAudit(caller, 'backup.remove', backup, 'deleted the Raft state backup')
     },
   }
 }

@@ -4,14 +4,14 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { StepsSummary, StepProgress, Outcome, Step } from '../../core/actions/steps.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
 import { isAvailableManager } from '../nodes/index.ts'
-import { assertCanBackUp, quorumWithout, type RemainingQuorum } from './backupGuard.ts'
+import { assertCanBackUp, quorumWithout, type RemainingQuorum } from './backupQuorumCheck.ts'
 import {
   isActiveManager,
   createRejoinCheck,
@@ -21,10 +21,10 @@ import {
 } from './restartChecks.ts'
 import { createOverlayRepair } from './overlayRepair.ts'
 import { RECONNECT_TIMEOUT_MS, OfflineJob } from './raftState/offlineJob.ts'
-import type { EngineService } from './raftState/engineService.ts'
-import { assertFreeSpace, requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
+import type { EngineService } from './raftState/dockerServiceCommands.ts'
+import { assertFreeSpace, requireDockerService, type RaftNodeInfo } from './raftState/inspectNode.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { downloadArchive, reportProgress } from './raftState/transfer.ts'
+import { downloadArchive, reportProgress } from './raftState/archiveTransfer.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
 export interface BackupContext {
@@ -54,7 +54,7 @@ export function backupSteps(
   const shell = async (signal: AbortSignal): Promise<Shell> => (await host(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
   const job = new OfflineJob(name, shell)
-  let nodeInfo: (RaftMachine & { readonly service: EngineService }) | null = null
+  let nodeInfo: (RaftNodeInfo & { readonly service: EngineService }) | null = null
   let wasStopped = false
   let hasRejoined = false
   let copiedAt = ''
@@ -138,7 +138,7 @@ export function backupSteps(
       const archive = packed.status
       const workDir = await job.getWorkDir(nodeInfo.rootDir, signal)
       const counter = { done: 0, waiting: '' }
-      const facts = {
+      const metadata = {
         swarmId: context.swarmId,
         connectionName: connection.name,
         node: name,
@@ -152,7 +152,7 @@ export function backupSteps(
         signal,
         limitMs: RECONNECT_TIMEOUT_MS,
       })
-      const pendingSave = backups.add(facts, bytes, signal)
+      const pendingSave = backups.add(metadata, bytes, signal)
       saved = yield* reportProgress(
         pendingSave,
         { counter, total: archive.bytes, verb: 'Downloaded' },
@@ -231,11 +231,11 @@ export function backupSteps(
 
   /** Waits until the job on the node reaches a phase. If the job fails, it restarts Docker without our help. */
   async function* waitForPhase(
-    until: 'changing' | 'starting',
+    phase: 'changing' | 'starting',
     detail: string,
     signal: AbortSignal,
   ): AsyncGenerator<StepProgress, Outcome> {
-    const reached = yield* job.waitForPhase(until, signal)
+    const reached = yield* job.waitForPhase(phase, signal)
     if (reached.kind === 'reached') return { state: 'done', detail }
     if (reached.error !== null) throw reached.error
     return { state: 'stopped' }

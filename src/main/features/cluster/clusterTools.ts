@@ -1,4 +1,4 @@
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Backups } from './backups/raftBackupStore.ts'
 import type { BackupKeys, UnlockKeys } from './backups/unlockKeyStore.ts'

@@ -1,7 +1,7 @@
 // Previews the effects of forcing a new cluster.
 import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
 import { addressesOf } from './forceNewSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivingManager.ts'

@@ -5,11 +5,11 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import { OfflineJob } from './raftState/offlineJob.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
+import { requireDockerService, type RaftNodeInfo } from './raftState/inspectNode.ts'
 import { adaptAddresses, hostOf } from '../../core/state/savedAddresses.ts'
 import { decryptNodeKey } from './raftState/decryptNodeKey.ts'
 import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { StepsSummary, Step } from '../../core/actions/steps.ts'
 import { stopOnAbort, waitForMembership } from './restartChecks.ts'
 import { onlyManagerTitle, outsideSwarmDetail } from './journaledStepText.ts'
@@ -60,8 +60,8 @@ export function forceNewSteps(
       const { rootDir, service } = getJobTarget(machine, name)
       if (key !== null) {
         const workDir = await job.getWorkDir(rootDir, signal)
-        const locked = await workDir.run(`cat ${quotedKeyPath(rootDir)}`, signal)
-        await workDir.write('new.key', decryptNodeKey(locked, key), signal)
+        const encryptedKey = await workDir.run(`cat ${quotedKeyPath(rootDir)}`, signal)
+        await workDir.write('new.key', decryptNodeKey(encryptedKey, key), signal)
       }
       yield* job.start({ rootDir, service, ...changes.ready({ locked: key !== null, outside }) }, signal)
       const reached = yield* job.waitForPhase('trying', signal)
@@ -70,7 +70,7 @@ export function forceNewSteps(
         return { state: 'stopped' }
       }
       isPrepared = true
-      const engine = (each: AbortSignal) => tools.engine(each)
+      const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
       const isUp = ({ manager, state }: SwarmMembership): boolean =>
         outside ? state === 'inactive' : manager && state !== 'locked'
       yield* waitForMembership(isUp, { engine, name, key: '', signal, timeoutMs: START_TIMEOUT_MS })
@@ -85,7 +85,7 @@ export function forceNewSteps(
   const force: Step = {
     title: onlyManagerTitle(name),
     async *run(tools, signal) {
-      const engine = (each: AbortSignal) => tools.engine(each)
+      const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
       if (isPrepared) {
         // Disable the job's automatic rollback before forcing the cluster. Swarm encrypts the node key again
         // when the node becomes the leader, and a later rollback would overwrite that key with the old file.
@@ -104,7 +104,7 @@ export function forceNewSteps(
   const list: Step = {
     title: 'Wait for the node and service lists',
     async *run(tools, signal) {
-      const engine = (each: AbortSignal) => tools.engine(each)
+      const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
       const { others, services, known: raftAddress } = yield* waitForLeadership({ name, engine }, signal)
       const { advertise } = addresses
       const known = standing.nodeAddress === '' || hostOf(advertise) === standing.nodeAddress
@@ -152,7 +152,7 @@ const quotedKeyPath = (rootDir: string): string =>
   `'${rootDir.replaceAll("'", `'\\''`)}/swarm/certificates/swarm-node.key'`
 
 function getJobTarget(
-  machine: RaftMachine | null,
+  machine: RaftNodeInfo | null,
   name: string,
 ): { rootDir: string; service: ReturnType<typeof requireDockerService> } {
   if (machine === null) throw new AppError('host.noShell', `Swarmdeck has no shell access to ${name}.`)

@@ -5,7 +5,7 @@ import type { Clusters } from '../../core/state/clusters.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { watchCertificates } from '../../core/nodeLinks/watchCertificates.ts'
 import { assertAddressCurrent } from './recovery/staleAddress.ts'
-import { readRecovery } from './recovery/readRecovery.ts'
+import { readRecovery } from './recovery/diagnoseQuorum.ts'
 import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
 import { backupHandlers, type BackupHandlerDeps } from './backupHandlers.ts'
 import { forgetKey, saveCurrentKey, readUnlockKey } from './unlockKey.ts'
@@ -26,11 +26,11 @@ export function swarmHandlers(deps: SwarmHandlerDeps): Handlers['swarm'] {
     addresses: async ({ connectionId }, { signal }) =>
       readServerAddresses(await nodeLinks.connectedHost(connectionId, signal), signal),
     details: async ({ connectionId }, { signal }) => {
-      const [details, gone] = await Promise.all([
+      const [details, outdatedAddress] = await Promise.all([
         readSwarmDetails(await clusters.engine(connectionId, signal), unlockKeys, signal),
         clusters.goneAddress(connectionId, signal),
       ])
-      return { ...details, goneAddress: gone }
+      return { ...details, goneAddress: outdatedAddress }
     },
     joinToken: async ({ connectionId, role }, { signal }) => {
       assertSecretsAllowed(clusters.connection(connectionId), 'its join tokens are')
@@ -50,7 +50,7 @@ export function swarmHandlers(deps: SwarmHandlerDeps): Handlers['swarm'] {
       return swarmId !== null && unlockKeys.current(swarmId) !== null
     },
     certificates: ({ connectionId }, { signal }) => {
-      const engine = (until: AbortSignal) => clusters.engine(connectionId, until)
+      const engine = (requestSignal: AbortSignal) => clusters.engine(connectionId, requestSignal)
       return watchCertificates(connectionId, { engine, links: nodeLinks }, signal)
     },
     recovery: async ({ connectionId }, { signal }) => {

@@ -1,24 +1,24 @@
 // Swarm membership, settings, keys and Raft backups.
 import { join } from 'node:path'
-import { nodeLinkTable } from '../../core/nodeLinks/nodeLinkTable.ts'
+import { createNodeLinkTable } from '../../core/nodeLinks/nodeLinkTable.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
-import { createFileBackups } from './backups/fileBackups.ts'
+import { createFileBackups } from './backups/fileBackupStore.ts'
 import { createUnlockKeyStore } from './backups/unlockKeyStore.ts'
 import { swarmHandlers } from './handlers.ts'
-import { findManagerWithLeader } from './recovery/readRecovery.ts'
+import { findManagerWithLeader } from './recovery/diagnoseQuorum.ts'
 import type { ClusterTools } from './clusterTools.ts'
 import { clusterActions } from './actions.ts'
 
-export { dockerRootDir, inspectWithRetry, isActiveManager, waitForMembership } from './restartChecks.ts'
+export { readDockerRootDir, inspectWithRetry, isActiveManager, waitForMembership } from './restartChecks.ts'
 export { parseOnlyManagerTitle, isOutsideSwarmDetail, parseReplacedFolder } from './journaledStepText.ts'
 export { startNewCluster, waitForLeadership } from './newCluster.ts'
 export { createOverlayRepair } from './overlayRepair.ts'
-export { detach } from './raftState/jobScript.ts'
+export { detachFunction } from './raftState/jobScript.ts'
 export { retryTransient } from './raftState/retryTransient.ts'
 export { OfflineJob } from './raftState/offlineJob.ts'
-export { serviceCommand, defaultService } from './raftState/engineService.ts'
-export { inspectRaftNode, requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
+export { serviceCommand, defaultService } from './raftState/dockerServiceCommands.ts'
+export { inspectRaftNode, requireDockerService, type RaftNodeInfo } from './raftState/inspectNode.ts'
 export { changeSwarm, isAutolocked, readSwarm } from './rawSwarm.ts'
 export { findStaleAddress } from './recovery/staleAddress.ts'
 export { formatUtcTime } from './recovery/recoveryContext.ts'
@@ -26,7 +26,7 @@ export { restart } from './restartEngine.ts'
 export { readUnlockKey } from './unlockKey.ts'
 
 export function createClusterFeature({ deps, store, clusters, nodeLinks }: Core) {
-  const backups = createFileBackups(join(deps.dataDir, 'backups'), nodeLinkTable(store.database).nameOf)
+  const backups = createFileBackups(join(deps.dataDir, 'backups'), createNodeLinkTable(store.database).nameOf)
   const { unlockKeys, backupKeys } = createUnlockKeyStore({
     secrets: store.secrets,
     backups,

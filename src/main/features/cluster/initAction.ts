@@ -3,7 +3,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { initSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { alreadyInSwarmError } from './joinAction.ts'
 
 export type InitAction = ActionOf<'swarm.init'>

@@ -13,7 +13,7 @@ import {
 } from '../../core/docker/swarmMembership.ts'
 import { toJoinError } from '../../core/docker/membershipError.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { assertNotRedacted, withoutSecrets } from '../../core/docker/redactSecrets.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 

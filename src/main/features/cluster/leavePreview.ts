@@ -6,8 +6,8 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { parseList } from '../../core/docker/fieldSchemas.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks } from '../services/index.ts'
 import {
   assertSafeToLeave,

@@ -88,7 +88,7 @@ export async function* startNewCluster(
     // Docker may still be processing the init request, so wait for it. Failing now would roll back the swarm
     // state while Docker is using it.
     const isSoleManager = yield* retryTransient(
-      async (each) => isOnlyManager(name, await engine(each), each),
+      async (attemptSignal) => isOnlyManager(name, await engine(attemptSignal), attemptSignal),
       {
         signal,
         limitMs: INIT_TIMEOUT_MS,
@@ -130,20 +130,23 @@ export async function* waitForLeadership(
     signal,
     timeoutMs: LEADER_TIMEOUT_MS,
   })
-  const areOverlaysBroken = yield* retryTransient(async (each) => lacksOverlays(await engine(each), each), {
-    signal,
-    limitMs: LEADER_TIMEOUT_MS,
-  })
+  const areOverlaysBroken = yield* retryTransient(
+    async (attemptSignal) => lacksOverlays(await engine(attemptSignal), attemptSignal),
+    {
+      signal,
+      limitMs: LEADER_TIMEOUT_MS,
+    },
+  )
   if (areOverlaysBroken) {
     const detail = `${name} is the leader, but cannot create overlay networks`
     yield { detail, log: [`${detail}. ${overlaysHint}`] }
   }
   return yield* retryTransient(
-    async (each) => {
-      const docker = await engine(each)
+    async (attemptSignal) => {
+      const docker = await engine(attemptSignal)
       const [nodes, services] = await Promise.all([
-        listNodes(docker, each),
-        requestJson(docker, { path: '/services', about: 'the services' }, each),
+        listNodes(docker, attemptSignal),
+        requestJson(docker, { path: '/services', about: 'the services' }, attemptSignal),
       ])
       const others = nodes.filter(({ id }) => id !== membership.nodeId)
       const known = nodes.find(({ id }) => id === membership.nodeId)?.manager?.address ?? ''
@@ -176,8 +179,8 @@ export function describeRejoinSteps(
   return [
     reason,
     ...others.map(({ hostname, address }) => {
-      const where = address === '' || address === '0.0.0.0' ? hostname : `${hostname} (${address})`
-      return `${where}: docker swarm leave --force, then ${joinCommand(maskedToken, join)}`
+      const nodeLabel = address === '' || address === '0.0.0.0' ? hostname : `${hostname} (${address})`
+      return `${nodeLabel}: docker swarm leave --force, then ${joinCommand(maskedToken, join)}`
     }),
     'The nodes rejoin with new IDs. Afterward, remove their old entries with docker node rm --force on this node.',
   ]
@@ -199,17 +202,17 @@ export const describeTestRestore = (name: string, reportedBy: string): string[] 
  * manager is demoted and promoted again.
  */
 export function describeOldAddressFix(name: string, known: string, advertise: string): string[] {
-  const old = hostOf(known)
-  const now = hostOf(advertise)
-  if (old === '' || old === now) return []
-  const device = `"$(ip -o addr | awk '/ ${now.replaceAll('.', '\\.')}\\//{print $2; exit}')"`
+  const oldHost = hostOf(known)
+  const currentHost = hostOf(advertise)
+  if (oldHost === '' || oldHost === currentHost) return []
+  const device = `"$(ip -o addr | awk '/ ${currentHost.replaceAll('.', '\\.')}\\//{print $2; exit}')"`
   return [
-    `Docker still gives other managers the old address of ${name}, ${old}.`,
+    `Docker still gives other managers the old address of ${name}, ${oldHost}.`,
     `Add another node as a worker. The Cluster page then offers to update the address of ${name}.`,
     'To fix this manually, before any manager joins:',
-    `on ${name}: sudo ip addr add ${old}/32 dev ${device}`,
-    `then join another node as a manager, using ${now}`,
+    `on ${name}: sudo ip addr add ${oldHost}/32 dev ${device}`,
+    `then join another node as a manager, using ${currentHost}`,
     `on that node: docker node demote ${name}, and once it is a worker: docker node promote ${name}`,
-    `on ${name}: sudo ip addr del ${old}/32 dev ${device}`,
+    `on ${name}: sudo ip addr del ${oldHost}/32 dev ${device}`,
   ]
 }

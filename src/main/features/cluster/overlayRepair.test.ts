@@ -1,6 +1,6 @@
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import type { RaftMachine } from './raftState/inspectNode.ts'
+import type { RaftNodeInfo } from './raftState/inspectNode.ts'
 import { fakeRestartOutput } from '../../../testing/cluster/restartFixture.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import type { Outcome } from '../../core/actions/steps.ts'
@@ -11,7 +11,7 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 beforeAll(startFastClock)
 
 const { signal } = new AbortController()
-const machine: RaftMachine = {
+const machine: RaftNodeInfo = {
   service: { kind: 'sysv' },
   rootDir: '/var/lib/docker',
   stateBytes: 100,

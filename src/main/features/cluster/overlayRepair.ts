@@ -3,7 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { OfflineJob } from './raftState/offlineJob.ts'
-import type { RaftMachine } from './raftState/inspectNode.ts'
+import type { RaftNodeInfo } from './raftState/inspectNode.ts'
 import { retryTransient } from './raftState/retryTransient.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { lacksOverlays, MAX_DOCKER_RESTARTS, overlaysHint } from '../../core/state/overlayCheck.ts'
@@ -17,7 +17,7 @@ interface OverlayRepairOptions {
   readonly name: string
   readonly host: (signal: AbortSignal) => Promise<Host>
   /** Returns the node's details if an earlier step stopped Docker. If it returns null, the repair is skipped. */
-  readonly stopped: () => RaftMachine | null
+  readonly stopped: () => RaftNodeInfo | null
   /** Whether the swarm can tolerate another restart of this manager. */
   readonly mayStop: (tools: StepTools, signal: AbortSignal) => Promise<boolean>
 }
@@ -62,7 +62,7 @@ export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRep
   return { step, pendingMessage: () => job.pendingMessage, leftovers: () => job.leftovers }
 
   /** Ignores the user's stop signal, because stopping midway would leave the node locked. */
-  async function* restartAndUnlock(machine: RaftMachine): AsyncGenerator<StepProgress> {
+  async function* restartAndUnlock(machine: RaftNodeInfo): AsyncGenerator<StepProgress> {
     const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
     const docker = await engine(signal)
     // Read the role and the unlock key again, because either may have changed since the first restart.

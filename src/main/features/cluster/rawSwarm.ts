@@ -68,16 +68,16 @@ export async function changeSwarm(
   rotations: Rotations,
   signal: AbortSignal,
 ): Promise<RawSwarm> {
-  const about = 'the swarm'
+  const subject = 'the swarm'
   for (let attempt = 1; ; attempt += 1) {
     const before = await readSwarm(engine, signal)
     const body = apply(before)
     try {
       const query = { version: before.Version.Index, ...rotations }
-      await rawRequest(engine, { method: 'POST', path: '/swarm/update', query, body, about }, signal)
+      await rawRequest(engine, { method: 'POST', path: '/swarm/update', query, body, about: subject }, signal)
       return before
     } catch (error) {
-      if (!isOutOfSequence(error)) throw toSwarmError(error, about)
+      if (!isOutOfSequence(error)) throw toSwarmError(error, subject)
       if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',
@@ -90,5 +90,5 @@ export async function changeSwarm(
 }
 
 /** Pass this to `changeSwarm` to rotate a join token or the unlock key without changing the spec. */
-export const unchanged = ({ Spec }: RawSwarm): RawSwarmSpec => Spec
+export const keepSpec = ({ Spec }: RawSwarm): RawSwarmSpec => Spec
 export const isAutolocked = ({ Spec }: RawSwarm): boolean => Spec.EncryptionConfig?.AutoLockManagers ?? false

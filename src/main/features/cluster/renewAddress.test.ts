@@ -15,7 +15,7 @@ const newAddress = '10.0.0.4'
 const renewal = { kind: 'swarm.renewAddress', node: 'node1' } as const
 
 /** Creates a swarm whose manager was restored from a server at 10.0.0.1. Adds a worker if `worker` is true. */
-async function restored(worker: boolean) {
+async function createRestoredSwarm(worker: boolean) {
   const on = await fakeSwarm({ nodes: [rawNode('node1', 'leader'), ...(worker ? [rawNode('node2')] : [])] })
   swarm = on
   on.intercept = ({ path }) =>
@@ -44,7 +44,7 @@ async function restored(worker: boolean) {
 }
 
 async function runSteps(
-  { on, accepted }: Awaited<ReturnType<typeof restored>>,
+  { on, accepted }: Awaited<ReturnType<typeof createRestoredSwarm>>,
   stopAt?: string,
 ): Promise<StepStatus> {
   const { follow } = await accepted
@@ -61,7 +61,7 @@ async function runSteps(
 const roles = ({ nodes }: FakeSwarm): string[] => [...nodes.values()].map(({ Spec }) => Spec.Role)
 
 it('temporarily promotes a worker, adds a redirect, then demotes and promotes the manager', async () => {
-  const fixture = await restored(true)
+  const fixture = await createRestoredSwarm(true)
   const last = await runSteps(fixture)
   expect(last).toMatchObject({
     state: 'converged',
@@ -84,7 +84,7 @@ it('temporarily promotes a worker, adds a redirect, then demotes and promotes th
 })
 
 it('demotes the helper and removes the redirect if stopped before the manager changes', async () => {
-  const fixture = await restored(true)
+  const fixture = await createRestoredSwarm(true)
   const last = await runSteps(fixture, 'Promote node2')
   expect(last).toMatchObject({
     state: 'stopped',
@@ -95,7 +95,7 @@ it('demotes the helper and removes the redirect if stopped before the manager ch
 })
 
 it('promotes the manager again if stopped after its demotion', async () => {
-  const fixture = await restored(true)
+  const fixture = await createRestoredSwarm(true)
   const last = await runSteps(fixture, 'Demote node1')
   expect(last.state).toBe('stopped')
   expect(last.detail).toContain('node1 is a manager at its new address')
@@ -103,7 +103,7 @@ it('promotes the manager again if stopped after its demotion', async () => {
 })
 
 it('asks for a worker to be added if the swarm has no other node', async () => {
-  const { accepted } = await restored(false)
+  const { accepted } = await createRestoredSwarm(false)
   await expect(accepted).rejects.toMatchObject({
     code: 'swarm.oldAddress',
     hint: expect.stringContaining('Add a worker first'),
@@ -112,7 +112,7 @@ it('asks for a worker to be added if the swarm has no other node', async () => {
 
 it('times out and restores the roles if the demoted node still acts as a manager', async () => {
   const advance = mockClock()
-  const fixture = await restored(true)
+  const fixture = await createRestoredSwarm(true)
   await fixture.accepted
   fixture.on.intercept = ({ path }) => {
     if (path !== '/info') return undefined

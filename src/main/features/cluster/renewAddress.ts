@@ -2,8 +2,8 @@
 // server, because the Raft state still contains the old server's address.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import { STALL_TIMEOUT_MS, stallError } from '../../core/actions/timeouts.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { watchRoleChange } from '../../core/actions/watchRoleChange.ts'
@@ -42,7 +42,7 @@ export async function renewAddress(
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const context = await readRenewContext(engine, action, tools, signal)
-  const { steps, closing, leftovers } = renewSteps(context, tools)
+  const { steps, closing, leftovers } = createRenewSteps(context, tools)
   return {
     target: { kind: 'cluster', id: null, name: tools.connection.name },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, closing, each, stop) },
@@ -118,15 +118,15 @@ export async function renewPreview(
  * Returns the shell commands that would make the same change manually, grouped by the node to run them on.
  */
 export function commandsOf({ old, helper, isTemporary }: RenewContext): string[] {
-  const renewing = [`docker node demote ${old.name}`, `docker node promote ${old.name}`]
-  if (!isTemporary) return [`# on ${helper.hostname}`, ...renewing]
+  const roleCommands = [`docker node demote ${old.name}`, `docker node promote ${old.name}`]
+  if (!isTemporary) return [`# on ${helper.hostname}`, ...roleCommands]
   return [
     `# on ${helper.hostname}`,
     `sudo ${redirectCommand('open', old)}`,
     `# on ${old.name}`,
     `docker node promote ${helper.hostname}`,
     `# on ${helper.hostname}`,
-    ...renewing,
+    ...roleCommands,
     `# on ${old.name}`,
     `docker node demote ${helper.hostname}`,
     `# on ${helper.hostname}`,
@@ -150,7 +150,7 @@ const POLL_INTERVAL_MS = 1000
  */
 const ROLE_TIMEOUT_MS = 120_000
 
-function renewSteps(
+function createRenewSteps(
   { old, connected, helper, isTemporary }: RenewContext,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
 ): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
@@ -164,7 +164,7 @@ function renewSteps(
     nodeId === connected
       ? tools
       : { ...tools, engine: async (signal) => (await nodeHost(nodeId, signal)).engine(signal) }
-  const onHelper = async (script: string, signal: AbortSignal): Promise<void> => {
+  const runOnHelper = async (script: string, signal: AbortSignal): Promise<void> => {
     const shell = await (await nodeHost(helper.id, signal)).shell(signal)
     await shell.runOrThrow(script, { signal, asRoot: true })
   }
@@ -174,7 +174,7 @@ function renewSteps(
     async *run(_, signal) {
       yield* []
       progress.detour = true
-      await onHelper(addRedirectScript(old), signal)
+      await runOnHelper(addRedirectScript(old), signal)
       return { state: 'done', detail: `Traffic to ${old.told} now goes to ${old.now}` }
     },
   }
@@ -215,10 +215,10 @@ function renewSteps(
       const outcome = yield* changeRole(helperTools, manager, 'manager', signal)
       if (outcome.state !== 'done') return outcome
       progress.demoted = false
-      const seen = yield* retryRequest(helperTools, signal, (engine, limit) =>
+      const nodeResult = yield* retryRequest(helperTools, signal, (engine, limit) =>
         getNode(engine, manager.id, limit),
       )
-      const raftAddress = seen?.value.manager?.address ?? ''
+      const raftAddress = nodeResult?.value.manager?.address ?? ''
       if (!progress.isWorker) return { state: 'done', detail: 'The node stays a manager, at its old address' }
       if (hostOf(raftAddress) !== hostOf(old.now)) {
         throw new AppError('engine.failed', `${name} still advertises ${raftAddress} to other managers.`)
@@ -247,7 +247,7 @@ function renewSteps(
       if (!progress.detour) return { state: 'skipped', detail: 'No redirect was added' }
       if (progress.raised && !progress.renewed)
         return { state: 'skipped', detail: 'The redirect is still needed and will expire automatically' }
-      await onHelper(removeRedirectScript(old), signal)
+      await runOnHelper(removeRedirectScript(old), signal)
       progress.detour = false
       return { state: 'done', detail: 'Removed' }
     },
@@ -309,8 +309,12 @@ async function* changeRole(
     }
   }
   const limit = AbortSignal.timeout(ROLE_TIMEOUT_MS)
-  const ended = yield* watch(tools, AbortSignal.any([signal, limit]), watchRoleChange(node.id, role, false))
-  if (ended === null && !signal.aborted) {
+  const finalStatus = yield* watch(
+    tools,
+    AbortSignal.any([signal, limit]),
+    watchRoleChange(node.id, role, false),
+  )
+  if (finalStatus === null && !signal.aborted) {
     throw new AppError(
       'timeout',
       `${node.hostname} did not become a ${role} within ${ROLE_TIMEOUT_MS / 1000} s.`,
@@ -319,6 +323,6 @@ async function* changeRole(
       },
     )
   }
-  if (ended === null) return { state: 'stopped' }
-  return { state: ended.state === 'converged' ? 'done' : 'superseded', detail: ended.detail }
+  if (finalStatus === null) return { state: 'stopped' }
+  return { state: finalStatus.state === 'converged' ? 'done' : 'superseded', detail: finalStatus.detail }
 }

@@ -10,7 +10,7 @@ import { hostOf } from '../../core/state/savedAddresses.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { findStaleAddresses, checkReachability } from '../nodes/index.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { iptablesBinary } from './addressRedirect.ts'
 
 export type RenewAction = ActionOf<'swarm.renewAddress'>
@@ -41,13 +41,13 @@ export async function readRenewContext(
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<RenewContext> {
-  const [{ nodeId }, node, nodes, all] = await Promise.all([
+  const [{ nodeId }, node, nodes, staleAddresses] = await Promise.all([
     readMembership(engine, signal),
     getNode(engine, action.node, signal),
     listNodes(engine, signal),
     findStaleAddresses(engine, tools, signal),
   ])
-  const old = all.find((each) => each.nodeId === node.id)
+  const old = staleAddresses.find((each) => each.nodeId === node.id)
   if (old === undefined || nodeId === null) {
     throw new AppError('engine.conflict', `${node.hostname} already advertises its current address.`, {
       hint: 'No update is needed.',
@@ -81,8 +81,8 @@ export async function readRenewContext(
 
   /** Returns the reason that a node cannot be the helper, or null if it can. */
   async function checkHelper(id: string, isTemporary: boolean): Promise<string | null> {
-    const reach = await checkReachability(tools, id, signal)
-    if (reach.kind === 'failed') return reach.error.message
+    const reachability = await checkReachability(tools, id, signal)
+    if (reachability.kind === 'failed') return reachability.error.message
     if (!isTemporary) return null
     try {
       const shell = await (await tools.nodeHost(id, signal)).shell(signal)

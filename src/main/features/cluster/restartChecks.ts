@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Shell } from '../../core/hosts/host.ts'
-import { inspectRaftNode, type RaftMachine } from './raftState/inspectNode.ts'
+import { inspectRaftNode, type RaftNodeInfo } from './raftState/inspectNode.ts'
 import { retryTransient } from './raftState/retryTransient.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
@@ -16,7 +16,7 @@ const rootRecord = z.object({ DockerRootDir: text })
 const POLL_INTERVAL_MS = 1000
 
 /** Returns Docker's data directory, such as `/var/lib/docker`. */
-export async function dockerRootDir(engine: Engine, signal: AbortSignal): Promise<string> {
+export async function readDockerRootDir(engine: Engine, signal: AbortSignal): Promise<string> {
   const raw = await requestJson(engine, { path: '/info', about: 'Docker' }, signal)
   return parseRecord(rootRecord, raw, 'the system info').DockerRootDir || '/var/lib/docker'
 }
@@ -28,9 +28,10 @@ export async function* inspectWithRetry(
   engine: (signal: AbortSignal) => Promise<Engine>,
   shell: (signal: AbortSignal) => Promise<Shell>,
   signal: AbortSignal,
-): AsyncGenerator<StepProgress, RaftMachine> {
+): AsyncGenerator<StepProgress, RaftNodeInfo> {
   return yield* retryTransient(
-    async (each) => inspectRaftNode(await shell(each), await dockerRootDir(await engine(each), each), each),
+    async (each) =>
+      inspectRaftNode(await shell(each), await readDockerRootDir(await engine(each), each), each),
     { signal, limitMs: INSPECT_RETRY_MS },
   )
 }
@@ -55,14 +56,14 @@ export async function* waitForMembership(
   { engine, name, key, signal, timeoutMs }: WaitOptions,
 ): AsyncGenerator<StepProgress, SwarmMembership> {
   const deadline = Date.now() + timeoutMs
-  let unlocking = false
+  let wasKeySent = false
   for (;;) {
     const membership = yield* retryTransient(async (each) => readMembership(await engine(each), each), {
       signal,
       limitMs: Math.max(0, deadline - Date.now()),
     })
     if (isReady(membership)) return membership
-    if (membership.state === 'locked' && !unlocking) {
+    if (membership.state === 'locked' && !wasKeySent) {
       if (key === '') {
         throw new AppError('swarm.locked', `${name} has restarted and is waiting for the unlock key.`, {
           hint: 'Unlock the swarm on that node.',
@@ -73,7 +74,7 @@ export async function* waitForMembership(
         signal,
         limitMs: 60_000,
       })
-      unlocking = true
+      wasKeySent = true
       continue
     }
     if (Date.now() > deadline) {

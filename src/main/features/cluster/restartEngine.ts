@@ -4,19 +4,19 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { OfflineJob } from './raftState/offlineJob.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { inspectRaftNode, requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
+import { inspectRaftNode, requireDockerService, type RaftNodeInfo } from './raftState/inspectNode.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { StepProgress, Outcome, Step } from '../../core/actions/steps.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
-import { dockerRootDir } from './restartChecks.ts'
+import { readDockerRootDir } from './restartChecks.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 /**
  * Throws `engine.conflict` unless the node's swarm state is `error` or `pending`, and `engine.failed` if the
  * node's init system is unknown. `host.*` and `ssh.*` errors are passed on.
  */
-export async function checkRestartable(host: Host, name: string, signal: AbortSignal): Promise<RaftMachine> {
+export async function checkRestartable(host: Host, name: string, signal: AbortSignal): Promise<RaftNodeInfo> {
   const engine = await host.engine(signal)
   const { state } = await readMembership(engine, signal)
   if (state !== 'error' && state !== 'pending') {
@@ -28,7 +28,11 @@ export async function checkRestartable(host: Host, name: string, signal: AbortSi
       },
     )
   }
-  const machine = await inspectRaftNode(await host.shell(signal), await dockerRootDir(engine, signal), signal)
+  const machine = await inspectRaftNode(
+    await host.shell(signal),
+    await readDockerRootDir(engine, signal),
+    signal,
+  )
   requireDockerService(machine, name)
   return machine
 }
@@ -63,7 +67,7 @@ export interface StartStep {
 
 export function createRestartStep(
   name: string,
-  machine: RaftMachine,
+  machine: RaftNodeInfo,
   host: (signal: AbortSignal) => Promise<Host>,
 ): StartStep {
   const job = new OfflineJob(name, async (signal) => (await host(signal)).shell(signal))
@@ -77,14 +81,14 @@ export function createRestartStep(
 /** Throws `docker.notRunning` if Docker does not start. Errors from `requireDockerService` are passed on. */
 export async function* restart(
   job: OfflineJob,
-  machine: RaftMachine,
+  machine: RaftNodeInfo,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {
   const service = requireDockerService(machine, job.machine)
   yield* job.start({ rootDir: machine.rootDir, service, ...changes.nothing }, signal)
-  const reached = yield* job.waitForPhase('started', signal)
+  const phaseResult = yield* job.waitForPhase('started', signal)
   yield* job.close(signal)
-  if (reached.kind === 'reached') return { state: 'done', detail: 'Restarted' }
-  if (reached.error !== null) throw reached.error
+  if (phaseResult.kind === 'reached') return { state: 'done', detail: 'Restarted' }
+  if (phaseResult.error !== null) throw phaseResult.error
   return { state: 'stopped' }
 }

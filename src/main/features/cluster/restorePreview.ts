@@ -9,13 +9,13 @@ import {
   isExpired,
   inspectRaftNode,
   requireDockerService,
-  type RaftMachine,
+  type RaftNodeInfo,
 } from './raftState/inspectNode.ts'
 import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedAddresses.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
-import { dockerRootDir } from './restartChecks.ts'
+import { readDockerRootDir } from './restartChecks.ts'
 import { findRunningSwarm } from './runningSwarm.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { resolveBackupKey, type RestoreAction } from './restoreSwarm.ts'
@@ -33,7 +33,7 @@ export async function restorePreview(
   const membership = await readMembership(engine, signal)
   const { name } = membership
   const shell = await (await tools.connectedHost(signal)).shell(signal)
-  const machine = await inspectRaftNode(shell, await dockerRootDir(engine, signal), signal)
+  const machine = await inspectRaftNode(shell, await readDockerRootDir(engine, signal), signal)
   requireDockerService(machine, name)
   const advertise = chooseAdvertiseAddress(action.advertiseAddr, backup.nodeAddress, machine.addresses)
   if (advertise === null) {
@@ -97,7 +97,7 @@ const formatUtcTime = (at: string): string => `${at.slice(0, 10)} ${at.slice(11,
 
 function currentStateConsequence(
   { name, state, manager, swarmId }: SwarmMembership,
-  machine: RaftMachine,
+  machine: RaftNodeInfo,
   backup: Backup,
 ): Consequence {
   if (!machine.member) return consequence('ok', `${name} is not in a swarm, so nothing is replaced.`)
@@ -125,16 +125,16 @@ function otherNodeConsequences(advertise: string, backup: Backup): Consequence[]
       ),
     ]
   }
-  const before = backup.nodeAddress === '' ? 'an unknown address' : backup.nodeAddress
+  const oldAddress = backup.nodeAddress === '' ? 'an unknown address' : backup.nodeAddress
   return [
     consequence(
       'warn',
       'The other nodes must leave and rejoin.',
-      `They expect the manager at ${before}, but it will be at ${advertise}. The log lists the commands to run on each node.`,
+      `They expect the manager at ${oldAddress}, but it will be at ${advertise}. The log lists the commands to run on each node.`,
     ),
     consequence(
       'bad',
-      `Docker still gives other managers the old address${backup.nodeAddress === '' ? '' : `, ${before}`}.`,
+      `Docker still gives other managers the old address${backup.nodeAddress === '' ? '' : `, ${oldAddress}`}.`,
       `A new manager would be sent to that address, and the swarm would lose quorum. Add nodes as workers first, then update the address on the Cluster page. To avoid this, restore on a server that has the old address.`,
     ),
   ]

@@ -20,11 +20,11 @@ import {
 } from './newCluster.ts'
 import { waitForKeyEncryption } from './waitForKeyEncryption.ts'
 import { RECONNECT_TIMEOUT_MS, OfflineJob } from './raftState/offlineJob.ts'
-import type { EngineService } from './raftState/engineService.ts'
-import { assertFreeSpace, requireDockerService, type RaftMachine } from './raftState/inspectNode.ts'
+import type { EngineService } from './raftState/dockerServiceCommands.ts'
+import { assertFreeSpace, requireDockerService, type RaftNodeInfo } from './raftState/inspectNode.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { uploadArchive } from './raftState/transfer.ts'
-import { adaptState, unpack, unpackedBytes, type AdaptedState } from './raftState/unpack.ts'
+import { uploadArchive } from './raftState/archiveTransfer.ts'
+import { adaptState, unpack, measureUnpackedBytes, type AdaptedState } from './raftState/unpackBackup.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
 export interface RestoreContext {
@@ -37,7 +37,7 @@ export interface RestoreContext {
 }
 
 interface CheckResult {
-  readonly machine: RaftMachine
+  readonly machine: RaftNodeInfo
   readonly service: EngineService
   readonly advertise: string
   /**
@@ -52,7 +52,7 @@ const SPARE_BYTES = 32 * 1024 * 1024
 const START_TIMEOUT_MS = 3 * 60_000
 
 export function restoreSteps(
-  { backup, membership, key, advertise: requested }: RestoreContext,
+  { backup, membership, key, advertise: requestedAddress }: RestoreContext,
   tools: Pick<
     ClusterTools,
     | 'connection'
@@ -71,7 +71,7 @@ export function restoreSteps(
   const job = new OfflineJob(name, shell)
   const previousStateFolder = `swarm.before-restore-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`
   let checkResult: CheckResult | null = null
-  let adapted: AdaptedState | null = null
+  let adaptedState: AdaptedState | null = null
   /** True while the node's swarm directory holds the backup instead of the previous state. */
   let replaced = false
   let isLeader = false
@@ -87,9 +87,9 @@ export function restoreSteps(
       const machine = yield* inspectWithRetry(engine, shell, signal)
       const service = requireDockerService(machine, name)
       yield { detail: 'Reading the backup' }
-      const unpacked = await unpackedBytes(backups.read(backup.id, signal), signal)
-      assertFreeSpace(machine, unpacked + backup.bytes + SPARE_BYTES, name)
-      const advertise = chooseAdvertiseAddress(requested, backup.nodeAddress, machine.addresses)
+      const unpackedSize = await measureUnpackedBytes(backups.read(backup.id, signal), signal)
+      assertFreeSpace(machine, unpackedSize + backup.bytes + SPARE_BYTES, name)
+      const advertise = chooseAdvertiseAddress(requestedAddress, backup.nodeAddress, machine.addresses)
       if (advertise === null) {
         throw new AppError('input.invalid', `No address was found for ${name}.`, {
           field: 'advertiseAddr',
@@ -102,7 +102,7 @@ export function restoreSteps(
       checkResult = { machine, service, advertise, runningSwarmSource }
       return {
         state: 'done',
-        detail: `${formatPreciseBytes(unpacked)}; the node will advertise ${advertise}`,
+        detail: `${formatPreciseBytes(unpackedSize)}; the node will advertise ${advertise}`,
       }
     },
   }
@@ -115,10 +115,10 @@ export function restoreSteps(
       yield* uploadArchive(target, 'archive', backup, read, { signal, limitMs: RECONNECT_TIMEOUT_MS })
       yield { detail: 'Unpacking' }
       await unpack(target, signal)
-      adapted = await adaptState(target, { nodeAddresses: machine.addresses, advertise, key }, signal)
+      adaptedState = await adaptState(target, { nodeAddresses: machine.addresses, advertise, key }, signal)
       return {
         state: 'done',
-        detail: `Checksum verified${adapted.locked ? '; unlock key accepted' : ''}`,
+        detail: `Checksum verified${adaptedState.locked ? '; unlock key accepted' : ''}`,
       }
     },
   }
@@ -127,9 +127,9 @@ export function restoreSteps(
     async *run(_, signal) {
       const { machine, service } = getCheckResult()
       yield* job.start({ rootDir: machine.rootDir, service, ...changes.replace(previousStateFolder) }, signal)
-      const reached = yield* job.waitForPhase('trying', signal)
-      if (reached.kind === 'running') {
-        if (reached.error !== null) throw reached.error
+      const phaseResult = yield* job.waitForPhase('trying', signal)
+      if (phaseResult.kind === 'running') {
+        if (phaseResult.error !== null) throw phaseResult.error
         return { state: 'stopped' }
       }
       replaced = true
@@ -158,9 +158,9 @@ export function restoreSteps(
         if (committed.error !== null) throw committed.error
         return { state: 'stopped' }
       }
-      yield* startNewCluster(cluster(), signal)
+      yield* startNewCluster(getNewClusterOptions(), signal)
       isLeader = true
-      if (adapted?.locked === true && key !== null) yield* saveRestoredKey(backup, key, tools)
+      if (adaptedState?.locked === true && key !== null) yield* saveRestoredKey(backup, key, tools)
       return { state: 'done', detail: 'The node is the leader' }
     },
   }
@@ -171,7 +171,7 @@ export function restoreSteps(
       const { advertise, runningSwarmSource } = getCheckResult()
       const instructions = describeRejoinSteps(others, {
         known: hostOf(advertise) === backup.nodeAddress,
-        expired: adapted?.expired === true,
+        expired: adaptedState?.expired === true,
         join: advertise.includes(':') ? advertise : `${advertise}:2377`,
       })
       const log =
@@ -188,7 +188,7 @@ export function restoreSteps(
     async *run(_, signal) {
       const rollbackMessage =
         replaced || job.isPending ? yield* rollBackUnlessLeader(signal) : 'Nothing was changed'
-      if (isLeader && adapted?.locked === true)
+      if (isLeader && adaptedState?.locked === true)
         yield* waitForKeyEncryption(shell, getCheckResult().machine.rootDir, name, signal)
       const wasDeleted = yield* job.close(signal)
       return {
@@ -217,9 +217,13 @@ export function restoreSteps(
     },
   }
 
-  function cluster(): NewClusterOptions {
+  function getNewClusterOptions(): NewClusterOptions {
     const { advertise } = getCheckResult()
-    const { listen, dataPath, locked } = adapted ?? { listen: '0.0.0.0:2377', dataPath: '', locked: false }
+    const { listen, dataPath, locked } = adaptedState ?? {
+      listen: '0.0.0.0:2377',
+      dataPath: '',
+      locked: false,
+    }
     return { name, engine, advertise, listen, dataPath, autolock: locked || backup.autolock, outside: true }
   }
 

@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { keyRequiredError } from './raftState/unpack.ts'
+import { keyRequiredError } from './raftState/unpackBackup.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'

@@ -2,8 +2,8 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { changeSwarm, unchanged } from './rawSwarm.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { changeSwarm, keepSpec } from './rawSwarm.ts'
 
 export type RotateTokenAction = ActionOf<'swarm.rotateToken'>
 
@@ -17,7 +17,7 @@ export async function rotateToken(
     action.role === 'manager'
       ? ({ rotateManagerToken: 'true' } as const)
       : ({ rotateWorkerToken: 'true' } as const)
-  const before = await changeSwarm(engine, unchanged, rotation, signal)
+  const before = await changeSwarm(engine, keepSpec, rotation, signal)
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: { kind: 'nothing', detail: `The previous ${action.role} token no longer works` },

@@ -3,7 +3,7 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readCaRotation } from '../../core/state/caRotation.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import {
   autolockOffError,
   unreachableManagers,

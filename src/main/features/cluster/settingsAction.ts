@@ -3,7 +3,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { swarmSettings, type SwarmSettings } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { changeSwarm, readSwarm } from './rawSwarm.ts'
 import { mergedSettings, settingKeys, settingsOf, withSettings } from './swarmSettings.ts'
 

@@ -4,10 +4,10 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { flag, labelMap, list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 
-const running = list(z.object({ Id: text, Names: list(z.string()), Labels: labelMap }))
-const details = z.object({ HostConfig: z.object({ AutoRemove: flag }).nullish() })
+const containerListSchema = list(z.object({ Id: text, Names: list(z.string()), Labels: labelMap }))
+const containerDetailsSchema = z.object({ HostConfig: z.object({ AutoRemove: flag }).nullish() })
 /** Keeps an unresponsive node from blocking the preview. */
 const REQUEST_TIMEOUT_MS = 8000
 
@@ -41,7 +41,7 @@ export async function previewStandaloneContainers(
 async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Promise<StandaloneContainer[]> {
   const about = 'its containers'
   const all = parseRecord(
-    running,
+    containerListSchema,
     await requestJson(engine, { path: '/containers/json', about }, signal),
     about,
   )
@@ -49,7 +49,7 @@ async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Pr
   return Promise.all(
     standalone.map(async ({ Id, Names }) => {
       const raw = await requestJson(engine, { path: `/containers/${Id}/json`, about }, signal)
-      const { HostConfig } = parseRecord(details, raw, about)
+      const { HostConfig } = parseRecord(containerDetailsSchema, raw, about)
       return { name: (Names[0] ?? Id).replace(/^\//, ''), autoRemove: HostConfig?.AutoRemove ?? false }
     }),
   )

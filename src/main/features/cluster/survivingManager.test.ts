@@ -25,7 +25,13 @@ interface Scenario {
   readonly other?: string
 }
 
-async function survivor({ disk, kept, typed, engine, other }: Scenario): Promise<SurvivingManager> {
+async function survivor({
+  disk,
+  kept: savedKey,
+  typed: enteredKey,
+  engine,
+  other,
+}: Scenario): Promise<SurvivingManager> {
   fake = await fakeSwarm({ error: 'The swarm does not have a leader.', ...engine })
   const host: Host = fakeHost({
     engine: fake.engine,
@@ -38,9 +44,9 @@ async function survivor({ disk, kept, typed, engine, other }: Scenario): Promise
   const tools = toolsWith({
     connectedHost: async () => host,
     findManagerWithLeader: async () => other ?? null,
-    unlockKeys: { ...unlockKeys, lastSwarm: () => 'swarm1', current: () => kept ?? null },
+    unlockKeys: { ...unlockKeys, lastSwarm: () => 'swarm1', current: () => savedKey ?? null },
   })
-  const action = { kind: 'swarm.forceNew', ...(typed === undefined ? {} : { key: typed }) } as const
+  const action = { kind: 'swarm.forceNew', ...(enteredKey === undefined ? {} : { key: enteredKey }) } as const
   return readSurvivor(fake.engine, action, tools, signal)
 }
 

@@ -3,11 +3,11 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { inspectRaftNode, type RaftMachine } from './raftState/inspectNode.ts'
+import { inspectRaftNode, type RaftNodeInfo } from './raftState/inspectNode.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { dockerRootDir } from './restartChecks.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { readDockerRootDir } from './restartChecks.ts'
 import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
@@ -15,7 +15,7 @@ export type ForceNewAction = ActionOf<'swarm.forceNew'>
 
 export interface SurvivingManager {
   readonly standing: SwarmMembership
-  readonly machine: RaftMachine
+  readonly machine: RaftNodeInfo
   /** The unlock key. Null if autolock is off. */
   readonly key: string | null
   /** True if Docker must first restart outside the swarm, because the node certificate has expired. */
@@ -43,17 +43,17 @@ export async function readSurvivor(
   signal: AbortSignal,
 ): Promise<SurvivingManager> {
   if (action.key !== undefined) assertNotRedacted(action.key, 'key')
-  const standing = await readMembership(engine, signal)
-  const { name, state, manager } = standing
+  const membership = await readMembership(engine, signal)
+  const { name, state, manager } = membership
   if (state === 'inactive') throw new AppError('swarm.none', `${name} is not part of a swarm.`)
   // A node with an expired certificate does not report its role, so the role is read from disk below.
   const mayBeManager = manager || state === 'locked' || state === 'error'
   if (!mayBeManager) throw notManagerError(name)
-  const [leads, other] = await Promise.all([
-    hasLeader(engine, standing, signal),
+  const [swarmHasLeader, managerWithLeader] = await Promise.all([
+    hasLeader(engine, membership, signal),
     findManagerWithLeader(engine, signal),
   ])
-  if (leads) {
+  if (swarmHasLeader) {
     throw new AppError(
       'engine.conflict',
       'The swarm has a leader, so there is no need to force a new cluster.',
@@ -62,10 +62,10 @@ export async function readSurvivor(
       },
     )
   }
-  if (other !== null) {
+  if (managerWithLeader !== null) {
     throw new AppError(
       'engine.conflict',
-      `${other} reports that the swarm has a leader, although ${name} cannot reach the leader.`,
+      `${managerWithLeader} reports that the swarm has a leader, although ${name} cannot reach the leader.`,
       {
         hint: `Forcing a new cluster on ${name} would split the swarm in two. Unlock the node, fix its connection to the other managers, or have it leave and rejoin.`,
       },
@@ -76,7 +76,7 @@ export async function readSurvivor(
   // A running manager keeps working with an expired certificate, but cannot rejoin once Docker restarts. With
   // autolock on, a restart is unavoidable because the node key must be decrypted.
   const outside = machine.expired && (!manager || machine.locked)
-  if (!machine.locked) return { standing, machine, key: null, outside }
+  if (!machine.locked) return { standing: membership, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)
   const key = action.key ?? (swarmId === null ? null : unlockKeys.current(swarmId))
   if (key === null) {
@@ -85,7 +85,7 @@ export async function readSurvivor(
       hint: 'Enter the key that you saved from “docker swarm unlock-key”. The key cannot be retrieved without quorum.',
     })
   }
-  return { standing, machine, key, outside }
+  return { standing: membership, machine, key, outside }
 }
 
 const notManagerError = (name: string): AppError =>
@@ -118,10 +118,10 @@ async function inspectDisk(
   engine: Engine,
   connectedHost: ActionTools['connectedHost'],
   signal: AbortSignal,
-): Promise<RaftMachine> {
+): Promise<RaftNodeInfo> {
   try {
     const shell = await (await connectedHost(signal)).shell(signal)
-    return await inspectRaftNode(shell, await dockerRootDir(engine, signal), signal)
+    return await inspectRaftNode(shell, await readDockerRootDir(engine, signal), signal)
   } catch (error) {
     signal.throwIfAborted()
     if (!(error instanceof AppError) || !/^(?:host|ssh|nodeLink)\./.test(error.code)) throw error

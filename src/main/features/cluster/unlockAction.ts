@@ -145,10 +145,10 @@ async function requestUnlock(
   signal: AbortSignal,
 ): Promise<UnlockAttempt> {
   const controller = new AbortController()
-  const giveUp = (): void => controller.abort(signal.reason)
+  const abortRequest = (): void => controller.abort(signal.reason)
   const polling = new AbortController()
   const attempt: UnlockAttempt = { isSettled: false, error: null }
-  signal.addEventListener('abort', giveUp)
+  signal.addEventListener('abort', abortRequest)
   const unlockRequest = rawRequest(
     engine,
     { method: 'POST', path: '/swarm/unlock', body: { UnlockKey: key }, about: 'unlocking' },
@@ -166,7 +166,7 @@ async function requestUnlock(
     return attempt
   } finally {
     polling.abort()
-    signal.removeEventListener('abort', giveUp)
+    signal.removeEventListener('abort', abortRequest)
     unlockRequest.catch(() => {})
   }
 }
@@ -215,12 +215,18 @@ async function* waitForLeader(
   signal: AbortSignal,
 ): AsyncGenerator<StepStatus> {
   const startedAt = Date.now()
-  const steps = (second: 'running' | 'done' | 'skipped', detail: string): StepStatus['steps'] => [
+  const steps = (leaderStepState: 'running' | 'done' | 'skipped', detail: string): StepStatus['steps'] => [
     { title: 'Unlock this manager', state: 'done', detail: 'Key accepted' },
-    { title: 'Wait for a leader', state: second, detail },
+    { title: 'Wait for a leader', state: leaderStepState, detail },
   ]
-  const waiting = 'Unlocked; waiting for the swarm to have a leader'
-  yield { state: 'running', progress: null, detail: waiting, log: ['Unlocked'], steps: steps('running', '') }
+  const waitingDetail = 'Unlocked; waiting for the swarm to have a leader'
+  yield {
+    state: 'running',
+    progress: null,
+    detail: waitingDetail,
+    log: ['Unlocked'],
+    steps: steps('running', ''),
+  }
   const leaderDetail = 'Unlocked; the swarm has a leader'
   let hasLeader = false
   for await (const poll of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal, startedAt })) {
@@ -264,7 +270,13 @@ async function* waitForLeader(
         )
       }
       const reason = error instanceof AppError ? error.message : ''
-      yield { state: 'running', progress: null, detail: waiting, log: [], steps: steps('running', reason) }
+      yield {
+        state: 'running',
+        progress: null,
+        detail: waitingDetail,
+        log: [],
+        steps: steps('running', reason),
+      }
     }
   }
   if (hasLeader) {

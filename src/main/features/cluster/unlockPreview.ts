@@ -5,7 +5,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 import { notLockedError, type UnlockAction } from './unlockAction.ts'

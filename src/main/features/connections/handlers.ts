@@ -106,9 +106,10 @@ export function connectionsHandlers({
     configuredUsers: ({ hosts }) => configuredUsers(hosts, transportDeps),
     keyFiles: () => listKeyFiles(transportDeps),
     openDemo: async (size, { caller }) => {
-      const known = new Set(clusters.all().map(({ id }) => id))
+      const existingIds = new Set(clusters.all().map(({ id }) => id))
       const demo = await clusters.openDemo(size ?? {})
-      if (!known.has(demo.id)) recordAudit(caller, 'connection.add', demo, demo.name, `added ${demo.address}`)
+      if (!existingIds.has(demo.id))
+        recordAudit(caller, 'connection.add', demo, demo.name, `added ${demo.address}`)
       return demo
     },
     watch: async function* (_, { signal, caller }) {

@@ -20,8 +20,8 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { readFailedTaskLog } from '../apps/index.ts'
@@ -265,19 +265,21 @@ export const add = defineAction<'database.add'>({
             template: false,
             bytes: Buffer.from(password),
           }
-          await finishRequest(signal, (limit) => postObject(engine, 'secret', secret, limit))
+          await finishRequest(signal, (requestDeadline) =>
+            postObject(engine, 'secret', secret, requestDeadline),
+          )
           rollbackSteps.unshift(removeSecretStep(name))
         }
         if (newNetwork !== null) {
-          await finishRequest(signal, (limit) => createNetwork(engine, newNetwork, limit))
+          await finishRequest(signal, (requestDeadline) => createNetwork(engine, newNetwork, requestDeadline))
           rollbackSteps.unshift(removeNetworkStep(name))
         }
         const create = {
           kind: 'service.create',
           draft: { ...draft, withRegistryAuth: credentials !== null },
         } as const
-        const { target, warnings } = await finishRequest(signal, (limit) =>
-          createService(engine, create, tools.logins, limit),
+        const { target, warnings } = await finishRequest(signal, (requestDeadline) =>
+          createService(engine, create, tools.logins, requestDeadline),
         )
         database.id = target.id ?? name
         rollbackSteps.unshift(removeServiceStep(database))

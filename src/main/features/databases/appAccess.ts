@@ -10,7 +10,7 @@ import {
 } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import {
@@ -178,8 +178,10 @@ export async function planAppDetach(
   const removedVariables = Object.keys(variablesOf(app.Spec)).filter(
     (key) => !Object.hasOwn(variablesOf(after), key),
   )
-  const sizeOf = (spec: RawSpec): number => secretsOf(spec).length + attachmentsOf(spec).length
-  if (removedVariables.length === 0 && sizeOf(after) === sizeOf(app.Spec)) return null
+  const countSecretsAndNetworks = (spec: RawSpec): number =>
+    secretsOf(spec).length + attachmentsOf(spec).length
+  if (removedVariables.length === 0 && countSecretsAndNetworks(after) === countSecretsAndNetworks(app.Spec))
+    return null
   return {
     step: {
       title: `Detach ${record.app}`,

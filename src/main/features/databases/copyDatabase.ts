@@ -18,7 +18,7 @@ import type { RunningContainer } from './findDatabase.ts'
 export const copyDatabase = (
   { engine, container, name }: RunningContainer & { readonly name: string },
   server: NewServer,
-  logins: RegistryAuthProvider,
+  getRegistryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, string> =>
   withTransferProgress(`Copying ${name}`, null, async (progress) => {
@@ -26,7 +26,7 @@ export const copyDatabase = (
     const finished = new AbortController()
     const dumpSignal = AbortSignal.any([signal, finished.signal])
     const load = (data: AsyncIterable<Uint8Array>, bytes: number): Promise<string> =>
-      loadDatabase(engine, server, { data, bytes }, logins, signal)
+      loadDatabase(engine, server, { data, bytes }, getRegistryAuth, signal)
     try {
       await cleanUpScratch(engine, signal)
       const dump = progress.count(dumpDatabase(engine, { container, kind: server.kind, name }, dumpSignal))

@@ -12,7 +12,7 @@ import {
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
 import {
-  healthCheckOf,
+  buildHealthCheck,
   labelsOf,
   getHealthTiming,
   variablesOf,
@@ -53,7 +53,7 @@ export function databaseDraft(
   const file = passwordFile(name)
   const layout = layoutOf(record.engine, image)
   const healthTiming = getHealthTiming([node])
-  const check = healthCheckOf(server.check(file), engines[record.engine].port, healthTiming)
+  const check = buildHealthCheck(server.check(file), engines[record.engine].port, healthTiming)
   return serviceDraft.parse({
     name,
     image,
@@ -95,11 +95,11 @@ export function databaseDraft(
   })
 }
 
-const mounts = z
+const mountsSchema = z
   .array(z.looseObject({ Type: z.string().nullish(), Source: z.string().nullish(), Target: z.string() }))
   .nullish()
   .transform((list) => list ?? [])
-const mountsOf = (spec: RawSpec) => mounts.parse(spec.TaskTemplate.ContainerSpec?.['Mounts'])
+const mountsOf = (spec: RawSpec) => mountsSchema.parse(spec.TaskTemplate.ContainerSpec?.['Mounts'])
 
 /** Returns the name of the data volume in the spec, or null if the data is not in a volume. */
 export function volumeOf(spec: RawSpec, engine: DatabaseEngine): string | null {

@@ -9,7 +9,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import { databaseError } from '../backups/index.ts'
@@ -67,8 +67,8 @@ export function findDataNode(
   { volume, node }: StoredData,
   { nodes }: Pick<ClusterState, 'nodes'>,
 ): SwarmNode {
-  const named = [...nodes.values()].filter(({ hostname }) => hostname === node)
-  const found = named.find(({ state }) => state === 'ready') ?? named[0]
+  const matchingNodes = [...nodes.values()].filter(({ hostname }) => hostname === node)
+  const found = matchingNodes.find(({ state }) => state === 'ready') ?? matchingNodes[0]
   if (found !== undefined) return found
   throw new AppError(
     'engine.notFound',

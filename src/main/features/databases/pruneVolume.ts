@@ -1,7 +1,7 @@
 // Removes the volume of a database version that is not in use, such as the volume left by an upgrade.
 import { formatMajorVersion } from '../../../shared/databases/databaseEngines.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { labelsOf } from '../apps/index.ts'

@@ -2,7 +2,7 @@
 import { passwordSecretName } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { watchRemoval } from '../../core/actions/watchRemoval.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { engines } from '../../../shared/databases/databaseEngines.ts'
 import { toRetainedLabel, passwordSecretName } from '../../../shared/databases/databaseRecord.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { labelObject } from '../secrets/index.ts'

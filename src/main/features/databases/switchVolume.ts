@@ -4,7 +4,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { formatMajorVersion } from '../../../shared/databases/databaseEngines.ts'
 import type { StoredData } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { RawService } from '../../core/state/read/rawService.ts'
 import { changeService, prepareImage, staleValueError } from '../services/index.ts'
@@ -71,19 +71,19 @@ export const switchVersion = defineAction<'database.switch'>({
     const { name, service, state, record, target, current, node } = await planSwitch(action, context)
     const { image, volume } = target
     const withRegistryAuth = (await tools.logins(image)) !== null
-    const chosen = await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal)
+    const preparedImage = await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal)
     const others = [current, ...record.others.filter((each) => each !== target)]
     const apply = ({ Spec: spec }: RawService) => {
       const mounted = volumeOf(spec, record.engine)
       if (mounted !== current.volume) throw staleValueError(`The volume of ${name}`, current.volume, mounted)
-      return chosen.applyTo(
+      return preparedImage.applyTo(
         withData(spec, { record: { ...record, others }, image, volume, node }, [...state.nodes.values()]),
       )
     }
     const { warnings } = await changeService(
       engine,
       service.id,
-      { apply, registryAuth: chosen.registryAuth },
+      { apply, registryAuth: preparedImage.registryAuth },
       signal,
     )
     return {

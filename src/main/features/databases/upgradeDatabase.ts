@@ -8,7 +8,7 @@ import { passwordFile } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { getFreeDiskBytes, type NewServer } from '../backups/index.ts'
@@ -86,13 +86,13 @@ async function planUpgrade(
   }
 }
 
-const container = z.object({
+const containerSpecSchema = z.object({
   Env: z.array(z.string()).nullish(),
   Args: z.array(z.string()).nullish(),
   User: z.string().nullish(),
 })
 function settingsOf(spec: RawSpec): Pick<NewServer, 'env' | 'args' | 'user'> {
-  const { Env, Args, User } = container.parse(spec.TaskTemplate.ContainerSpec ?? {})
+  const { Env, Args, User } = containerSpecSchema.parse(spec.TaskTemplate.ContainerSpec ?? {})
   return { env: Env ?? [], args: Args ?? [], user: User || null }
 }
 

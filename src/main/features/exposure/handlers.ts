@@ -29,7 +29,7 @@ const FIREWALL_ACTIONS = new Set<Operation['action']['kind']>([
  * Maps a finding ID to the resources (such as ports or networks) that the finding covered when it was
  * dismissed. The finding reappears if it affects any other resource.
  */
-const dismissals = z.record(z.string(), z.array(z.string()))
+const dismissalsSchema = z.record(z.string(), z.array(z.string()))
 
 const kinds = exposureFinding.shape.kind.options
 const bySeverity = (a: Finding, b: Finding): number =>
@@ -42,7 +42,8 @@ export function exposureHandlers(
   { operations }: ExposureDeps,
 ): Handlers['exposure'] {
   const cache = new WeakMap<object, { readonly key: string; readonly checks: NodeChecks }>()
-  const dismissalsOf = (id: string) => storedDocument(store.database, `dismissed findings ${id}`, dismissals)
+  const dismissalsOf = (id: string) =>
+    storedDocument(store.database, `dismissed findings ${id}`, dismissalsSchema)
 
   async function openCluster(id: string, signal: AbortSignal) {
     const engine = await clusters.engine(id, signal)
@@ -78,13 +79,13 @@ export function exposureHandlers(
         void checks.check(link.nodeId)
   }
 
-  async function collect(id: string, signal: AbortSignal) {
+  async function collectFindings(id: string, signal: AbortSignal) {
     const { engine, state, nodes, checks } = await openCluster(id, signal)
-    const inServices = await findInServices(state.services.values(), engine, signal)
+    const serviceFindings = await findInServices(state.services.values(), engine, signal)
     const results = [...checks.results.values()]
     return {
       findings: [
-        ...inServices,
+        ...serviceFindings,
         ...findNodeExposures(nodes, checks.results),
         ...findUnencryptedOverlays(state),
       ].sort(bySeverity),
@@ -103,7 +104,7 @@ export function exposureHandlers(
   }
 
   async function review(id: string, signal: AbortSignal): Promise<ExposureReview> {
-    const collected = await collect(id, signal)
+    const collected = await collectFindings(id, signal)
     const saved = dismissalsOf(id).read()
     const withDismissal = ({ subjects, ...finding }: Finding) => {
       const dismissed = new Set(saved?.[finding.id])
@@ -117,7 +118,7 @@ export function exposureHandlers(
     { connectionId, finding: id }: { readonly connectionId: string; readonly finding: string },
     { signal, caller }: HandlerContext,
   ): Promise<ExposureReview> {
-    const finding = (await collect(connectionId, signal)).findings.find((each) => each.id === id)
+    const finding = (await collectFindings(connectionId, signal)).findings.find((each) => each.id === id)
     if (finding === undefined)
       throw new AppError('engine.notFound', `The exposure review has no finding ${id}.`, {
         hint: 'The problem may have been fixed. Load the review again.',

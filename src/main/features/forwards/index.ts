@@ -10,8 +10,8 @@ export function createForwardsFeature({ store, clusters, nodeLinks }: Core) {
   const forwards = new PortForwards({ clusters, nodeLinks, audit: store.audit })
   return {
     find: (id: string) => {
-      const found = forwards.find(id)
-      return found && { connectionId: found.connectionId, parts: serviceOfTask(found.name) }
+      const forward = forwards.find(id)
+      return forward && { connectionId: forward.connectionId, parts: serviceOfTask(forward.name) }
     },
     handlers: { forwards: forwardsHandlers(forwards) },
     close: () => forwards.end(),

@@ -34,20 +34,20 @@ const CONNECT_TIMEOUT_MS = 15_000
 
 export class PortForwards {
   readonly #deps: PortForwardsDeps
-  readonly #open: SessionRegistry<ActiveForward>
+  readonly #sessions: SessionRegistry<ActiveForward>
 
   constructor(deps: PortForwardsDeps) {
     this.#deps = deps
     const readOnlyReason = 'traffic to a forwarded port could change data'
-    this.#open = new SessionRegistry(deps, readOnlyReason, (id) => this.close(id))
+    this.#sessions = new SessionRegistry(deps, readOnlyReason, (id) => this.close(id))
   }
 
   watch(signal: AbortSignal): AsyncGenerator<PortForward[]> {
-    return this.#open.watch(({ info }) => info, signal)
+    return this.#sessions.watch(({ info }) => info, signal)
   }
 
   find(id: string): PortForward | undefined {
-    return this.#open.all.get(id)?.info
+    return this.#sessions.all.get(id)?.info
   }
 
   async ports(connectionId: string, taskId: string, signal: AbortSignal): Promise<number[]> {
@@ -64,7 +64,7 @@ export class PortForwards {
     caller: Caller,
     signal: AbortSignal,
   ): Promise<PortForward> {
-    this.#open.assertWritable(connectionId)
+    this.#sessions.assertWritable(connectionId)
     const task = await this.#findRunningTask(connectionId, taskId, null, signal)
     const probe = await this.#connect(connectionId, task, port, signal)
     probe.destroy()
@@ -75,32 +75,32 @@ export class PortForwards {
       : listenOnExactPort(server, requestedPort))
     const info: PortForward = { id, connectionId, name: task.name, port, localPort, error: null }
     const text = `port ${port} opened at 127.0.0.1:${localPort}`
-    const recordEnd = this.#open.audit(
+    const recordEnd = this.#sessions.audit(
       { connectionId, what: 'port.forward', target: task.name, text },
       caller,
     )
-    this.#open.all.set(id, { connectionId, info, task, server, sockets: new Set(), recordEnd })
-    this.#open.notify()
+    this.#sessions.all.set(id, { connectionId, info, task, server, sockets: new Set(), recordEnd })
+    this.#sessions.notify()
     return info
   }
 
   close(id: string): void {
-    const forward = this.#open.all.get(id)
+    const forward = this.#sessions.all.get(id)
     if (forward === undefined) return
-    this.#open.all.delete(id)
+    this.#sessions.all.delete(id)
     forward.server.close()
     for (const socket of forward.sockets) socket.destroy()
     forward.recordEnd(null)
-    this.#open.notify()
+    this.#sessions.notify()
   }
 
   end(): void {
-    this.#open.dispose()
-    for (const id of this.#open.all.keys()) this.close(id)
+    this.#sessions.dispose()
+    for (const id of this.#sessions.all.keys()) this.close(id)
   }
 
   async #relay(id: string, socket: net.Socket): Promise<void> {
-    const forward = this.#open.all.get(id)
+    const forward = this.#sessions.all.get(id)
     socket.on('error', () => socket.destroy())
     if (forward === undefined) return void socket.destroy()
     forward.sockets.add(socket)
@@ -145,7 +145,7 @@ export class PortForwards {
   #setError(forward: ActiveForward, error: AppError | null): void {
     if (forward.info.error === null && error === null) return
     forward.info = { ...forward.info, error: error?.toData() ?? null }
-    this.#open.notify()
+    this.#sessions.notify()
   }
 }
 

@@ -12,7 +12,7 @@ import {
   withFile,
 } from './buildContext.ts'
 import { ExpiringStore } from './expiringStore.ts'
-import { memoryFile, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
+import { createFileEntry, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 
 const folders: string[] = []
 const folder = (): string => {
@@ -32,11 +32,11 @@ async function bytesOf(entries: readonly TarEntry[]): Promise<Buffer> {
 describe('the archive', () => {
   const long = `${'deep/'.repeat(30)}a file with a name that is longer than any field of the old header.txt`
   const entries: TarEntry[] = [
-    memoryFile('plain.txt', Buffer.from('plain'), 0o640),
-    memoryFile(long, Buffer.from('long')),
-    memoryFile('grüße/日本.txt', Buffer.from('umlaut')),
-    memoryFile('empty', Buffer.alloc(0)),
-    memoryFile('block', Buffer.alloc(512, 'x')),
+    createFileEntry('plain.txt', Buffer.from('plain'), 0o640),
+    createFileEntry(long, Buffer.from('long')),
+    createFileEntry('grüße/日本.txt', Buffer.from('umlaut')),
+    createFileEntry('empty', Buffer.alloc(0)),
+    createFileEntry('block', Buffer.alloc(512, 'x')),
     { path: 'folder', mode: 0o755, content: { kind: 'folder' } },
     { path: 'link', mode: 0o777, content: { kind: 'link', target: `${'x'.repeat(120)}/ö` } },
   ]
@@ -58,7 +58,7 @@ describe('the archive', () => {
 
   it('fails if a file changes while it is read', async () => {
     const shrunk: TarEntry = {
-      ...memoryFile('a', Buffer.from('abc')),
+      ...createFileEntry('a', Buffer.from('abc')),
       content: {
         kind: 'file',
         size: 9,

@@ -12,7 +12,7 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { archiveMode, modeForContent } from '../../core/platform/fileModes.ts'
 import { decodeTextFile, readTextFile } from '../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../core/git/gitIndex.ts'
-import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
+import { createFileEntry, type TarEntry } from '../../core/docker/tar.ts'
 
 /** File contents are read lazily, when they are sent. */
 export interface BuildContext extends Omit<HeldContext, 'id'> {
@@ -28,7 +28,7 @@ export const contextFromFiles = (files: readonly StackFile[]): BuildContext =>
   createContext(
     files.map((file) => {
       const content = bytesOf(file)
-      return memoryFile(normalizePath(file.path), content, modeForContent(content))
+      return createFileEntry(normalizePath(file.path), content, modeForContent(content))
     }),
     0,
   )
@@ -123,7 +123,7 @@ export async function contextFromFolder(
 
 /** Replaces any existing entry with the same path. */
 export function withFile(context: BuildContext, file: StackFile): BuildContext {
-  const added = memoryFile(normalizePath(file.path), bytesOf(file))
+  const added = createFileEntry(normalizePath(file.path), bytesOf(file))
   const others = context.entries.filter(({ path }) => path !== added.path)
   return createContext([...others, added], context.ignored)
 }
@@ -177,7 +177,7 @@ export async function loadIntoMemory(context: BuildContext): Promise<BuildContex
     else {
       const chunks: Uint8Array[] = []
       for await (const chunk of entry.content.read()) chunks.push(chunk)
-      entries.push(memoryFile(entry.path, Buffer.concat(chunks), entry.mode))
+      entries.push(createFileEntry(entry.path, Buffer.concat(chunks), entry.mode))
     }
   }
   return createContext(entries, context.ignored)

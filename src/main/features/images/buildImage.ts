@@ -7,7 +7,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { applyIgnoreFile } from './buildContext.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
@@ -111,11 +111,11 @@ const credentialsSchema = z
 
 async function collectCredentials(
   images: readonly string[],
-  logins: ActionTools['logins'],
+  getRegistryAuth: ActionTools['logins'],
 ): Promise<BuildOptions['logins']> {
   const credentialsByRegistry = new Map<string, z.infer<typeof credentialsSchema>>()
   for (const image of images) {
-    const found = await logins(image)
+    const found = await getRegistryAuth(image)
     const parsed = credentialsSchema.safeParse(tryParseJson(Buffer.from(found ?? '', 'base64url').toString()))
     if (parsed.success && parsed.data.password !== '')
       credentialsByRegistry.set(parseImage(image).registry, parsed.data)
@@ -131,18 +131,18 @@ export async function buildDockerfile(
   engine: Engine,
   text: string,
   build: Omit<BuildOptions, 'logins' | 'pullBases'>,
-  logins: ActionTools['logins'],
+  getRegistryAuth: ActionTools['logins'],
   log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string> {
   const bases = findBaseImages(text, build.args)
-  await pullBases(engine, bases, logins, signal)
+  await pullBases(engine, bases, getRegistryAuth, signal)
   const pullAll = async (): Promise<void> => {
-    for (const image of bases) await pullImage(engine, image, logins, signal)
+    for (const image of bases) await pullImage(engine, image, getRegistryAuth, signal)
   }
   return runBuild(
     engine,
-    { ...build, logins: await collectCredentials(bases, logins), pullBases: pullAll },
+    { ...build, logins: await collectCredentials(bases, getRegistryAuth), pullBases: pullAll },
     log,
     signal,
   )
@@ -160,7 +160,7 @@ const infoRecord = z.object({
 async function pullBases(
   engine: Engine,
   images: readonly string[],
-  logins: ActionTools['logins'],
+  getRegistryAuth: ActionTools['logins'],
   signal: AbortSignal,
 ): Promise<void> {
   const response = await engineRequest(engine, { method: 'GET', path: '/info', about: 'the engine' }, signal)
@@ -180,6 +180,6 @@ async function pullBases(
       configs[registry]?.Secure === false ||
       (isBeforeDocker23 && registry !== 'docker.io' && (await isMissing()))
     )
-      await pullImage(engine, image, logins, signal)
+      await pullImage(engine, image, getRegistryAuth, signal)
   }
 }

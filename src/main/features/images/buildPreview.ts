@@ -22,7 +22,7 @@ export async function buildPreview(
   const nodeName =
     action.node === null ? 'the connected engine' : await getNodeName(action.node, tools, signal)
   const { registry } = parseImage(action.image)
-  const hasLogin = action.push && (await tools.logins(action.image)) !== null
+  const hasCredentials = action.push && (await tools.logins(action.image)) !== null
   const ignored = context.ignored === 0 ? '' : `; .dockerignore excludes ${context.ignored}`
   return {
     title: `Build ${action.image}?`,
@@ -35,9 +35,9 @@ export async function buildPreview(
       },
       action.push
         ? {
-            tone: hasLogin ? 'ok' : 'idle',
+            tone: hasCredentials ? 'ok' : 'idle',
             text: `The image is pushed to ${registry}`,
-            detail: hasLogin
+            detail: hasCredentials
               ? 'Uses your credentials for this registry.'
               : 'No credentials were found for this registry.',
           }

@@ -61,17 +61,17 @@ export class BuildProgress {
   }
 
   #step(digest: string, name: string): Step {
-    const known = this.#steps.get(digest)
-    if (known) return known
+    const existing = this.#steps.get(digest)
+    if (existing) return existing
     const number = this.#steps.size + 1
-    const last: string[] = []
+    const lastLines: string[] = []
     const output = createLineSplitter((line) => {
-      if (line.trim() !== '') last.push(line)
-      if (last.length > TAIL_LINES) last.shift()
+      if (line.trim() !== '') lastLines.push(line)
+      if (lastLines.length > TAIL_LINES) lastLines.shift()
       if (failurePattern.test(line) && !harmlessPattern.test(line)) step.first ??= line.trim()
       this.#log(`#${number} ${line}`)
     })
-    const step: Step = { number, name, output, last, first: null }
+    const step: Step = { number, name, output, last: lastLines, first: null }
     this.#steps.set(digest, step)
     this.#log(`#${number} ${name}`)
     return step

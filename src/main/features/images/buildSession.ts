@@ -32,11 +32,11 @@ export async function openBuildSession(
   const methods = [
     addMethod(server, 'grpc.health.v1.Health', 'Check', () => new protobuf.Writer().uint32(8).uint32(1)),
     addMethod(server, 'moby.filesync.v1.Auth', 'Credentials', (host) => {
-      const login = providers.login(host)
+      const credentials = providers.login(host)
       const response = new protobuf.Writer()
-      return login === null
+      return credentials === null
         ? response
-        : response.uint32(10).string(login.username).uint32(18).string(login.password)
+        : response.uint32(10).string(credentials.username).uint32(18).string(credentials.password)
     }),
     addMethod(server, 'moby.buildkit.secrets.v1.Secrets', 'GetSecret', (id) => {
       const secret = providers.secret(id)

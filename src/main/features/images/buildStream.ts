@@ -8,7 +8,7 @@ import { createTarStream } from '../../core/docker/tar.ts'
 import type { BuildContext } from './buildContext.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { jsonLines } from '../../core/state/read/jsonLines.ts'
-import { getStreamError } from '../../core/docker/streamFailure.ts'
+import { getStreamError } from '../../core/docker/streamError.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import type { BuildProgress } from './buildProgress.ts'
@@ -119,7 +119,7 @@ export async function runBuild(
 export async function pushImage(
   engine: Engine,
   image: string,
-  login: string | null,
+  registryAuth: string | null,
   log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string> {
@@ -133,7 +133,7 @@ export async function pushImage(
       {
         path: `/images/${name}/push?`,
         options: { tag: tag ?? 'latest' },
-        authconfig: { base64: login ?? Buffer.from('{}').toString('base64url') },
+        authconfig: { base64: registryAuth ?? Buffer.from('{}').toString('base64url') },
       },
       signal,
     )
@@ -146,7 +146,7 @@ export async function pushImage(
       const reportedDigest = typeof aux === 'object' ? aux?.Digest : undefined
       digest = reportedDigest || /: digest: (sha256:[0-9a-f]{64}) /.exec(text ?? '')?.[1] || digest
       const failure = getStreamError(each)
-      if (failure !== null) throw pushError(failure, registry, login !== null)
+      if (failure !== null) throw pushError(failure, registry, registryAuth !== null)
     }
   } catch (error) {
     if (signal.aborted) throw new AppError('cancelled', 'The push was stopped.', { cause: error })
@@ -183,10 +183,10 @@ function buildError(reason: string, step: BuildProgress['failed'], node: string)
   if (step === null) return new AppError('build.failed', `The build failed: ${text}.`)
   const [, number = '', instruction = step.name] = /^\[([^\]]*)\] (.*)$/s.exec(step.name) ?? []
   const stepLabel = number === '' ? instruction : `Step ${number} (${instruction.slice(0, 120)})`
-  const why = (step.first ?? text).slice(0, 300).replace(/\.$/, '')
+  const cause = (step.first ?? text).slice(0, 300).replace(/\.$/, '')
   const status = step.first === null ? undefined : /exit code: \d+/.exec(text)?.[0].replace(':', '')
   const failure = status === undefined ? 'failed' : `failed with ${status}`
-  return new AppError('build.failed', `${stepLabel} ${failure}: ${why}.`, {
+  return new AppError('build.failed', `${stepLabel} ${failure}: ${cause}.`, {
     details: { step: number, instruction, output: step.output },
     ...(step.output.length === 0
       ? /pull access denied|unauthorized|authorization failed|insufficient_scope/i.test(text)
@@ -198,7 +198,7 @@ function buildError(reason: string, step: BuildProgress['failed'], node: string)
 
 /** Returns an error if a base image's registry was unreachable, and null for any other failure. */
 function registryFailure(text: string, node: string): AppError | null {
-  const [, registry = '', why = ''] =
+  const [, registry = '', cause = ''] =
     /(?:failed to do request|failed to fetch \S+ token): (?:Head|Get|Post) "?https?:\/\/([^/"]+)[^ ]*: (.*)$/s.exec(
       text,
     ) ?? []
@@ -206,26 +206,26 @@ function registryFailure(text: string, node: string): AppError | null {
   const subject = node.replace(/^the /, 'The ')
   const unreachable = (message: string, hint: string): AppError =>
     new AppError('registry.unreachable', message, { hint, details: { said: text } })
-  if (/no such host|lookup .*(?:misbehaving|timeout|refused)|name resolution/.test(why))
+  if (/no such host|lookup .*(?:misbehaving|timeout|refused)|name resolution/.test(cause))
     return unreachable(
       `${subject} cannot resolve ${registry}.`,
       `The build needs a base image from this registry. Check DNS on ${node}: getent hosts ${registry.replace(/:\d+$/, '')}`,
     )
-  if (/x509|certificate|HTTP response to HTTPS/.test(why))
+  if (/x509|certificate|HTTP response to HTTPS/.test(cause))
     return unreachable(
-      `${subject} does not trust ${registry}: ${why.replace(/^.*(?:tls: |x509: )/s, '')}.`,
+      `${subject} does not trust ${registry}: ${cause.replace(/^.*(?:tls: |x509: )/s, '')}.`,
       `Save the registry’s CA certificate as /etc/docker/certs.d/${registry}/ca.crt on ${node}.`,
     )
   return unreachable(
-    `${subject} cannot reach ${registry}: ${why.replace(/^.*: /s, '')}.`,
+    `${subject} cannot reach ${registry}: ${cause.replace(/^.*: /s, '')}.`,
     `The build needs a base image from this registry. Check the firewall and Docker’s proxy settings on ${node}: curl -I https://${registry}/v2/`,
   )
 }
 
-function pushError(reason: string, registry: string, hasLogin: boolean): AppError {
+function pushError(reason: string, registry: string, hasCredentials: boolean): AppError {
   const text = reason.trim().replace(/\.$/, '')
   if (/unauthorized|denied|authentication|no basic auth/i.test(text))
-    return hasLogin
+    return hasCredentials
       ? new AppError('registry.refused', `${registry} refused the push: ${text}.`)
       : new AppError('registry.refused', `${registry} refused the push: ${text}.`, {
           hint: `Log in to ${registry} first. No credentials were found for it.`,

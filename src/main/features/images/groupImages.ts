@@ -1,10 +1,10 @@
 // Merges the images of all nodes into one list, with the services and containers that use each image.
-import type { Image, ImageNeed, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
+import type { Image, NodeImageUse, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
 import { ImageIndex } from './imageIndex.ts'
 import { toFamiliarImage } from '../../core/docker/imageReference.ts'
-import type { ImageUse } from '../../core/store/imageUses.ts'
+import type { ImageUse } from '../../core/store/imageUsageStore.ts'
 import type { EngineContainer } from '../storage/index.ts'
 import type { EngineImage, NodeContents } from './nodeDiskContents.ts'
 
@@ -36,25 +36,25 @@ const MAX_LISTED_SERVICES = 5_000
 const MIN_LISTED_SERVICES_PER_NODE = 10
 
 export function groupImages(
-  found: readonly NodeResult[],
+  nodeResults: readonly NodeResult[],
   context: ImageUsageContext,
 ): { readonly images: Image[]; readonly spaces: NodeSpace[] } {
-  const needsByImage = new ImageIndex<ImageNeed>()
+  const needsByImage = new ImageIndex<NodeImageUse>()
   const usesByService = Map.groupBy(context.uses, ({ service }) => service)
   for (const { name, current, previous, earlier = [] } of context.services) {
     needsByImage.add(current, { kind: 'present', name })
     for (const image of earlier)
-      if (!isSame(image, current)) needsByImage.add(image, { kind: 'previous', name })
+      if (!isSameImage(image, current)) needsByImage.add(image, { kind: 'previous', name })
     const previousImage =
-      previous === null || isSame(previous, current)
+      previous === null || isSameImage(previous, current)
         ? findPreviousImage(current, usesByService.get(name) ?? [])
         : previous
     if (previousImage !== null) needsByImage.add(previousImage, { kind: 'previous', name })
   }
   const lastUseByImage = new ImageIndex<string>()
   for (const { image, seenAt } of context.uses) lastUseByImage.add(image, seenAt)
-  const limit = Math.max(MIN_LISTED_SERVICES_PER_NODE, Math.floor(MAX_LISTED_SERVICES / found.length))
-  const cache = new Map<string, { readonly needs: readonly ImageNeed[]; readonly seenAt: string | null }>()
+  const limit = Math.max(MIN_LISTED_SERVICES_PER_NODE, Math.floor(MAX_LISTED_SERVICES / nodeResults.length))
+  const cache = new Map<string, { readonly needs: readonly NodeImageUse[]; readonly seenAt: string | null }>()
   /** Cached, because the services that need an image are the same on every node. */
   const getSwarmUsage = (image: EngineImage) => {
     const key = [image.id, ...image.tags, ...image.digests].join(' ')
@@ -69,24 +69,24 @@ export function groupImages(
     return usage
   }
 
-  const all = found.flatMap(({ node, answer }) => {
-    const startingTasksByImage = new ImageIndex<ImageNeed>()
-    for (const task of answer.tasks) {
+  const all = nodeResults.flatMap(({ node, answer: contents }) => {
+    const startingTasksByImage = new ImageIndex<NodeImageUse>()
+    for (const task of contents.tasks) {
       if (hasEnded(task.phase) || task.phase === 'running') continue
       startingTasksByImage.add(task.image, { kind: 'starting', name: task.name.replace(/\.[^.]*$/, '') })
     }
     // Match by name too, because the containerd store can report different IDs for an image and its containers.
     const containersByImage = new ImageIndex<EngineContainer>()
-    for (const container of answer.containers) {
+    for (const container of contents.containers) {
       containersByImage.add(container.imageId, container)
       containersByImage.add(container.image, container)
     }
-    return answer.images.map((image) => {
-      const users = containersByImage.find(image)
-      const exitTimes = users.flatMap(({ id }) => answer.endedAt.get(id) ?? [])
+    return contents.images.map((image) => {
+      const containersUsingImage = containersByImage.find(image)
+      const exitTimes = containersUsingImage.flatMap(({ id }) => contents.endedAt.get(id) ?? [])
       const { needs: serviceNeeds, seenAt } = getSwarmUsage(image)
-      const needs: ImageNeed[] = [
-        ...users
+      const needs: NodeImageUse[] = [
+        ...containersUsingImage
           .filter(({ ended }) => !ended)
           .map(({ service, name }) => ({ kind: 'running' as const, name: service ?? name })),
         ...startingTasksByImage.find(image),
@@ -101,7 +101,7 @@ export function groupImages(
         ownBytes: image.ownBytes,
         createdAt: image.createdAt,
         needs: [...new Map(needs.map((need) => [`${need.kind} ${need.name}`, need])).values()],
-        endedContainers: users.filter(({ ended }) => ended).map(({ id }) => id),
+        endedContainers: containersUsingImage.filter(({ ended }) => ended).map(({ id }) => id),
         lastUsedAt: latest(seenAt === null ? exitTimes : [seenAt, ...exitTimes]),
         pulled: image.digests.length > 0,
       }
@@ -110,7 +110,7 @@ export function groupImages(
   })
   return {
     images: mergeIdentical(all, tagsByDigest(context)),
-    spaces: found.map((each) => spaceOf(each, context)),
+    spaces: nodeResults.map((each) => spaceOf(each, context)),
   }
 }
 
@@ -119,14 +119,14 @@ const latest = (times: readonly string[]): string | null => {
   return Number.isFinite(last) ? new Date(last).toISOString() : null
 }
 
-const isSame = (one: string, other: string): boolean => toFamiliarImage(one) === toFamiliarImage(other)
+const isSameImage = (one: string, other: string): boolean => toFamiliarImage(one) === toFamiliarImage(other)
 
 /**
  * Finds the service's previous image in the usage history. PreviousSpec is not reliable, because any later
  * service update overwrites it.
  */
 function findPreviousImage(current: string, uses: readonly ImageUse[]): string | null {
-  const others = uses.filter((use) => !isSame(use.image, current))
+  const others = uses.filter((use) => !isSameImage(use.image, current))
   return others.toSorted((a, b) => a.seenAt.localeCompare(b.seenAt)).at(-1)?.image ?? null
 }
 
@@ -196,20 +196,20 @@ function rowOf(group: readonly ImageOnNode[], tagOf: ReadonlyMap<string, string>
   }
 }
 
-const spaceOf = ({ node, answer }: NodeResult, { mounted }: ImageUsageContext): NodeSpace => ({
+const spaceOf = ({ node, answer: contents }: NodeResult, { mounted }: ImageUsageContext): NodeSpace => ({
   nodeId: node.id,
   hostname: node.hostname,
-  imageBytes: answer.imageBytes,
-  containers: answer.containers
+  imageBytes: contents.imageBytes,
+  containers: contents.containers
     .filter(({ ended }) => ended)
     .map(({ id, name, service, sizeBytes }) => ({
       id,
       name,
       service,
-      endedAt: answer.endedAt.get(id) ?? null,
+      endedAt: contents.endedAt.get(id) ?? null,
       sizeBytes,
     })),
-  buildCache: answer.buildCache,
-  networks: [...answer.networks],
-  volumes: answer.volumes.filter(({ name }) => !mounted.has(name)),
+  buildCache: contents.buildCache,
+  networks: [...contents.networks],
+  volumes: contents.volumes.filter(({ name }) => !mounted.has(name)),
 })

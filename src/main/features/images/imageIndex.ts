@@ -50,7 +50,7 @@ export class ImageIndex<T> {
 }
 
 function append<T>(map: Map<string, T[]>, key: string, value: T): void {
-  const known = map.get(key)
-  if (known === undefined) map.set(key, [value])
-  else known.push(value)
+  const existing = map.get(key)
+  if (existing === undefined) map.set(key, [value])
+  else existing.push(value)
 }

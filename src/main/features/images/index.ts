@@ -1,22 +1,22 @@
 // Image builds, images on nodes, and update checks.
 import { join } from 'node:path'
 import { withoutDigest } from '../../../shared/text/strings.ts'
-import type { ActionTools, GetTools, NewestImageOptions } from '../../core/actions/tools.ts'
+import type { ActionTools, GetTools, NewestImageOptions } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import { decodeRegistryAuth } from '../registries/index.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import { createImageRegistry, type ImageRegistry } from '../../core/store/imageRegistry.ts'
-import { imageUses } from '../../core/store/imageUses.ts'
+import { imageUses } from '../../core/store/imageUsageStore.ts'
 import type { BuildContext } from './buildContext.ts'
 import { buildsHandlers } from './buildHandlers.ts'
 import { imagesHandlers } from './handlers.ts'
 import { ExpiringStore } from './expiringStore.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { createNewerTagStore } from './newerTags.ts'
-import { looksLikeVersion, newestWithin } from '../../core/images/newestVersion.ts'
+import { looksLikeVersion, findNewestTagWithin } from '../../core/images/newestVersion.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { createRegistryReader } from './registryReader.ts'
-import { watchImageUses } from './watchImageUses.ts'
+import { recordImageUsage } from './recordImageUsage.ts'
 import type { ImageTools } from './imageTools.ts'
 import { imageActions } from './actions.ts'
 
@@ -47,7 +47,7 @@ interface ImagesFeatureDeps {
 
 export function createImagesFeature(
   { deps, store, clusters }: Core,
-  { git, logins, tools }: ImagesFeatureDeps,
+  { git, logins: getRegistryAuth, tools }: ImagesFeatureDeps,
 ) {
   const contexts = new ExpiringStore<BuildContext>({ label: 'build context' })
   const uses = imageUses(store.database)
@@ -71,18 +71,18 @@ export function createImagesFeature(
       ) => {
         const { registry: host, path, tag } = parseImage(image)
         if (tag === null || !looksLikeVersion(tag)) return image
-        const login = decodeRegistryAuth(await logins(image))
+        const credentials = decodeRegistryAuth(await getRegistryAuth(image))
         const withTag = (other: string): string => image.replace(/:[^:/]+$/, `:${other}`)
         const key = `${host}/${path}`
         const cachedTags = isPreview ? previewTags.get(key) : undefined
-        const tags = cachedTags ?? (await reader.tags({ registry: host, path }, login, signal))
+        const tags = cachedTags ?? (await reader.tags({ registry: host, path }, credentials, signal))
         if (isPreview && cachedTags === undefined) {
           previewTags.set(key, tags)
           setTimeout(() => previewTags.delete(key), PREVIEW_TAGS_TTL_MS).unref()
         }
         const skipped = new Set(except.map(withoutDigest))
         const candidateTags = tags.filter((each) => !skipped.has(withTag(each)))
-        return withTag(newestWithin(tag, candidateTags, step, path))
+        return withTag(findNewestTagWithin(tag, candidateTags, step, path))
       },
     }),
     handlers: {
@@ -93,10 +93,10 @@ export function createImagesFeature(
         newer: {
           store: createNewerTagStore(store.database),
           registry: reader,
-          login: async (image) => decodeRegistryAuth(await logins(image)),
+          login: async (image) => decodeRegistryAuth(await getRegistryAuth(image)),
         },
       }),
     },
-    close: watchImageUses({ clusters, uses, log: deps.log }),
+    close: recordImageUsage({ clusters, uses, log: deps.log }),
   }
 }

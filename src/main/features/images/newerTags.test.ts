@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NewerTag } from '../../../shared/model/image.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
-import { newestVersions, newestWithin } from '../../core/images/newestVersion.ts'
+import { findUpgradeTags, findNewestTagWithin } from '../../core/images/newestVersion.ts'
 import { findNewerTags, type NewerTagStore } from './newerTags.ts'
 import { createRegistryReader, type RegistryReader } from './registryReader.ts'
 
@@ -17,7 +17,7 @@ describe('the newest version', () => {
     ['2.9.10', ['2.9.9', '3.0.0', '4.1.0'], '4.1.0', 'major'],
     ['16', ['17', '18', '20240101'], '18', 'major'],
   ])('after %s of %j is %s', (tag, tags, found, step) => {
-    expect(newestVersions(tag, tags)[0]).toEqual({ tag: found, step })
+    expect(findUpgradeTags(tag, tags)[0]).toEqual({ tag: found, step })
   })
 
   it.each([
@@ -26,13 +26,15 @@ describe('the newest version', () => {
     ['8.0.0', 'minor', '8.0.0'],
     ['latest', 'patch', 'latest'],
   ] as const)('after %s within its %s is %s', (tag, step, found) => {
-    expect(newestWithin(tag, ['7.7.0', '7.7.7', '7.7.3', '7.9.0', '9.0.0', 'latest'], step)).toBe(found)
+    expect(findNewestTagWithin(tag, ['7.7.0', '7.7.7', '7.7.3', '7.9.0', '9.0.0', 'latest'], step)).toBe(
+      found,
+    )
   })
 
   it('does not exist for the highest version or a non-version tag', () => {
-    expect(newestVersions('7.7.7', ['7.7.6', '7.7.7'])).toEqual([])
+    expect(findUpgradeTags('7.7.7', ['7.7.6', '7.7.7'])).toEqual([])
     for (const tag of ['latest', 'bookworm', '20240101', 'a81c7e0'])
-      expect(newestVersions(tag, ['1.0', '9.0'])).toEqual([])
+      expect(findUpgradeTags(tag, ['1.0', '9.0'])).toEqual([])
   })
 
   it.each([
@@ -53,18 +55,18 @@ describe('the newest version', () => {
     ['bitnami/redis', '7.4.1-debian-12-r4', '7.4.2-debian-12-r0 7.4.3-debian-13-r0', '7.4.2-debian-12-r0'],
     ['shop/web', '1.2.3-22.04', '1.2.4-22.04 1.2.5-24.04', '1.2.4-22.04'],
   ])('a patch of %s:%s among %s is %s', (path, tag, tags, found) => {
-    expect(newestWithin(tag, tags.split(' '), 'patch', path)).toBe(found)
+    expect(findNewestTagWithin(tag, tags.split(' '), 'patch', path)).toBe(found)
   })
 
   it('of PostGIS keeps both the PostgreSQL and PostGIS major versions', () => {
     const tags = ['16-3.5', '16-4.0', '17-3.5', '16-3.6-alpine']
-    expect(newestVersions('16-3.4', tags, 'postgis/postgis')).toEqual([{ tag: '16-3.5', step: 'minor' }])
-    expect(newestWithin('16-3.4', tags, 'minor', 'postgis/postgis')).toBe('16-3.5')
+    expect(findUpgradeTags('16-3.4', tags, 'postgis/postgis')).toEqual([{ tag: '16-3.5', step: 'minor' }])
+    expect(findNewestTagWithin('16-3.4', tags, 'minor', 'postgis/postgis')).toBe('16-3.5')
   })
 
   it('is a date-based tag only if the current tag is date-based', () => {
-    expect(newestVersions('10.11.8', ['2021.12.16'])).toEqual([])
-    expect(newestVersions('2025.12.1', ['2026.1.0'])).toEqual([{ tag: '2026.1.0', step: 'major' }])
+    expect(findUpgradeTags('10.11.8', ['2021.12.16'])).toEqual([])
+    expect(findUpgradeTags('2025.12.1', ['2026.1.0'])).toEqual([{ tag: '2026.1.0', step: 'major' }])
   })
 })
 

@@ -8,7 +8,7 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import { tryParseJson } from '../../core/platform/tryParseJson.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { looksLikeVersion, newestVersions } from '../../core/images/newestVersion.ts'
+import { looksLikeVersion, findUpgradeTags } from '../../core/images/newestVersion.ts'
 import type { RegistryReader } from './registryReader.ts'
 
 /**
@@ -110,7 +110,7 @@ export async function* findNewerTags(
         const key = `${host}/${path}`
         const list = lists.get(key) ?? registry.tags(repository, credentials, signal)
         lists.set(key, list)
-        const candidates = newestVersions(tag ?? '', await list, path)
+        const candidates = findUpgradeTags(tag ?? '', await list, path)
         // If a build date cannot be read, suggest the version anyway.
         const builtAt = (each: string) =>
           registry.builtAt(repository, each, credentials, signal).catch(() => null)
@@ -156,14 +156,14 @@ async function pickSuggestedVersion<
   let currentBuild: Promise<number | null> | undefined
   for (const candidate of candidates.slice(0, MAX_MAJOR_CHECKS)) {
     if (candidate.step !== 'major' || candidate.tag === previousSuggestion) return candidate
-    const [currentBuiltAt, offerBuiltAt] = await Promise.all([
+    const [currentBuiltAt, candidateBuiltAt] = await Promise.all([
       (currentBuild ??= builtAt(current)),
       builtAt(candidate.tag),
     ])
     if (
       currentBuiltAt === null ||
-      offerBuiltAt === null ||
-      offerBuiltAt > currentBuiltAt - MAX_BUILD_AGE_GAP_MS
+      candidateBuiltAt === null ||
+      candidateBuiltAt > currentBuiltAt - MAX_BUILD_AGE_GAP_MS
     )
       return candidate
   }

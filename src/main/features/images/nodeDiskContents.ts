@@ -76,12 +76,12 @@ const volumeRecord = z.object({
 export async function readNodeContents(
   node: { readonly engine: Engine; readonly id: string },
   manager: { readonly engine: Engine; readonly names: TaskNames },
-  sized: boolean,
+  measureVolumes: boolean,
   signal: AbortSignal,
 ): Promise<NodeContents> {
   const { engine } = node
   const [usage, containers, networks, volumes, tasks] = await Promise.all([
-    readSpaceUsed(engine, sized, signal),
+    readSpaceUsed(engine, measureVolumes, signal),
     listNodeContainers(engine, signal, true),
     requestJson(
       engine,
@@ -138,8 +138,12 @@ const DISK_USAGE_TIMEOUT_MS = 30_000
  * Docker 20.10 always measures volumes, even if they are not requested. If that times out, this falls back to the
  * image list, without shared sizes or build cache.
  */
-async function readSpaceUsed(engine: Engine, sized: boolean, signal: AbortSignal): Promise<DockerDiskUsage> {
-  if (sized) return readDiskUsage(engine, ['image', 'build-cache', 'volume'], signal)
+async function readSpaceUsed(
+  engine: Engine,
+  measureVolumes: boolean,
+  signal: AbortSignal,
+): Promise<DockerDiskUsage> {
+  if (measureVolumes) return readDiskUsage(engine, ['image', 'build-cache', 'volume'], signal)
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(DISK_USAGE_TIMEOUT_MS)])
   try {
     return await readDiskUsage(engine, ['image', 'build-cache'], deadline)

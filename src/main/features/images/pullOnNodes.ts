@@ -1,8 +1,8 @@
 // Pulls an image on nodes in advance, so that tasks can start immediately.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, pluralize } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence, pluralize } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { withErrorPrefix, runBatch } from '../../core/actions/runBatch.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -20,7 +20,7 @@ export async function previewPull(
 ): Promise<PreviewBody> {
   const { length } = resolveNodes(state, nodes)
   const { registry } = parseImage(image)
-  const hasLogin = (await tools.logins(image)) !== null
+  const hasCredentials = (await tools.logins(image)) !== null
   return {
     title: `Pull ${image}?`,
     intro: '',
@@ -28,7 +28,7 @@ export async function previewPull(
       consequence(
         'busy',
         `${pluralize(length, 'node')} ${length === 1 ? 'pulls' : 'pull'} it from ${registry}.`,
-        hasLogin
+        hasCredentials
           ? 'Uses your credentials for this registry.'
           : 'No credentials were found for this registry.',
       ),

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import type { ImageInventory } from '../../../shared/model/image.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -11,7 +11,7 @@ import { hasEnded } from '../../core/state/taskPhase.ts'
 import { queryNodes, type NodeQueryResults } from '../nodes/index.ts'
 import { volumeMounts } from '../storage/index.ts'
 import { groupImages, type ImageUsageContext, type ServiceVersions } from './groupImages.ts'
-import { latestUses, type ImageUse } from '../../core/store/imageUses.ts'
+import { latestUses, type ImageUse } from '../../core/store/imageUsageStore.ts'
 import { readNodeContents, type NodeContents } from './nodeDiskContents.ts'
 
 export interface ReadImagesDeps {
@@ -23,7 +23,7 @@ export interface ReadImagesDeps {
 
 /** The timeouts are long because full disks are slow, and measuring volumes scans every file. */
 const TIMEOUT_MS = 60_000
-const SIZED_TIMEOUT_MS = 180_000
+const VOLUME_SCAN_TIMEOUT_MS = 180_000
 
 /**
  * Yields the image inventory immediately, and again after each node responds. Throws only if the manager
@@ -36,27 +36,27 @@ export async function* readImages(
 ): AsyncGenerator<ImageInventory> {
   const { engine, state, tools } = deps
   const swarmId = state.info?.swarmId ?? ''
-  const read = await collectFromServices(
+  const serviceDetails = await collectFromServices(
     engine,
     (raw) => ({ versions: versionsOf(raw), mounts: volumeMounts(raw) }),
     signal,
   )
-  const services = read.map(({ versions }) => versions)
-  const mounted = new Set(read.flatMap(({ mounts }) => mounts.map(({ volume }) => volume)))
+  const services = serviceDetails.map(({ versions }) => versions)
+  const mounted = new Set(serviceDetails.flatMap(({ mounts }) => mounts.map(({ volume }) => volume)))
   const nameOf = (id: string): string => state.services.get(id)?.name ?? id
   const names = { service: (id: string) => state.services.get(id), nodeName: hostnameIn(state) }
   const query = {
     nodes: [...state.nodes.values()].filter(({ id }) => only === null || only.includes(id)),
     tools,
     subject: 'the images',
-    timeoutMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
+    timeoutMs: sized ? VOLUME_SCAN_TIMEOUT_MS : TIMEOUT_MS,
     query: (nodeEngine: Engine, { id }: { readonly id: string }, deadline: AbortSignal) =>
       readNodeContents({ engine: nodeEngine, id }, { engine, names }, sized, deadline),
   }
   const recorded = new Set<NodeContents>()
   const recordUses = ({ found }: NodeQueryResults<NodeContents>): void => {
-    const fresh = found.map(({ answer }) => answer).filter((answer) => !recorded.has(answer))
-    for (const answer of fresh) recorded.add(answer)
+    const fresh = found.map(({ answer: contents }) => contents).filter((contents) => !recorded.has(contents))
+    for (const contents of fresh) recorded.add(contents)
     tools.imageUses.record(swarmId, latestUses(fresh.flatMap((each) => usesIn(each, nameOf))))
   }
   for await (const results of queryNodes(query, signal)) {

@@ -17,19 +17,19 @@ export interface Repository {
  */
 export interface RegistryReader {
   /** Lists all tags. A partial list could miss the newest version, because some registries list old tags first. */
-  tags(repository: Repository, login: RegistryAuthConfig | null, signal: AbortSignal): Promise<string[]>
+  tags(repository: Repository, credentials: RegistryAuthConfig | null, signal: AbortSignal): Promise<string[]>
   /** Returns null if the registry does not report a digest. */
   digest(
     repository: Repository,
     tag: string,
-    login: RegistryAuthConfig | null,
+    credentials: RegistryAuthConfig | null,
     signal: AbortSignal,
   ): Promise<string | null>
   /** The build time in epoch milliseconds, or null if unknown. Each call counts against Docker Hub's pull limit. */
   builtAt(
     repository: Repository,
     tag: string,
-    login: RegistryAuthConfig | null,
+    credentials: RegistryAuthConfig | null,
     signal: AbortSignal,
   ): Promise<number | null>
 }
@@ -53,7 +53,7 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
   /** Returns a function that sends requests for one repository, and reuses its token until the registry refuses it. */
   const openSession = (
     { registry, path }: Repository,
-    login: RegistryAuthConfig | null,
+    credentials: RegistryAuthConfig | null,
     signal: AbortSignal,
   ) => {
     let authHeader: string | null = null
@@ -73,12 +73,12 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
         let response = await request()
         const challenge = response.headers.get('www-authenticate') ?? ''
         if (response.status === 401 && challenge !== '') {
-          authHeader = await authorize(challenge, path, login, send)
+          authHeader = await authorize(challenge, path, credentials, send)
           response = await request()
         }
         if (response.ok) return response
-        if ([401, 403].includes(response.status) || (response.status === 404 && login === null))
-          throw accessDeniedError(registry, login)
+        if ([401, 403].includes(response.status) || (response.status === 404 && credentials === null))
+          throw accessDeniedError(registry, credentials)
         throw new AppError(
           'registry.unreachable',
           `${registry} responded with HTTP status ${response.status}.`,
@@ -95,8 +95,8 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
     }
   }
   return {
-    tags: async (repository, login, signal) => {
-      const request = openSession(repository, login, signal)
+    tags: async (repository, credentials, signal) => {
+      const request = openSession(repository, credentials, signal)
       const found: string[] = []
       let url = new URL(`${addressOf(repository)}/tags/list?n=1000`)
       for (let page = 0; page < MAX_TAG_PAGES; page++) {
@@ -115,13 +115,13 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
         { hint: 'Look up the newest tag in the registry, and enter it yourself.' },
       )
     },
-    digest: async (repository, tag, login, signal) => {
+    digest: async (repository, tag, credentials, signal) => {
       const url = new URL(`${addressOf(repository)}/manifests/${encodeURIComponent(tag)}`)
-      const response = await openSession(repository, login, signal)(url, 'HEAD', manifests)
+      const response = await openSession(repository, credentials, signal)(url, 'HEAD', manifests)
       return response.headers.get('docker-content-digest')
     },
-    builtAt: async (repository, tag, login, signal) => {
-      const request = openSession(repository, login, signal)
+    builtAt: async (repository, tag, credentials, signal) => {
+      const request = openSession(repository, credentials, signal)
       const read = async (path: string): Promise<unknown> =>
         (await request(new URL(`${addressOf(repository)}/${path}`), 'GET', manifests)).json()
       const top = manifest.parse(await read(`manifests/${encodeURIComponent(tag)}`))
@@ -150,13 +150,13 @@ function addressOf({ registry, path }: Repository): string {
 async function authorize(
   challenge: string,
   path: string,
-  login: RegistryAuthConfig | null,
+  credentials: RegistryAuthConfig | null,
   send: (url: URL, init: RequestInit) => Promise<Response>,
 ): Promise<string> {
   const basic =
-    login?.username === undefined || login.password === undefined
+    credentials?.username === undefined || credentials.password === undefined
       ? null
-      : `Basic ${Buffer.from(`${login.username}:${login.password}`).toString('base64')}`
+      : `Basic ${Buffer.from(`${credentials.username}:${credentials.password}`).toString('base64')}`
   if (!/^bearer /i.test(challenge)) return basic ?? ''
   const challengeParams = new Map(
     [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, key = '', value = '']) => [key, value]),
@@ -168,13 +168,13 @@ async function authorize(
     ...(service === undefined ? {} : { service }),
     scope: challengeParams.get('scope') ?? `repository:${path}:pull`,
   })
-  const response = login?.identitytoken
+  const response = credentials?.identitytoken
     ? await send(url, {
         method: 'POST',
         body: new URLSearchParams([
           ...tokenParams,
           ['grant_type', 'refresh_token'],
-          ['refresh_token', login.identitytoken],
+          ['refresh_token', credentials.identitytoken],
           ['client_id', 'swarmdeck'],
         ]),
       })
@@ -186,8 +186,8 @@ async function authorize(
   return `Bearer ${token ?? accessToken ?? ''}`
 }
 
-const accessDeniedError = (registry: string, login: RegistryAuthConfig | null): AppError =>
-  login === null
+const accessDeniedError = (registry: string, credentials: RegistryAuthConfig | null): AppError =>
+  credentials === null
     ? new AppError('registry.refused', `${registry} requires credentials.`, {
         hint: 'Add them in Settings ▸ Registries.',
       })

@@ -10,7 +10,7 @@ import type { Image, ImageInventory } from '../../../shared/model/image.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { cleanNodes, readAllImages, type CleanupDeps } from './cleanNodes.ts'
 
@@ -25,24 +25,29 @@ const removalOptions = {
   keepHours: 0,
 }
 
-const rowsOf = ({ images }: ImageInventory, action: RemoveImagesAction): Image[] =>
+const findSelectedImages = ({ images }: ImageInventory, action: RemoveImagesAction): Image[] =>
   images.filter((image) => action.images.some(({ id }) => id === image.id))
 
 /** Limits each plan to the selected images and the stopped containers that use them. */
-function plansOf(inventory: ImageInventory, action: RemoveImagesAction): SpacePlan[] {
-  const copies = rowsOf(inventory, action).flatMap(({ on }) => on)
+function planRemovals(inventory: ImageInventory, action: RemoveImagesAction): SpacePlan[] {
+  const copies = findSelectedImages(inventory, action).flatMap(({ on }) => on)
   return planNodes(inventory, removalOptions, Date.now()).map((plan) => {
     const nodeCopies = copies.filter(({ nodeId }) => nodeId === plan.nodeId)
     const ids = new Set(nodeCopies.map(({ id }) => id))
-    const stays = plan.stays.filter(({ kind, id }) => kind === 'image' && ids.has(id))
-    const keptImages = new Set(stays.map(({ id }) => id))
+    const itemsToKeep = plan.stays.filter(({ kind, id }) => kind === 'image' && ids.has(id))
+    const keptImages = new Set(itemsToKeep.map(({ id }) => id))
     const stoppedContainerIds = new Set(
       nodeCopies.filter(({ id }) => !keptImages.has(id)).flatMap((each) => each.endedContainers),
     )
-    const goes = plan.goes.filter(({ kind, id }) =>
+    const itemsToRemove = plan.goes.filter(({ kind, id }) =>
       kind === 'image' ? ids.has(id) : stoppedContainerIds.has(id),
     )
-    return { ...plan, goes, stays, bytes: goes.reduce((sum, { bytes }) => sum + bytes, 0) }
+    return {
+      ...plan,
+      goes: itemsToRemove,
+      stays: itemsToKeep,
+      bytes: itemsToRemove.reduce((sum, { bytes }) => sum + bytes, 0),
+    }
   })
 }
 
@@ -52,16 +57,23 @@ export async function previewRemoval(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const inventory = await readAllImages(deps, [...deps.state.nodes.values()], false, signal)
-  const rows = rowsOf(inventory, action)
-  const plans = plansOf(inventory, action)
+  const rows = findSelectedImages(inventory, action)
+  const plans = planRemovals(inventory, action)
   const subject =
     action.images.length === 1 ? (action.images[0]?.name ?? '') : pluralize(action.images.length, 'image')
   const hostnames = (group: readonly SpacePlan[]): string => formatList(group.map(({ hostname }) => hostname))
-  const affected = plans.filter(({ goes }) => goes.some(({ kind }) => kind === 'image'))
-  const stopped = plans.flatMap(({ goes }) => goes.filter(({ kind }) => kind === 'container'))
+  const affected = plans.filter(({ goes: itemsToRemove }) =>
+    itemsToRemove.some(({ kind }) => kind === 'image'),
+  )
+  const stopped = plans.flatMap(({ goes: itemsToRemove }) =>
+    itemsToRemove.filter(({ kind }) => kind === 'container'),
+  )
   const localOnlyImages = rows.filter(({ id, on }) => {
     const isRemoved = on.some((each) =>
-      affected.some(({ nodeId, goes }) => nodeId === each.nodeId && goes.some((item) => item.id === each.id)),
+      affected.some(
+        ({ nodeId, goes: itemsToRemove }) =>
+          nodeId === each.nodeId && itemsToRemove.some((item) => item.id === each.id),
+      ),
     )
     return id !== '' && isRemoved && on.every(({ pulled }) => !pulled)
   })
@@ -110,7 +122,9 @@ export async function previewRemoval(
 
 /** Explains why images are kept: one line for each combination of image and reason, with the affected nodes. */
 function keptImages(plans: readonly SpacePlan[]): Consequence[] {
-  const all = plans.flatMap(({ hostname, stays }) => stays.map(({ name, why }) => ({ name, why, hostname })))
+  const all = plans.flatMap(({ hostname, stays: itemsToKeep }) =>
+    itemsToKeep.map(({ name, why }) => ({ name, why, hostname })),
+  )
   return [...Map.groupBy(all, ({ name, why }) => `${name} ${why}`).values()].flatMap((group) => {
     const [first] = group
     if (first === undefined) return []
@@ -125,7 +139,7 @@ export async function removeImages(deps: CleanupDeps, action: RemoveImagesAction
   const nodes = [...deps.state.nodes.values()].filter(({ state }) => state === 'ready')
   return {
     target: { kind: 'image', id: null, name },
-    follow: cleanNodes(deps, nodes, (inventory) => plansOf(inventory, action)),
+    follow: cleanNodes(deps, nodes, (inventory) => planRemovals(inventory, action)),
     warnings: [],
     undo: null,
     action,

@@ -2,7 +2,7 @@
 // that returns the current client.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
-import { readLogs } from '../../core/logs/logs.ts'
+import { readLogs } from '../../core/logs/readLogs.ts'
 import { searchHistory } from '../../core/logs/searchHistory.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
 

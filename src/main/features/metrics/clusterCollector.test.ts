@@ -35,13 +35,13 @@ let current = initialState
 let reads: string[] = []
 let closed: string[] = []
 /** Nodes that cannot be reached. */
-let lost = new Set<string>()
+let unreachableNodes = new Set<string>()
 let collector: ClusterCollector
 
 /** A fake reader whose containers each use half a core and no memory. */
 const readerOf = (nodeId: string): Reader => ({
   read: async (containers): Promise<Reading> => {
-    if (lost.has(nodeId)) throw new AppError('link.lost', 'The connection was lost.')
+    if (unreachableNodes.has(nodeId)) throw new AppError('link.lost', 'The connection was lost.')
     reads.push(nodeId)
     const clock = performance.now() / 1000
     return {
@@ -73,12 +73,12 @@ beforeEach(() => {
   current = initialState
   reads = []
   closed = []
-  lost = new Set()
+  unreachableNodes = new Set()
   collector = new ClusterCollector({
     connect: async () => {},
     clusterState: () => current,
     open: async (nodeId) => {
-      if (lost.has(nodeId)) throw new AppError('ssh.unreachable', 'No route to host.')
+      if (unreachableNodes.has(nodeId)) throw new AppError('ssh.unreachable', 'No route to host.')
       return readerOf(nodeId)
     },
     onRound: () => {},
@@ -150,14 +150,14 @@ describe('a cluster', () => {
 
   it('keeps the last metrics of an unreachable node, reports the error, and reconnects', async () => {
     await watchFor(7000)
-    lost.add('n2')
+    unreachableNodes.add('n2')
     const seen = await watchFor(12_000)
     const last = seen.at(-1)
     expect(last?.missing).toMatchObject([{ nodeId: 'n2', error: { code: 'ssh.unreachable' } }])
     const at = (nodeId: string): string => last?.nodes.find((node) => node.nodeId === nodeId)?.at ?? ''
     expect(at('n2') < at('n1')).toBe(true)
     expect(last?.services).toMatchObject([{ measured: 1, running: 2 }])
-    lost.clear()
+    unreachableNodes.clear()
     expect((await watchFor(30_000)).at(-1)).toMatchObject({ missing: [], services: [{ measured: 2 }] })
   })
 })

@@ -38,7 +38,7 @@ const BACKGROUND_INTERVAL_MS = 60_000
 /** The second reading is taken soon after the first, because computing rates needs two readings. */
 const SECOND_READ_DELAY_MS = 1_000
 /** How long a poll waits for slow nodes before it publishes its results, as a fraction of the poll interval. */
-const ROUND_WAIT_RATIO = 0.3
+const POLL_WAIT_RATIO = 0.3
 /** How long late results are collected before they are published together, as a fraction of the poll interval. */
 const LATE_BATCH_RATIO = 0.1
 /** How long a poll waits for slow nodes when no client is watching. */
@@ -47,7 +47,7 @@ const BACKGROUND_WAIT_MS = 20_000
  * Node readers stay open for this many polls after the last client stops watching. The next page that the
  * user opens can then reuse them.
  */
-const LINGER_ROUNDS = 6
+const IDLE_POLLS_BEFORE_CLOSE = 6
 const MAX_PARALLEL_CONNECTS = 12
 /** Reads are staggered, because parsing all responses at once would block the event loop. */
 const READ_BATCH_SIZE = 20
@@ -58,7 +58,7 @@ export class ClusterCollector {
   readonly #nodes = new Map<string, NodeCollector>()
   readonly #slots = new Semaphore(MAX_PARALLEL_CONNECTS)
   readonly #listeners = new Set<() => void>()
-  readonly #pulse = new WakeableTimer()
+  readonly #pollTimer = new WakeableTimer()
   #watchers = 0
   #isRecorded = false
   #isPublishScheduled = false
@@ -75,7 +75,7 @@ export class ClusterCollector {
    */
   async *watch(signal: AbortSignal): AsyncGenerator<MetricsSnapshot, void, undefined> {
     await this.#deps.connect(signal)
-    const release = this.#hold()
+    const release = this.#addWatcher()
     let lastYielded: MetricsSnapshot | null = null
     const subscribe = (listener: () => void): (() => void) => {
       this.#listeners.add(listener)
@@ -114,10 +114,10 @@ export class ClusterCollector {
     else if (this.#watchers === 0) this.close()
   }
 
-  #hold(): () => void {
+  #addWatcher(): () => void {
     this.#watchers += 1
     this.#start()
-    this.#pulse.wake()
+    this.#pollTimer.wake()
     return () => {
       this.#watchers -= 1
       if (this.#watchers === 0) void this.#closeWhenIdle()
@@ -127,7 +127,7 @@ export class ClusterCollector {
   async #closeWhenIdle(): Promise<void> {
     const running = this.#running
     if (running === null) return
-    await pause(LINGER_ROUNDS * getIntervalMs(this.#deps.clusterState()), running.signal)
+    await pause(IDLE_POLLS_BEFORE_CLOSE * getIntervalMs(this.#deps.clusterState()), running.signal)
     if (this.#watchers > 0 || this.#isRecorded || this.#running !== running) return
     this.close()
   }
@@ -139,29 +139,30 @@ export class ClusterCollector {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    for (let rounds = 0; !signal.aborted;) {
+    for (let pollCount = 0; !signal.aborted;) {
       const startedAt = performance.now()
       // While disconnected, publish nothing. The timestamp of the last metrics shows that they are stale.
       const state = this.#deps.clusterState()
       if (state !== null) {
-        await this.#round(state, signal)
-        rounds += 1
+        await this.#poll(state, signal)
+        pollCount += 1
       }
       // Poll again sooner if slow nodes missed the first poll. Their rates cannot be computed without a second
       // reading.
       const lacksRates =
-        rounds === 1 && [...this.#nodes.values()].some(({ hasRates, error }) => !hasRates && error === null)
+        pollCount === 1 &&
+        [...this.#nodes.values()].some(({ hasRates, error }) => !hasRates && error === null)
       const watchedIntervalMs = lacksRates ? WATCHED_INTERVAL_MS : getIntervalMs(state)
       const intervalMs = this.#watchers > 0 ? watchedIntervalMs : BACKGROUND_INTERVAL_MS
       const remainingMs = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
-      if (state !== null) await this.#pulse.wait(remainingMs(intervalMs), signal)
+      if (state !== null) await this.#pollTimer.wait(remainingMs(intervalMs), signal)
       // Opening a page ends the wait above early. Enforce a minimum interval anyway, because reading all nodes
       // takes seconds in a large cluster.
       await pause(remainingMs(watchedIntervalMs - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
     }
   }
 
-  async #round(state: ClusterState, signal: AbortSignal): Promise<void> {
+  async #poll(state: ClusterState, signal: AbortSignal): Promise<void> {
     for (const [nodeId, collector] of this.#nodes) {
       if (state.nodes.has(nodeId)) continue
       collector.release()
@@ -202,16 +203,16 @@ export class ClusterCollector {
     await Promise.race([
       all,
       isOnTime
-        ? pause(ROUND_WAIT_RATIO * intervalMs, waitSignal)
-        : this.#pulse.wait(BACKGROUND_WAIT_MS, waitSignal),
+        ? pause(POLL_WAIT_RATIO * intervalMs, waitSignal)
+        : this.#pollTimer.wait(BACKGROUND_WAIT_MS, waitSignal),
     ])
     done.abort()
     isOnTime = false
   }
 
   #node(nodeId: string): NodeCollector {
-    const known = this.#nodes.get(nodeId)
-    if (known) return known
+    const existing = this.#nodes.get(nodeId)
+    if (existing) return existing
     const collector = new NodeCollector(nodeId, async (signal) => {
       const release = await this.#slots.acquire(signal)
       try {

@@ -45,10 +45,10 @@ export async function readDemoHistory(
 ): Promise<Batch[]> {
   if (simulated === undefined) return []
   const { spans, lines } = parseRecord(historySchema, await simulated('past', signal), 'the demo history')
-  return spans.map(({ from, to }, at) => ({
+  return spans.map(({ from, to }, index) => ({
     connectionId,
     from,
     to,
-    samples: lines.map(({ values, ...key }) => ({ ...key, values: values[at] ?? [] })),
+    samples: lines.map(({ values, ...key }) => ({ ...key, values: values[index] ?? [] })),
   }))
 }

@@ -80,11 +80,11 @@ export function growthOf({
   readonly times: readonly number[]
   readonly used: readonly (number | null)[]
 }): number {
-  const known = times.flatMap((at, index) => {
+  const readings = times.flatMap((at, index) => {
     const bytes = used[index] ?? null
     return bytes === null ? [] : [{ at, bytes }]
   })
-  const [first, last] = [known[0], known.at(-1)]
+  const [first, last] = [readings[0], readings.at(-1)]
   if (first === undefined || last === undefined || last.at - first.at < MIN_HISTORY_MS) return 0
   return (last.bytes - first.bytes) / (last.at - first.at)
 }

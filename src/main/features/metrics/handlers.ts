@@ -3,9 +3,9 @@ import type { ClusterMetrics, TaskScope } from '../../../shared/model/metrics.ts
 import type { MetricsSnapshot } from './clusterCollector.ts'
 import type { Metrics } from './metrics.ts'
 
-const withTasks = ({ tasksOf, ...snapshot }: MetricsSnapshot, of: TaskScope | null): ClusterMetrics => ({
+const withTasks = ({ tasksOf, ...snapshot }: MetricsSnapshot, scope: TaskScope | null): ClusterMetrics => ({
   ...snapshot,
-  tasks: of === null ? [] : tasksOf(of),
+  tasks: scope === null ? [] : tasksOf(scope),
 })
 
 export function metricsHandlers(metrics: Metrics): Handlers['metrics'] {

@@ -3,7 +3,7 @@ import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
-import { readMachine } from '../../core/nodeLinks/readMachine.ts'
+import { readSystemDetails } from '../../core/nodeLinks/readSystemDetails.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 
@@ -29,29 +29,29 @@ const MAX_CLOCK_SKEW_MS = 5_000
 const RENEWAL_OVERDUE_RATIO = 0.85
 
 export class HostMonitor {
-  readonly #host: (nodeId: string, signal: AbortSignal) => Promise<Host>
-  readonly #known = new Map<string, HostCheck>()
+  readonly #getHost: (nodeId: string, signal: AbortSignal) => Promise<Host>
+  readonly #lastChecks = new Map<string, HostCheck>()
   readonly #slots = new Semaphore(MAX_PARALLEL_CHECKS)
 
   constructor(host: (nodeId: string, signal: AbortSignal) => Promise<Host>) {
-    this.#host = host
+    this.#getHost = host
   }
 
   /** Returns the problems found by earlier checks. Checks that are due start in the background. */
   check(nodes: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state'>[], now: number): ResourcePressure[] {
     const currentIds = new Set(nodes.map(({ id }) => id))
-    for (const id of this.#known.keys()) if (!currentIds.has(id)) this.#known.delete(id)
+    for (const id of this.#lastChecks.keys()) if (!currentIds.has(id)) this.#lastChecks.delete(id)
     for (const { id, hostname, state } of nodes) {
       const ready = state === 'ready'
-      const lastCheck = this.#known.get(id)
+      const lastCheck = this.#lastChecks.get(id)
       const isDue =
         lastCheck === undefined || now - lastCheck.checkedAt >= (ready ? HOUR_MS : LOST_NODE_INTERVAL_MS)
       if (isDue || lastCheck.ready !== ready) void this.#checkHost(id, hostname, ready, now)
     }
     const medianOffsetMs = median(
-      [...this.#known.values()].flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []),
+      [...this.#lastChecks.values()].flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []),
     )
-    return [...this.#known].flatMap(([id, lastCheck]) => {
+    return [...this.#lastChecks].flatMap(([id, lastCheck]) => {
       if (!lastCheck.ready)
         return lastCheck.lost === null ? [] : [{ kind: 'lost', id, amount: 0, left: 0, ...lastCheck.lost }]
       const mesh = lastCheck.ipvs === false ? [{ kind: 'noMesh', id, amount: 0, left: 0 } as const] : []
@@ -68,20 +68,22 @@ export class HostMonitor {
       ipvs: null,
       lost: null,
     }
-    const previousCheck = this.#known.get(id)
-    this.#known.set(id, previousCheck?.ready === ready ? { ...previousCheck, checkedAt } : empty)
+    const previousCheck = this.#lastChecks.get(id)
+    this.#lastChecks.set(id, previousCheck?.ready === ready ? { ...previousCheck, checkedAt } : empty)
     const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
     const release = await this.#slots.acquire(signal).catch(() => null)
     if (release === null) return
     try {
-      const host = await this.#host(id, signal)
+      const host = await this.#getHost(id, signal)
       // Skip demo nodes, which have no real host to check.
       if (host.simulated !== undefined) return
-      const found = ready ? await readMachine(host, signal) : { lost: await probeLostNode(host, signal) }
-      if (this.#known.has(id)) this.#known.set(id, { ...empty, ...found })
+      const found = ready
+        ? await readSystemDetails(host, signal)
+        : { lost: await probeLostNode(host, signal) }
+      if (this.#lastChecks.has(id)) this.#lastChecks.set(id, { ...empty, ...found })
     } catch (error) {
-      if (!ready && this.#known.has(id))
-        this.#known.set(id, { ...empty, lost: describeProbeError(error, hostname) })
+      if (!ready && this.#lastChecks.has(id))
+        this.#lastChecks.set(id, { ...empty, lost: describeProbeError(error, hostname) })
     } finally {
       release()
     }

@@ -1,6 +1,6 @@
 // Live and historical metrics of nodes and services.
 import { isLive } from '../../../shared/model/connection.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Activity } from '../activity/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { Lease } from '../../core/store/lease.ts'

@@ -13,7 +13,7 @@ import { inspectService } from '../../core/state/read/services.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import { ClusterCollector, type MetricsSnapshot } from './clusterCollector.ts'
-import { readDisk } from '../../core/nodeLinks/readDisk.ts'
+import { readNodeDiskUsage } from '../../core/nodeLinks/readNodeDiskUsage.ts'
 import { readDemoHistory } from './demoReader.ts'
 import { buildCharts, type Charts } from './history/buildCharts.ts'
 import { ranges, type HistoryRange } from './history/resolutions.ts'
@@ -51,7 +51,7 @@ export interface MetricsDeps {
 /** Must stay below the default Prometheus scrape timeout of 10 s. */
 const READ_TIMEOUT_MS = 6_000
 /** Metrics count as fresh for this many poll intervals. */
-const MAX_AGE_ROUNDS = 2
+const MAX_AGE_POLLS = 2
 /**
  * A sample covers the time since the previous sample. If that time exceeds this limit, the history gets a gap
  * instead. For a cluster that is polled slowly, the limit grows to 1.5 poll intervals.
@@ -68,7 +68,7 @@ export class Metrics {
   readonly #demoLoads = new Map<string, Promise<void>>()
   /** Callbacks that report an out-of-memory kill as a health problem of the cluster, by connection ID. */
   readonly #oomHandlers = new Map<string, (serviceId: string, at: number) => void>()
-  readonly #fullest = new Map<string, FullestDisk>()
+  readonly #fullestDisks = new Map<string, FullestDisk>()
   readonly #viewedAt = new Map<string, number>()
 
   constructor(deps: MetricsDeps) {
@@ -89,7 +89,7 @@ export class Metrics {
     for await (const metrics of this.watch(connectionId, AbortSignal.any([signal, timeout]))) {
       latest = metrics
       const { nodes, missing, paceMs } = metrics
-      const since = new Date(requested - MAX_AGE_ROUNDS * paceMs).toISOString()
+      const since = new Date(requested - MAX_AGE_POLLS * paceMs).toISOString()
       const reported = new Set([
         ...nodes
           .filter(({ at, cpuPercent }) => at > since && cpuPercent !== null)
@@ -116,8 +116,8 @@ export class Metrics {
     const metrics = this.latest(connectionId)
     const state = metrics === null ? null : this.#deps.currentState(connectionId)
     const disk = metrics === null || state === null ? null : fullestDisk(metrics, state)
-    if (disk !== null) this.#fullest.set(connectionId, disk)
-    return this.#fullest.get(connectionId) ?? null
+    if (disk !== null) this.#fullestDisks.set(connectionId, disk)
+    return this.#fullestDisks.get(connectionId) ?? null
   }
 
   /**
@@ -141,7 +141,7 @@ export class Metrics {
     this.#collectors.delete(connectionId)
     this.#oomHandlers.delete(connectionId)
     this.#viewedAt.delete(connectionId)
-    this.#fullest.delete(connectionId)
+    this.#fullestDisks.delete(connectionId)
     this.#demoLoads.delete(connectionId)
     this.#deps.history.forget(connectionId)
   }
@@ -158,7 +158,7 @@ export class Metrics {
     const { audit, activity } = this.#deps
     const [{ byNode, ...chart }, bounds] = await Promise.all([
       this.#readCharts(connectionId, state, { subject, cores }, range, signal),
-      service === null ? noBounds : this.#bounds(connectionId, service, signal),
+      service === null ? noBounds : this.#readResourceBounds(connectionId, service, signal),
     ])
     const since = Date.now() - ranges[range].ms
     const marks = buildMarkers({
@@ -221,8 +221,8 @@ export class Metrics {
 
   /** Imports the demo engine's simulated history once. Await the result before reading the history. */
   #loadDemoHistory(connectionId: string, host: Host): Promise<void> {
-    const known = this.#demoLoads.get(connectionId)
-    if (known !== undefined) return known
+    const existing = this.#demoLoads.get(connectionId)
+    if (existing !== undefined) return existing
     const load = async (): Promise<void> => {
       const batches = await readDemoHistory(connectionId, host, AbortSignal.timeout(READ_TIMEOUT_MS))
       for (const batch of batches) this.#deps.history.add(batch)
@@ -240,8 +240,8 @@ export class Metrics {
   }
 
   #getCollector(connectionId: string): ClusterCollector {
-    const known = this.#collectors.get(connectionId)
-    if (known) return known
+    const existing = this.#collectors.get(connectionId)
+    if (existing) return existing
     const { waitForState, currentState, nodeLinks, history, setPressures } = this.#deps
     const pressures = new PressureMonitor()
     const hosts = new HostMonitor((nodeId, signal) =>
@@ -249,7 +249,7 @@ export class Metrics {
     )
     const disks = new DiskAnalyzer({
       read: async (nodeId, signal) =>
-        readDisk(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),
+        readNodeDiskUsage(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),
       lastHour: async (nodeId) => {
         const { times, disk } = await this.#readCharts(
           connectionId,
@@ -308,7 +308,7 @@ export class Metrics {
     return collector
   }
 
-  async #bounds(
+  async #readResourceBounds(
     connectionId: string,
     { id, name, needs }: Service,
     signal: AbortSignal,

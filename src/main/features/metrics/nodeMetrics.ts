@@ -21,7 +21,7 @@ export function computeNodeMetrics(nodeId: string, { before, now }: ReadingPair)
     nodeId,
     at: new Date(now.at).toISOString(),
     cpuPercent: percent(previous?.cpu, machine.cpu),
-    perCore: machine.perCore.flatMap((core, at) => percent(previous?.perCore[at], core) ?? []),
+    perCore: machine.perCore.flatMap((core, index) => percent(previous?.perCore[index], core) ?? []),
     cores: machine.cores,
     load: machine.load === null ? null : [...machine.load],
     memoryUsed: machine.memoryUsed,

@@ -25,12 +25,12 @@ export const OOM_REPORT_MS = 15 * MINUTE_MS
 
 export class PressureMonitor {
   /** When each condition started, by kind and id. */
-  readonly #since = new Map<string, number>()
+  readonly #startTimes = new Map<string, number>()
   /** OOM kill counts by task id. Tasks without kills are omitted. */
-  #kills: ReadonlyMap<string, number> = new Map()
+  #killCounts: ReadonlyMap<string, number> = new Map()
   /** The nodes whose tasks were included in the previous reading. */
-  #known: ReadonlySet<string> = new Set()
-  #killed: { readonly serviceId: string; readonly at: number; readonly count: number }[] = []
+  #previousNodeIds: ReadonlySet<string> = new Set()
+  #recentKills: { readonly serviceId: string; readonly at: number; readonly count: number }[] = []
 
   /** Processes a reading, and returns the problems (such as low memory) that have lasted long enough to report. */
   update({ at, nodes, tasks }: Pick<MetricsSnapshot, 'at' | 'nodes' | 'tasks'>): ResourcePressure[] {
@@ -40,10 +40,10 @@ export class PressureMonitor {
     const check = (kind: keyof typeof rules, id: string, amount: number, left = 0): void => {
       const key = `${kind} ${id}`
       const { raiseAt, clearBelow, minDurationMs } = rules[kind]
-      if (amount < (this.#since.has(key) ? clearBelow : raiseAt)) return
+      if (amount < (this.#startTimes.has(key) ? clearBelow : raiseAt)) return
       seen.add(key)
-      const since = this.#since.get(key) ?? now
-      this.#since.set(key, since)
+      const since = this.#startTimes.get(key) ?? now
+      this.#startTimes.set(key, since)
       if (now - since >= minDurationMs) found.push({ kind, id, amount: Math.floor(amount), left })
     }
     for (const { nodeId, diskUsed, diskTotal, memoryUsed, memoryTotal } of nodes) {
@@ -67,8 +67,8 @@ export class PressureMonitor {
     }
     for (const kind of ['memoryNearLimit', 'throttled'] as const)
       for (const [serviceId, amount] of worst[kind]) check(kind, serviceId, amount)
-    for (const key of this.#since.keys()) if (!seen.has(key)) this.#since.delete(key)
-    return [...found, ...this.#killsOf(tasksWithKills, readNodeIds, now)]
+    for (const key of this.#startTimes.keys()) if (!seen.has(key)) this.#startTimes.delete(key)
+    return [...found, ...this.#updateOomKills(tasksWithKills, readNodeIds, now)]
   }
 
   /**
@@ -76,23 +76,28 @@ export class PressureMonitor {
    * exits. `at` is in epoch milliseconds.
    */
   recordOomKill(serviceId: string, at: number): void {
-    this.#killed.push({ serviceId, at, count: 1 })
+    this.#recentKills.push({ serviceId, at, count: 1 })
   }
 
   /** Records the OOM kills since the previous reading, and returns the recent kills of each service. */
-  #killsOf(tasks: readonly TaskMetrics[], readNodeIds: ReadonlySet<string>, now: number): ResourcePressure[] {
+  #updateOomKills(
+    tasks: readonly TaskMetrics[],
+    readNodeIds: ReadonlySet<string>,
+    now: number,
+  ): ResourcePressure[] {
     const kills = new Map<string, number>()
     for (const { taskId, serviceId, nodeId, oomKills } of tasks) {
       if (oomKills === null) continue
       kills.set(taskId, oomKills)
-      const count = oomKills - (this.#kills.get(taskId) ?? 0)
+      const count = oomKills - (this.#killCounts.get(taskId) ?? 0)
       // Ignore kills in a node's first reading, because they may have happened long ago.
-      if (count > 0 && this.#known.has(nodeId)) this.#killed.push({ serviceId, at: now, count })
+      if (count > 0 && this.#previousNodeIds.has(nodeId))
+        this.#recentKills.push({ serviceId, at: now, count })
     }
-    this.#kills = kills
-    this.#known = readNodeIds
-    this.#killed = this.#killed.filter((kill) => now - kill.at < OOM_REPORT_MS)
-    return [...Map.groupBy(this.#killed, (kill) => kill.serviceId)].map(([id, kills]) => ({
+    this.#killCounts = kills
+    this.#previousNodeIds = readNodeIds
+    this.#recentKills = this.#recentKills.filter((kill) => now - kill.at < OOM_REPORT_MS)
+    return [...Map.groupBy(this.#recentKills, (kill) => kill.serviceId)].map(([id, kills]) => ({
       kind: 'outOfMemory' as const,
       id,
       amount: kills.reduce((sum, { count }) => sum + count, 0),

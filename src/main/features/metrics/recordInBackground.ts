@@ -54,9 +54,9 @@ export function selectClusters(
 ): Set<string> {
   let budget = MAX_BACKGROUND_NODES
   return new Set(
-    connectionIds.filter((id, at) => {
+    connectionIds.filter((id, index) => {
       const size = Math.max(1, sizeOf(id))
-      if (size > budget && at > 0) return false
+      if (size > budget && index > 0) return false
       budget -= size
       return true
     }),

@@ -58,13 +58,13 @@ class ShellReader implements Reader {
   readonly #session: ScriptSession
   readonly #host: Host
   /** Maps each container ID to the short number that identifies the container in the reader script. */
-  readonly #numbers = new Map<string, number>()
+  readonly #containerNumbers = new Map<string, number>()
   /**
    * The value is `never` if the script could not locate the containers' cgroups. Docker's stats API is then
    * used instead.
    */
   #hasLocatedCgroups: boolean | 'never' = false
-  #next = 0
+  #lastContainerNumber = 0
   #diskReadAt = -Infinity
   #disk: ReaderOutput['disk'] = null
 
@@ -92,7 +92,7 @@ class ShellReader implements Reader {
     const reading = response.reading(
       Date.now(),
       this.#disk,
-      ({ containerId }) => this.#numbers.get(containerId),
+      ({ containerId }) => this.#containerNumbers.get(containerId),
       containers,
     )
     if (this.#hasLocatedCgroups !== 'never') return { ...reading, partialError }
@@ -116,9 +116,9 @@ class ShellReader implements Reader {
   async #getTrackingCommands(containers: readonly TaskContainer[], signal: AbortSignal): Promise<string[]> {
     if (this.#hasLocatedCgroups === 'never') return []
     const currentIds = new Set(containers.map(({ containerId }) => containerId))
-    const gone = [...this.#numbers].filter(([id]) => !currentIds.has(id))
-    for (const [id] of gone) this.#numbers.delete(id)
-    const newIds = [...currentIds].filter((id) => !this.#numbers.has(id))
+    const gone = [...this.#containerNumbers].filter(([id]) => !currentIds.has(id))
+    for (const [id] of gone) this.#containerNumbers.delete(id)
+    const newIds = [...currentIds].filter((id) => !this.#containerNumbers.has(id))
     const first =
       this.#hasLocatedCgroups || newIds.length === 0 ? null : await this.#findRunning(newIds, signal)
     // The script needs a running container's PID to locate the cgroups. If there is none, retry on the next read.
@@ -126,9 +126,9 @@ class ShellReader implements Reader {
     this.#hasLocatedCgroups = true
     const added = (first === null ? newIds : [first.id, ...newIds.filter((id) => id !== first.id)]).map(
       (id) => {
-        this.#next += 1
-        this.#numbers.set(id, this.#next)
-        return `+ ${this.#next} ${id}${id === first?.id ? ` ${first.pid}` : ''}`
+        this.#lastContainerNumber += 1
+        this.#containerNumbers.set(id, this.#lastContainerNumber)
+        return `+ ${this.#lastContainerNumber} ${id}${id === first?.id ? ` ${first.pid}` : ''}`
       },
     )
     return [...gone.map(([, number]) => `- ${number}`), ...added]
@@ -155,13 +155,13 @@ class ShellReader implements Reader {
 
 /** Writes lines to the stdin of a running script and reads lines from its stdout. */
 class ScriptSession {
-  readonly #ended = new AbortController()
+  readonly #closeController = new AbortController()
   readonly #lines: AsyncGenerator<string, void, undefined>
   #pending: string[] = []
   #wake: () => void = () => {}
 
   constructor(shell: Shell, script: string) {
-    const { signal } = this.#ended
+    const { signal } = this.#closeController
     this.#lines = linesOf(shell.bytes(script, { signal, input: this.#input(signal), longRunning: true }))
   }
 
@@ -172,7 +172,7 @@ class ScriptSession {
 
   /** Throws an `AppError` if the script has exited. If the signal aborts, throws the abort reason. */
   async readLine(signal: AbortSignal): Promise<string> {
-    const onAbort = (): void => this.#ended.abort(signal.reason)
+    const onAbort = (): void => this.#closeController.abort(signal.reason)
     signal.addEventListener('abort', onAbort, { once: true })
     try {
       signal.throwIfAborted()
@@ -186,7 +186,7 @@ class ScriptSession {
 
   /** The script exits when its stdin closes. */
   close(): void {
-    this.#ended.abort(new AppError('cancelled', 'Metrics collection has stopped.'))
+    this.#closeController.abort(new AppError('cancelled', 'Metrics collection has stopped.'))
     this.#wake()
     this.#lines.return().catch(() => {})
   }

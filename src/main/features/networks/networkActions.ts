@@ -2,16 +2,16 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { predefinedNetworks, type Network } from '../../../shared/model/network.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { validateSubnets } from '../../../shared/network/networkCheck.ts'
+import { validateSubnets } from '../../../shared/network/networkValidation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { attachedServices, inspectNetwork } from '../../core/state/read/networkDetails.ts'
+import { listAttachedServices, inspectNetwork } from '../../core/state/read/networkDetails.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import { explainOverlayError } from '../../core/state/overlayCheck.ts'
 import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
 import { hasUnsupportedSettings, parseNetworkDetails } from '../../core/state/records/networkDetailsRecord.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { nameTakenError } from '../secrets/index.ts'
 
 export type CreateNetworkAction = ActionOf<'network.create'>
@@ -110,7 +110,7 @@ export async function readNetworkContext(
   const raw = await inspectNetwork(engine, reference, signal)
   const network = normalizeNetwork(raw)
   const { ipam, options, attached } = parseNetworkDetails(raw)
-  const services = await attachedServices(engine, network, signal)
+  const services = await listAttachedServices(engine, network, signal)
   const { encrypted, attachable, internal, labels, driver, name } = network
   const userOptions = Object.entries(options).filter(
     ([key]) => key !== 'encrypted' && key !== 'com.docker.network.driver.overlay.vxlanid_list',

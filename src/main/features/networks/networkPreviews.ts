@@ -1,8 +1,8 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { findNodeSubnetConflict } from '../../../shared/network/networkCheck.ts'
-import { recreatedByStackWarning, consequence, formatList } from '../../core/actions/consequence.ts'
+import { findNodeSubnetConflict } from '../../../shared/network/networkValidation.ts'
+import { recreatedByStackWarning, consequence, formatList } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import {
   checkNetwork,

@@ -1,5 +1,5 @@
 import { AppError } from '../../../shared/errors.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { runSteps, type Step, type StepsSummary } from '../../core/actions/steps.ts'
 import { retryDuringElection } from '../../core/state/leaderElection.ts'

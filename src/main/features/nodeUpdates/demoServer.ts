@@ -1,7 +1,7 @@
 // Simulated packages for a node of the demo swarm, which has no shell.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import type { Server } from './server.ts'
+import type { Server } from './sshServer.ts'
 
 const STEP_MS = 700
 

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Availability } from '../../../shared/model/node.ts'
 import { isJob } from '../../../shared/model/service.ts'
 import { findPlacementFailure } from '../../../shared/swarm/placement.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
@@ -18,7 +18,7 @@ import {
   type DrainContext,
   type ServiceMove,
 } from '../nodes/index.ts'
-import { refuseFloatingDatabases, staleValueError } from '../services/index.ts'
+import { assertNoFloatingDatabaseTags, staleValueError } from '../services/index.ts'
 import { pinService, returnToNode } from '../storage/index.ts'
 import { logProgress, request, type NodeContext } from './nodeContext.ts'
 import { poll, type Work } from './poll.ts'
@@ -52,7 +52,12 @@ export function readWorkload(context: NodeContext): Work<Workload> {
       .filter((move) => move.fate !== 'finishes' && !isNeverReplaced(move))
       .map(({ service }) => service.id)
     if (tools.caller.ruleId !== undefined)
-      await refuseFloatingDatabases(engine, ids, `Until then, a rule cannot update ${node.hostname}.`, signal)
+      await assertNoFloatingDatabaseTags(
+        engine,
+        ids,
+        `Until then, a rule cannot update ${node.hostname}.`,
+        signal,
+      )
     const running = Map.groupBy(
       drain.tasks.filter(({ phase }) => phase === 'running'),
       ({ serviceId }) => serviceId,
@@ -66,14 +71,14 @@ export function readWorkload(context: NodeContext): Work<Workload> {
       // An earlier update attempt already drained the node, so its tasks no longer show which services it
       // ran. Instead, expect one more task from each global or pending service that is allowed to run on the
       // node.
-      const waiting = new Set(
+      const pendingServiceIds = new Set(
         drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
       )
       for (const service of drain.services.values()) {
         if (
           expected.has(service.id) ||
           isJob(service) ||
-          (service.mode.kind !== 'global' && !waiting.has(service.id))
+          (service.mode.kind !== 'global' && !pendingServiceIds.has(service.id))
         )
           continue
         if (findPlacementFailure({ ...drain.node, availability: 'active' }, service) === null)

@@ -1,7 +1,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { isTransientError } from '../../core/actions/follow.ts'
+import { isTransientError } from '../../core/actions/pollProgress.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 

@@ -9,7 +9,7 @@ import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { nodeUpdateActions } from './actions.ts'
 import { createDemoServer } from './demoServer.ts'
-import type { Server } from './server.ts'
+import type { Server } from './sshServer.ts'
 
 beforeAll(startFastClock)
 

@@ -3,7 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { UNSUPPORTED_REASON, type PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { formatList, pluralize } from '../../core/actions/consequence.ts'
+import { formatList, pluralize } from '../../core/actions/previewText.ts'
 import type { Outcome } from '../../core/actions/steps.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import { readUnlockKey, retryTransient } from '../cluster/index.ts'
@@ -55,10 +55,10 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
   }
   // Download the packages before stopping any service. An unreachable mirror, a full disk or a locked dpkg
   // then fails the update without downtime.
-  const { install, held } = selectPackages(pending, action.dockerMajor)
+  const { install, held: heldPackages } = selectPackages(pending, action.dockerMajor)
   if (install.length > 0 || pending.incomplete) {
     yield logProgress(`Downloading the updates for ${hostname}`)
-    yield* server.download(pending, held, stopSignal)
+    yield* server.download(pending, heldPackages, stopSignal)
   }
   // Record which connections between nodes are already broken, so that they are not blamed on the update.
   // Skip this when resuming, because the earlier attempt may have broken them.
@@ -70,9 +70,11 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
     run.nodeState = `${hostname} is paused or drained, and this run has not changed its packages`
     yield logProgress(`Draining ${hostname}`)
     yield* emptyNode(context, workload)
-    const waiting = workload.moves.filter(hasLocalData).map(({ service }) => service.name)
+    const localDataServices = workload.moves.filter(hasLocalData).map(({ service }) => service.name)
     const suffix =
-      waiting.length === 0 ? '' : `; ${formatList(waiting)} cannot start until the node is active`
+      localDataServices.length === 0
+        ? ''
+        : `; ${formatList(localDataServices)} cannot start until the node is active`
     const changes = stopSignal.aborted
       ? null
       : yield* upgrade(context, (state) => {
@@ -125,12 +127,12 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
   const before = yield* inspect(context)
   assertSameRelease(node, before)
   if (stopSignal.aborted) return null
-  const { install, held } = selectPackages(before, action.dockerMajor)
+  const { install, held: heldPackages } = selectPackages(before, action.dockerMajor)
   if (install.length > 0 || before.incomplete) {
     setState(`its packages may be only partly upgraded${lockWarning}`)
     yield logProgress(`Installing ${pluralize(install.length, 'update')} on ${node.hostname}`)
     try {
-      for await (const progress of server.install(before, held, signal))
+      for await (const progress of server.install(before, heldPackages, signal))
         yield stopSignal.aborted
           ? { ...progress, detail: `Stopping after the installation. ${progress.detail}` }
           : progress
@@ -210,9 +212,9 @@ async function* inspect({ node, tools, signal }: NodeContext): Work<PendingUpdat
 }
 
 function noteRemaining({ node: { hostname }, action, run }: NodeContext, pending: PendingUpdates): void {
-  const { install, held } = selectPackages(pending, action.dockerMajor)
+  const { install, held: heldPackages } = selectPackages(pending, action.dockerMajor)
   const heldNote = `Docker ${pending.dockerMajor} was held back`
-  if (held.length > 0 && !run.notes.includes(heldNote)) run.notes.push(heldNote)
+  if (heldPackages.length > 0 && !run.notes.includes(heldNote)) run.notes.push(heldNote)
   if (install.length > 0)
     run.notes.push(
       `${pending.packageManager} did not upgrade ${formatList(install.map(({ name }) => name))} on ${hostname}`,

@@ -5,7 +5,7 @@ import { availability, type Availability, type SwarmNode } from '../../../shared
 import type { PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { byName } from '../../../shared/text/naturalSort.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { quorumOf, type DrainContext, type ServiceMove } from '../nodes/index.ts'
 import { isLive } from '../services/index.ts'
 import { selectPackages } from './packageScripts.ts'

@@ -1,5 +1,5 @@
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
@@ -25,7 +25,7 @@ import { removePreview } from './removePreview.ts'
 import { type RoleAction, rolePreview } from './rolePreview.ts'
 import { findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 import { mergeLabels, setAvailability, setLabels } from './updateNode.ts'
-import { refuseFloatingDatabases } from '../services/index.ts'
+import { assertNoFloatingDatabaseTags } from '../services/index.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
 import { hasRestrictedPorts } from './network/firewall/removalSteps.ts'
 import { restrictPorts, unrestrictPorts } from './network/firewall/restrictionActions.ts'
@@ -53,7 +53,7 @@ async function checkUnattendedDrain(
   if (node.availability === 'drain') return
   const tasks = await listNodeTasks(engine, node.id, signal)
   const ids = tasks.filter(({ phase }) => !hasEnded(phase)).map(({ serviceId }) => serviceId)
-  await refuseFloatingDatabases(engine, ids, `Until then, a rule cannot drain ${node.hostname}.`, signal)
+  await assertNoFloatingDatabaseTags(engine, ids, `Until then, a rule cannot drain ${node.hostname}.`, signal)
 }
 
 const availability = defineAction<'node.availability'>({

@@ -6,7 +6,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { liveTasks, staleValueError } from '../services/index.ts'
 import type { AvailabilityAction } from './updateNode.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 
 export interface NodeContext {
   readonly node: SwarmNode
@@ -16,12 +16,15 @@ export interface NodeContext {
   readonly services: ReadonlyMap<string, Service>
 }
 
-type Body = Omit<ActionPreview, 'commands' | 'asOf'>
+type AvailabilityPreview = Omit<ActionPreview, 'commands' | 'asOf'>
 /** Draining is handled by `drainPreview`. */
-type Action = Pick<AvailabilityAction, 'from'> & { readonly availability: 'active' | 'pause' }
+type PauseOrActivateAction = Pick<AvailabilityAction, 'from'> & { readonly availability: 'active' | 'pause' }
 
 /** Throws `engine.conflict` if the node's availability no longer matches `action.from`. */
-export function availabilityPreview(action: Action, context: NodeContext): Body {
+export function availabilityPreview(
+  action: PauseOrActivateAction,
+  context: NodeContext,
+): AvailabilityPreview {
   const { node } = context
   if (action.from !== undefined && action.from !== node.availability) {
     throw staleValueError(`The availability of ${node.hostname}`, action.from, node.availability)

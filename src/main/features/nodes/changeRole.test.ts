@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import {
   startFakeSwarm,
   threeManagerNodes,

@@ -13,7 +13,7 @@ import { changeNode, hostnameOf, type RawNode } from './rawNode.ts'
 import { retryRequest, type StepProgress } from '../../core/actions/steps.ts'
 import { simulateDemotion, guardQuorum } from './quorum.ts'
 import { assertRoleUnchanged, type RoleAction } from './rolePreview.ts'
-import { waitForManagers, waitForNewManagers, createSettledCheck } from './waitForManagers.ts'
+import { waitForManagers, waitForNewManagers, createCatchUpCheck } from './waitForManagers.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /**
@@ -79,12 +79,12 @@ export async function* changeRoleWithRetry(
   force: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, { readonly value: true } | null> {
-  const isSettled = createSettledCheck(node.id)
+  const haveManagersCaughtUp = createCatchUpCheck(node.id)
   for (;;) {
     const result = yield* retryRequest(tools, signal, async (engine, timeoutSignal) => {
       if (role === 'worker') {
         await guardDemotion(engine, node, force, timeoutSignal)
-        if (!(await isSettled(engine, timeoutSignal))) return false
+        if (!(await haveManagersCaughtUp(engine, timeoutSignal))) return false
       }
       await writeRole(engine, node, role, undefined, timeoutSignal)
       return true

@@ -5,8 +5,8 @@ import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { simulatedHost } from '../../core/nodeLinks/simulatedHost.ts'
-import { follow } from '../../core/actions/follow.ts'
-import type { FollowStatus } from '../../core/actions/follower.ts'
+import { pollProgress } from '../../core/actions/pollProgress.ts'
+import type { PollStatus } from '../../core/actions/progressPoller.ts'
 import { listNodeVolumes } from '../storage/nodeVolumes.ts'
 import { emptyClusterState, type ClusterState } from '../../core/state/clusterState.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
@@ -15,7 +15,7 @@ import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
@@ -50,7 +50,7 @@ const nodeHost = async (id: string) => simulatedHost('the demo', id, async () =>
 async function runToEnd(
   input: ActionInput,
   tools: Partial<ActionTools> = {},
-): Promise<FollowStatus | undefined> {
+): Promise<PollStatus | undefined> {
   const actionTools = toolsWith({ clusterState: readState, nodeHost, ...tools })
   const { follow: next, target } = await runAction(action.parse(input), {
     engine,
@@ -63,8 +63,8 @@ async function runToEnd(
   const updates =
     next.kind === 'steps'
       ? next.run(stepTools, never)
-      : follow(next, target.name, { ...stepTools, nodes: () => state.nodes }, never)
-  let last: FollowStatus | undefined
+      : pollProgress(next, target.name, { ...stepTools, nodes: () => state.nodes }, never)
+  let last: PollStatus | undefined
   for await (const update of updates) last = update
   return last
 }

@@ -1,7 +1,7 @@
 // Describes the effects of draining a node, for the drain and removal previews.
 import type { Consequence, ServiceRelocation } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { DrainPlan, ServiceMove } from './drainPlan.ts'
 
 /**
@@ -69,8 +69,8 @@ function describeMoves(moves: readonly ServiceMove[]): Consequence[] {
 
 function describeUnplaced({ service, tasks, placed, why }: ServiceMove): Consequence {
   const unplaced = tasks - placed
-  const which = placed > 0 ? `${unplaced} of ${tasks} tasks` : tasks === 1 ? 'its task' : `${tasks} tasks`
-  return consequence('bad', `${service.name}: no other node can run ${which}.`, why)
+  const taskLabel = placed > 0 ? `${unplaced} of ${tasks} tasks` : tasks === 1 ? 'its task' : `${tasks} tasks`
+  return consequence('bad', `${service.name}: no other node can run ${taskLabel}.`, why)
 }
 
 function describeGlobalTasks(moves: readonly ServiceMove[]): Consequence[] {
@@ -114,8 +114,8 @@ function describeDowntime(
   { moves, scaleUps, notScaled, hasOtherNodes }: DrainPlan,
   scaleUpFirst: boolean | null,
 ): Consequence[] {
-  const ended = moves.filter(isNotRestarted).map(({ service }) => service.name)
-  const unprotected = notScaled.filter(({ name }) => !ended.includes(name))
+  const notRestartedNames = moves.filter(isNotRestarted).map(({ service }) => service.name)
+  const unprotected = notScaled.filter(({ name }) => !notRestartedNames.includes(name))
   const all = [...scaleUps, ...unprotected].map(({ name }) => name)
   if (all.length === 0) return []
   if (scaleUpFirst !== true) {
@@ -160,10 +160,10 @@ export const toPlacementRows = ({ moves }: DrainPlan): ServiceRelocation[] =>
             ? 'nowhere'
             : 'partly',
     to: move.to.map(({ hostname }) => hostname),
-    note: noteOf(move),
+    note: describeRelocation(move),
   }))
 
-function noteOf(move: ServiceMove): string {
+function describeRelocation(move: ServiceMove): string {
   if (move.fate === 'finishes') return 'The drain waits for this job to finish.'
   if (move.fate === 'ends')
     return isNotRestarted(move) ? 'It is not restarted.' : 'Global service: one task per node.'

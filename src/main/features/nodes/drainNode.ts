@@ -4,10 +4,10 @@ import { watchDrain } from '../../core/actions/watchDrain.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { staleValueError } from '../services/index.ts'
 import { getNodeReference } from './nodeCommands.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { changeNode, hostnameOf } from './rawNode.ts'
 import {
   retryRequest,

@@ -15,7 +15,7 @@ import {
   type Load,
   type PlacementFailure,
 } from '../../../shared/swarm/placement.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { isLive } from '../services/index.ts'
 import { isDatabase } from '../../../shared/databases/databasePorts.ts'
@@ -225,17 +225,17 @@ export function* planSingleNodeMoves(
 }
 
 /** Adds up the loads of two nodes. In the result, the `tasks` map has an entry only for `serviceId`. */
-function addLoads(load: Load | undefined, more: Load, serviceId: string): Load {
-  if (load === undefined) return more
+function addLoads(load: Load | undefined, extraLoad: Load, serviceId: string): Load {
+  if (load === undefined) return extraLoad
   const generic = new Map(load.generic)
-  for (const [kind, amount] of more.generic) generic.set(kind, (generic.get(kind) ?? 0) + amount)
+  for (const [kind, amount] of extraLoad.generic) generic.set(kind, (generic.get(kind) ?? 0) + amount)
   return {
-    nanoCpus: load.nanoCpus + more.nanoCpus,
-    memoryBytes: load.memoryBytes + more.memoryBytes,
+    nanoCpus: load.nanoCpus + extraLoad.nanoCpus,
+    memoryBytes: load.memoryBytes + extraLoad.memoryBytes,
     generic,
-    hostPorts: new Set([...load.hostPorts, ...more.hostPorts]),
-    tasks: new Map([[serviceId, (load.tasks.get(serviceId) ?? 0) + (more.tasks.get(serviceId) ?? 0)]]),
-    count: load.count + more.count,
+    hostPorts: new Set([...load.hostPorts, ...extraLoad.hostPorts]),
+    tasks: new Map([[serviceId, (load.tasks.get(serviceId) ?? 0) + (extraLoad.tasks.get(serviceId) ?? 0)]]),
+    count: load.count + extraLoad.count,
   }
 }
 
@@ -273,9 +273,9 @@ function planMove(
   capacity: CapacityTracker,
 ): ServiceMove {
   const { node, together } = context
-  const first = earlierNodeIds(context)
+  const earlierIds = earlierNodeIds(context)
   const keepsRunning = (id: string | null): boolean =>
-    id !== node.id && (id === null || !together.has(id) || first.includes(id))
+    id !== node.id && (id === null || !together.has(id) || earlierIds.includes(id))
   const fate = fateOf(service)
   const moves = fate === 'moves'
   const hasCapacity = (other: SwarmNode): boolean => hasRoom(other, service, capacity.loadOn(other.id))
@@ -323,8 +323,11 @@ function fateOf({ mode, restart }: Service): ServiceMove['fate'] {
 }
 
 /** Explains why the nodes that are ready and active cannot run the task. */
-function explainNoPlacement(refused: readonly PlacementFailure[], constraints: readonly string[]): string {
-  const available = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
+function explainNoPlacement(
+  placementFailures: readonly PlacementFailure[],
+  constraints: readonly string[],
+): string {
+  const available = placementFailures.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
   if (available.length === 0) return 'No other node is ready and active.'
   if (available.every(({ obstacle }) => obstacle === 'constraints')) {
     return `No other available node satisfies the placement constraints: ${formatList(constraints)}.`

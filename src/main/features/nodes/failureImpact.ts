@@ -10,7 +10,7 @@ import {
   type Obstacle,
   type PlacementFailure,
 } from '../../../shared/swarm/placement.ts'
-import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { DrainContext, PlacementIndex, ServiceMove } from './drainPlan.ts'
 import { quorumOf, faultToleranceOf } from './quorum.ts'
@@ -72,7 +72,7 @@ const obstacleKinds: Readonly<Partial<Record<Obstacle, FailureCause['kind']>>> =
   full: 'maxPerNode',
   resources: 'room',
 }
-const obstacleRemedies: Readonly<Partial<Record<Obstacle, string>>> = {
+const fixesByObstacle: Readonly<Partial<Record<Obstacle, string>>> = {
   platform: 'Build the image for the other nodes’ architectures too.',
   plugin: 'Install the plugin on a second node.',
   hostPort: 'Free the port on a second node.',
@@ -81,12 +81,12 @@ const obstacleRemedies: Readonly<Partial<Record<Obstacle, string>>> = {
 }
 
 /** Explains why no other node can run the service's tasks. */
-export function placementCauses(
+export function findPlacementCauses(
   { service }: ServiceMove,
   node: SwarmNode,
-  refused: readonly PlacementFailure[],
+  placementFailures: readonly PlacementFailure[],
 ): FailureCause[] {
-  const available = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
+  const available = placementFailures.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
   if (available.length === 0) {
     const remedy = 'Add a node, or activate one that is drained or paused.'
     return [{ kind: 'onlyNode', text: 'No other node accepts tasks.', remedy, action: null }]
@@ -104,7 +104,7 @@ export function placementCauses(
       return [{ kind: 'constraint', text: `Only ${nameOf(node)} has its image.`, remedy, action: null }]
     }
     const text = `Only ${nameOf(node)} meets ${formatList(blocking)}.`
-    return [{ kind: 'constraint', text, remedy: constraintRemedy(blocking), action: null }]
+    return [{ kind: 'constraint', text, remedy: suggestConstraintFix(blocking), action: null }]
   }
   const kinds = Map.groupBy(
     available.filter(({ obstacle }) => obstacle !== 'constraints'),
@@ -118,13 +118,13 @@ export function placementCauses(
     return {
       kind: obstacleKinds[obstacle] ?? 'room',
       text: `${capitalize(clauses.join('; '))}.`,
-      remedy: obstacleRemedies[obstacle] ?? 'Add a node.',
+      remedy: fixesByObstacle[obstacle] ?? 'Add a node.',
       action: null,
     }
   })
 }
 
-function constraintRemedy(constraints: readonly string[]): string {
+function suggestConstraintFix(constraints: readonly string[]): string {
   const labels = constraints.filter((each) => labelKeyOf(each) !== null && each.includes('=='))
   if (constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each.trim())))
     return 'Constrain the service to a label that several nodes have, instead of to a single node.'
@@ -160,13 +160,13 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
     const text = 'Its restart condition is none, so Docker does not restart it.'
     addCause('restart', text, 'Set its restart condition to any.')
   } else if (outcome === 'down') {
-    const refused =
+    const placementFailures =
       fate === 'ends'
         ? [...context.nodes.values()].flatMap((each) =>
             each === node ? [] : (findPlacementFailure(each, service) ?? []),
           )
         : move.refused
-    causes.push(...placementCauses(move, node, refused))
+    causes.push(...findPlacementCauses(move, node, placementFailures))
   }
   const ports = hostPortsOf(service)
   if (ports.length > 0 && outcome !== 'fewer' && !causes.some(({ kind }) => kind === 'hostPort')) {
@@ -208,7 +208,7 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
   return causes
 }
 
-export function managersRemedy(nodes: FailureAnalysisState['nodes']): string {
+export function suggestQuorumFix(nodes: FailureAnalysisState['nodes']): string {
   const all = [...nodes.values()].filter(({ manager }) => manager !== null)
   const unavailable = all.filter(
     ({ manager, state }) => manager?.reachability !== 'reachable' || state !== 'ready',

@@ -3,8 +3,8 @@
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
-import { readDisk } from '../../core/nodeLinks/readDisk.ts'
-import { readMachine } from '../../core/nodeLinks/readMachine.ts'
+import { readNodeDiskUsage } from '../../core/nodeLinks/readNodeDiskUsage.ts'
+import { readSystemDetails } from '../../core/nodeLinks/readSystemDetails.ts'
 import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import { getNode, inspectNode, listNodes } from '../../core/state/read/nodes.ts'
@@ -56,9 +56,9 @@ export function nodesHandlers(deps: NodesDeps): Handlers['nodes'] {
       )
     },
     machine: async ({ connectionId, node }, { signal }) =>
-      readMachine(await links.host(connectionId, node, signal), signal),
+      readSystemDetails(await links.host(connectionId, node, signal), signal),
     disk: async ({ connectionId, node }, { signal }) =>
-      readDisk(await links.host(connectionId, node, signal), signal),
+      readNodeDiskUsage(await links.host(connectionId, node, signal), signal),
     network: async ({ connectionId }) => network.state(connectionId),
     watchNetwork: ({ connectionId }, { signal }) => network.watch(connectionId, signal),
     testNetwork: async ({ connectionId }, { signal }) => {

@@ -65,7 +65,7 @@ interface NodesFeatureDeps {
 
 export function createNodesFeature(
   { deps, store, clusters, nodeLinks }: Core,
-  { watched }: NodesFeatureDeps,
+  { watched: getMonitoredIds }: NodesFeatureDeps,
 ) {
   const network = new NetworkMonitor({
     store: createNetworkTestStore(store.database),
@@ -88,6 +88,6 @@ export function createNodesFeature(
     handlers: {
       nodes: nodesHandlers({ clusters, nodeLinks, network, getConnectionName: nameOf, audit: store.audit }),
     },
-    close: network.start(() => clusters.all().map(({ id }) => id), watched),
+    close: network.start(() => clusters.all().map(({ id }) => id), getMonitoredIds),
   }
 }

@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { NodeContext } from './availabilityPreview.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks } from '../services/index.ts'
 
 /** @param after the node's complete set of labels after the change */
@@ -14,7 +14,7 @@ export function labelsPreview(
   { node, tasks, services }: Pick<NodeContext, 'node' | 'tasks' | 'services'>,
 ): Omit<ActionPreview, 'commands' | 'asOf'> {
   const { added, changed, removed } = labelChanges(node.labels, after)
-  const touched = new Set([...added, ...changed, ...removed])
+  const changedKeys = new Set([...added, ...changed, ...removed])
   const effects = describeEffects({ ...node, labels: { ...after } })
   return {
     title: `Change the labels of ${node.hostname}?`,
@@ -25,17 +25,17 @@ export function labelsPreview(
         consequence('busy', `Changes ${key} to ${after[key] ?? ''}.`, `from ${node.labels[key] ?? ''}`),
       ),
       ...removed.map((key) => consequence('hold', `Removes ${key}.`, `it was ${node.labels[key] ?? ''}`)),
-      ...(touched.size === 0 ? [consequence('idle', 'Nothing changes.')] : effects),
+      ...(changedKeys.size === 0 ? [consequence('idle', 'Nothing changes.')] : effects),
     ],
     confirm: `Change labels of ${node.hostname}`,
     destructive: effects.some(({ tone }) => tone === 'bad'),
     typedName: null,
-    note: touched.size === 0 ? null : 'Can be undone by restoring the previous labels.',
+    note: changedKeys.size === 0 ? null : 'Can be undone by restoring the previous labels.',
   }
 
   function describeEffects(next: SwarmNode): Consequence[] {
     const dependents = [...services.values()].filter(({ constraints }) =>
-      constraints.some((each) => touched.has(labelKeyOf(each) ?? '')),
+      constraints.some((each) => changedKeys.has(labelKeyOf(each) ?? '')),
     )
     if (dependents.length === 0) return [consequence('ok', 'No service depends on these labels.')]
     return dependents.map((service) => describeEffect(service, next))
@@ -44,33 +44,37 @@ export function labelsPreview(
   function describeEffect(service: Service, next: SwarmNode): Consequence {
     const matchedBefore = meetsConstraints(node, service.constraints)
     const matchesAfter = meetsConstraints(next, service.constraints)
-    const rules = formatList(service.constraints)
+    const constraintList = formatList(service.constraints)
     const taskCount = liveTasks(tasks).filter(({ serviceId }) => serviceId === service.id).length
     if (matchedBefore && !matchesAfter && taskCount > 0) {
       return consequence(
         'bad',
         `${service.name} leaves this node: ${pluralize(taskCount, 'task')} ${taskCount === 1 ? 'stops' : 'stop'}.`,
-        `${node.hostname} will no longer satisfy the placement constraints: ${rules}.`,
+        `${node.hostname} will no longer satisfy the placement constraints: ${constraintList}.`,
       )
     }
     if (matchedBefore && !matchesAfter)
-      return consequence('warn', `${service.name} can no longer run on this node.`, `It requires ${rules}.`)
+      return consequence(
+        'warn',
+        `${service.name} can no longer run on this node.`,
+        `It requires ${constraintList}.`,
+      )
     if (!matchedBefore && matchesAfter) {
       return service.mode.kind === 'global'
         ? consequence(
             'busy',
             `${service.name} starts a task on this node.`,
-            `${node.hostname} will satisfy the placement constraints: ${rules}.`,
+            `${node.hostname} will satisfy the placement constraints: ${constraintList}.`,
           )
         : consequence(
             'ok',
             `${service.name} can now run on this node.`,
-            `${node.hostname} will satisfy the placement constraints: ${rules}. Existing tasks do not move.`,
+            `${node.hostname} will satisfy the placement constraints: ${constraintList}. Existing tasks do not move.`,
           )
     }
     return consequence(
       'idle',
-      `${service.name} requires ${rules}.`,
+      `${service.name} requires ${constraintList}.`,
       matchesAfter ? 'It can still run on this node.' : 'It still cannot run on this node.',
     )
   }

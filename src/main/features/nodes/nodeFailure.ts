@@ -2,7 +2,7 @@
 import type { FailureFinding, NodeFailure } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
-import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { buildPlacementIndex, planMoves, type DrainContext, type ServiceMove } from './drainPlan.ts'
 import { quorumOf } from './quorum.ts'
@@ -13,9 +13,9 @@ import {
   breaksQuorum,
   type ServiceImpact,
   impactOf,
-  placementCauses,
+  findPlacementCauses,
   causesOf,
-  managersRemedy,
+  suggestQuorumFix,
 } from './failureImpact.ts'
 
 const toDrainContext = ({ nodes, services, tasks }: FailureAnalysisState, node: SwarmNode): DrainContext => ({
@@ -35,9 +35,9 @@ export function* predictNodeFailure(
   const placement = yield* buildPlacementIndex(context)
   const moves = yield* planMoves(context, placement)
   const quorumLost = breaksQuorum(nodes, node)
-  const losses = moves.flatMap((move) => impactOf(move, node, placement, quorumLost) ?? [])
+  const impacts = moves.flatMap((move) => impactOf(move, node, placement, quorumLost) ?? [])
   const withOutcome = (outcome: ServiceImpact['outcome']): ServiceImpact[] =>
-    losses.filter((each) => each.outcome === outcome)
+    impacts.filter((each) => each.outcome === outcome)
   const [down, interrupted, reduced] = [withOutcome('down'), withOutcome('interrupted'), withOutcome('fewer')]
   const data = moves.flatMap(({ service, runsOnlyHere }) =>
     [...new Set([...service.data.localVolumes, ...service.data.hostPaths])].map((source) => ({
@@ -54,7 +54,7 @@ export function* predictNodeFailure(
     ...dataFindings(data, node, state),
     ...jobFindings(moves),
     ...portFindings(moves, node),
-    ...movingFindings(losses, quorumLost),
+    ...movingFindings(impacts, quorumLost),
   ]
   const order = ['bad', 'warn', 'idle', 'ok']
   return {
@@ -100,7 +100,7 @@ function quorumFindings(
         remaining === 0
           ? 'With no manager left, the swarm cannot be changed and no tasks are rescheduled.'
           : `Only ${remaining} of ${managers} managers ${remaining === 1 ? 'remains' : 'remain'}, but ${needed} are needed. The swarm cannot be changed and no tasks are rescheduled.`,
-        { remedies: [managersRemedy(nodes)] },
+        { remedies: [suggestQuorumFix(nodes)] },
       ),
     ]
   }
@@ -127,9 +127,9 @@ function downFindings(
     const text = `${pluralize(down.length, 'service')} ${down.length === 1 ? 'stays' : 'stay'} down until ${host} is back.`
     return [finding('bad', text, `${names}.`)]
   }
-  return down.map((loss) => {
-    const { id, name } = loss.move.service
-    const causes = causesOf(loss, context)
+  return down.map((impact) => {
+    const { id, name } = impact.move.service
+    const causes = causesOf(impact, context)
     return finding(
       'bad',
       `${name} stays down until ${host} is back.`,
@@ -151,10 +151,11 @@ function reducedFindings(
     const text = `${pluralize(reduced.length, 'service')} ${reduced.length === 1 ? 'keeps' : 'keep'} running with fewer replicas.`
     return [finding('warn', text, `${formatList(reduced.map(serviceName), 6)}.`)]
   }
-  return reduced.map((loss) => {
-    const { id, name, desired, restart } = loss.move.service
-    const causes = restart === 'none' ? [] : placementCauses(loss.move, context.node, loss.move.refused)
-    return finding('warn', `${name} runs ${loss.remaining} of ${desired} replicas.`, loss.move.why, {
+  return reduced.map((impact) => {
+    const { id, name, desired, restart } = impact.move.service
+    const causes =
+      restart === 'none' ? [] : findPlacementCauses(impact.move, context.node, impact.move.refused)
+    return finding('warn', `${name} runs ${impact.remaining} of ${desired} replicas.`, impact.move.why, {
       remedies: causes.flatMap(({ kind, remedy }) =>
         kind === 'constraint' ? ['Make another node meet its constraints.'] : [remedy],
       ),
@@ -164,27 +165,27 @@ function reducedFindings(
 }
 
 function interruptedFindings(interrupted: readonly ServiceImpact[], context: DrainContext): FailureFinding[] {
-  const withoutData = interrupted.filter(({ move }) => move.localVolumes.length + move.hostPaths.length > 0)
-  const rest = interrupted.filter((each) => !withoutData.includes(each))
-  const toDataLossFinding = (loss: ServiceImpact): FailureFinding => {
-    const { id, name } = loss.move.service
-    const causes = causesOf(loss, context)
+  const losingData = interrupted.filter(({ move }) => move.localVolumes.length + move.hostPaths.length > 0)
+  const stateless = interrupted.filter((each) => !losingData.includes(each))
+  const toDataLossFinding = (impact: ServiceImpact): FailureFinding => {
+    const { id, name } = impact.move.service
+    const causes = causesOf(impact, context)
     const [first] = causes
     return finding('bad', `${name} starts on another node without its data.`, first?.text ?? '', {
       remedies: causes.map(({ remedy }) => remedy),
       service: { id, name },
     })
   }
-  if (rest.length === 0) return withoutData.map(toDataLossFinding)
-  const [only] = rest
-  const causes = rest.length === 1 && only !== undefined ? causesOf(only, context) : []
+  if (stateless.length === 0) return losingData.map(toDataLossFinding)
+  const [only] = stateless
+  const causes = stateless.length === 1 && only !== undefined ? causesOf(only, context) : []
   return [
-    ...withoutData.map(toDataLossFinding),
+    ...losingData.map(toDataLossFinding),
     finding(
       'warn',
-      `${formatList(rest.map(serviceName))} ${rest.length === 1 ? 'is' : 'are'} down until Docker starts ${rest.length === 1 ? 'it' : 'them'} on another node.`,
+      `${formatList(stateless.map(serviceName))} ${stateless.length === 1 ? 'is' : 'are'} down until Docker starts ${stateless.length === 1 ? 'it' : 'them'} on another node.`,
       'Docker waits about 15 s for an unresponsive node before it reschedules tasks.',
-      rest.length === 1
+      stateless.length === 1
         ? { remedies: causes.map(({ remedy }) => remedy), action: causes[0]?.action ?? null }
         : { remedies: ['Run 2 replicas of each stateless service. Keep databases at one replica.'] },
     ),
@@ -277,9 +278,9 @@ function portFindings(moves: readonly ServiceMove[], node: SwarmNode): FailureFi
   ]
 }
 
-function movingFindings(losses: readonly ServiceImpact[], quorumLost: boolean): FailureFinding[] {
+function movingFindings(impacts: readonly ServiceImpact[], quorumLost: boolean): FailureFinding[] {
   if (quorumLost) return []
-  const moving = losses.filter(({ move, outcome }) => outcome === 'moves' && move.fate === 'moves')
+  const moving = impacts.filter(({ move, outcome }) => outcome === 'moves' && move.fate === 'moves')
   const tasks = moving.reduce((sum, { move }) => sum + move.placed, 0)
   if (tasks === 0) return []
   return [

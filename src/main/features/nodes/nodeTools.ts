@@ -1,6 +1,6 @@
 import type { Remedy } from '../../../shared/model/machineCheck.ts'
 import type { OverlayTest } from '../../../shared/model/networkTest.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 
 export interface NodeTools extends ActionTools {
   readonly network: {

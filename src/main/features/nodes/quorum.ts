@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 
 export interface Quorum {
   readonly managers: number

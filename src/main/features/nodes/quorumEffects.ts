@@ -2,7 +2,7 @@
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { quorumOf, faultToleranceOf, type Demotion, type Quorum } from './quorum.ts'
 
 export function describeQuorumAfterDemotion({
@@ -24,13 +24,13 @@ export function describeQuorumAfterDemotion({
     ]
   }
   const tone = faultToleranceOf(after) === 0 ? 'warn' : 'ok'
-  const loss =
+  const toleranceText =
     faultToleranceOf(after) === 0
       ? `The swarm will tolerate no manager failures (currently ${formatTolerance(before)}).`
       : `The swarm will tolerate ${pluralize(faultToleranceOf(after), 'manager failure')} (currently ${formatTolerance(before)}).`
   const even = after.managers % 2 === 0 && after.managers > 2 ? ` ${describeEvenCount(after)}` : ''
   return [
-    consequence(tone, describeRemaining(after), `${loss}${even}`),
+    consequence(tone, describeRemaining(after), `${toleranceText}${even}`),
     ...(unavailable.length === 0
       ? []
       : [
@@ -61,13 +61,13 @@ export function describeQuorumAfterPromotion(node: SwarmNode, nodes: Iterable<Sw
   const after = { managers, answering: before.answering + 1, needed: majority(managers) }
   const tolerance = faultToleranceOf(after)
   const even = managers % 2 === 0
-  const survives = tolerance <= 0 ? 'no manager failures' : pluralize(tolerance, 'manager failure')
+  const toleranceText = tolerance <= 0 ? 'no manager failures' : pluralize(tolerance, 'manager failure')
   const current = `currently ${faultToleranceOf(before) <= 0 ? 'none' : faultToleranceOf(before)}`
   return [
     consequence(
       even ? 'warn' : 'ok',
       `There will be ${managers} managers, and ${after.needed} are needed for a quorum.`,
-      `The swarm will tolerate ${survives} (${current}).${even ? ` ${describeEvenCount(after)}` : ''}`,
+      `The swarm will tolerate ${toleranceText} (${current}).${even ? ` ${describeEvenCount(after)}` : ''}`,
     ),
     ...(node.state === 'ready'
       ? [

@@ -3,7 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** `address` is for display, for example `root@10.0.0.13`. */

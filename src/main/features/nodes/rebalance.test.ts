@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { loadsOf } from '../../../shared/swarm/placement.ts'
-import type { SpecFacts } from '../services/specSummary.ts'
+import type { SpecSummary } from '../services/specSummary.ts'
 import {
   startFakeSwarm,
   run,
@@ -28,7 +28,7 @@ const nodes = [nodeOf('node1'), nodeOf('node2')]
 function getPreview(
   services: readonly Service[],
   tasks: readonly Task[],
-  facts: Readonly<Record<string, SpecFacts>> = {},
+  facts: Readonly<Record<string, SpecSummary>> = {},
   requestedCount = services.length,
 ) {
   return rebalancePreview(

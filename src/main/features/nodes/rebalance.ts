@@ -5,9 +5,9 @@ import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { changeService, refuseFloatingDatabases } from '../services/index.ts'
-import { pluralize } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { changeService, assertNoFloatingDatabaseTags } from '../services/index.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import {
   retryRequest,
@@ -37,7 +37,7 @@ export async function rebalance(
     signal,
   )
   if (tools.caller.ruleId !== undefined)
-    await refuseFloatingDatabases(
+    await assertNoFloatingDatabaseTags(
       engine,
       services.filter((each) => getSkipReason(each) === null).map(({ id }) => id),
       'Or remove the service from the rule.',

@@ -6,7 +6,7 @@ import { isIdPrefix, listNodes } from '../../core/state/read/nodes.ts'
 import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksByService.ts'
-import { specFacts, getSpec } from '../services/index.ts'
+import { summarizeSpec, getSpec } from '../services/index.ts'
 import type { RebalanceContext } from './rebalancePreview.ts'
 
 /**
@@ -22,7 +22,7 @@ export async function readRebalanceContext(
   const [all, nodes] = await Promise.all([
     collectFromServices(
       engine,
-      (raw) => ({ service: normalizeService(raw), facts: specFacts(getSpec(raw)) }),
+      (raw) => ({ service: normalizeService(raw), facts: summarizeSpec(getSpec(raw)) }),
       signal,
     ),
     listNodes(engine, signal),

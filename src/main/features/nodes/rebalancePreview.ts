@@ -6,8 +6,8 @@ import type { Task } from '../../../shared/model/task.ts'
 import type { Load } from '../../../shared/swarm/placement.ts'
 import { spreadOf } from '../../../shared/swarm/unevenServices.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import { causesDowntime, formatPace, type SpecFacts } from '../services/index.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import { causesDowntime, formatPace, type SpecSummary } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 export type RebalanceAction = ActionOf<'cluster.rebalance'>
@@ -20,7 +20,7 @@ export interface RebalanceContext {
   readonly tasks: ReadonlyMap<string, readonly Task[]>
   /** Resources reserved by the tasks of all services, by node ID. */
   readonly loads: ReadonlyMap<string, Load>
-  readonly facts: ReadonlyMap<string, SpecFacts>
+  readonly facts: ReadonlyMap<string, SpecSummary>
 }
 
 const MAX_LISTED_SERVICES = 10

@@ -2,7 +2,7 @@
 // leave the swarm. The node's entry is deleted even if its address now belongs to another server.
 import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import {
   fakeNodeHost,
   startFakeSwarm,

@@ -2,7 +2,7 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { describeLastActiveNodes } from './availabilityPreview.ts'
 import { getNodeReference } from './nodeCommands.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { planDrain, type DrainContext } from './drainPlan.ts'
 import { describeDrain, toPlacementRows } from './drainEffects.ts'
@@ -23,7 +23,7 @@ export function* removePreview(
   const { hostname } = node
   const plan = planRemoval(action, context, reachability)
   const demotion = simulateDemotion(nodes.values(), node.id)
-  const drained = yield* planDrain(context)
+  const drainPlan = yield* planDrain(context)
   const address = reachability?.kind === 'reached' ? reachability.address : null
   return {
     subject: hostname,
@@ -34,7 +34,7 @@ export function* removePreview(
         ? [...describeQuorumAfterDemotion(demotion), ...describeHandover(node, nodes.values(), null)]
         : []),
       ...(plan.drain
-        ? [...describeDrain(node, drained, null), ...describeLastActiveNodes(context, context.together)]
+        ? [...describeDrain(node, drainPlan, null), ...describeLastActiveNodes(context, context.together)]
         : []),
       ...describeLeave(hostname, plan, reachability),
       ...(hasRestrictedPorts
@@ -50,7 +50,7 @@ export function* removePreview(
         'ok',
         'Images, volumes and stopped containers stay on the server.',
         describeLocalVolumes(
-          drained.moves.flatMap(({ placed, localVolumes }) => (placed > 0 ? localVolumes : [])),
+          drainPlan.moves.flatMap(({ placed, localVolumes }) => (placed > 0 ? localVolumes : [])),
         ),
       ),
       consequence('idle', 'The node’s entry and labels are deleted.', 'The server can rejoin as a new node.'),
@@ -59,7 +59,7 @@ export function* removePreview(
     confirm: `Remove ${hostname}`,
     destructive: true,
     typedName: hostname,
-    places: plan.drain ? toPlacementRows(drained) : [],
+    places: plan.drain ? toPlacementRows(drainPlan) : [],
     note: 'Cannot be undone.',
   }
 }

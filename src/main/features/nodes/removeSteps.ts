@@ -2,13 +2,13 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
-import { isTransientError } from '../../core/actions/follow.ts'
+import { isTransientError } from '../../core/actions/pollProgress.ts'
 import { watchRoleChange } from '../../core/actions/watchRoleChange.ts'
-import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
+import type { ProgressPoller, PollStatus } from '../../core/actions/progressPoller.ts'
 import { leaveSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { changeNode } from './rawNode.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
@@ -81,12 +81,12 @@ const RETRY_DELAY_MS = 1000
  * that it was demoted.
  */
 export function leaveStep(
-  { id, hostname, state: before }: SwarmNode,
+  { id, hostname, state: initialState }: SwarmNode,
   links: Pick<ActionTools, 'nodeHost'>,
   force: boolean,
   status: NodeOperationStatus,
 ): Step {
-  const wasDown = before === 'down'
+  const wasDown = initialState === 'down'
   const timeoutMs = wasDown ? DOWN_NODE_LEAVE_TIMEOUT_MS : LEAVE_TIMEOUT_MS
   return {
     title: `Leave the swarm on ${hostname}`,
@@ -164,7 +164,7 @@ export function waitUntilDownStep({ id, hostname }: SwarmNode, status: NodeOpera
       // Skip the wait if the node was not told to leave, because it keeps sending heartbeats and never goes down.
       if (status.leaveSkipped === true)
         return { state: 'skipped', detail: 'The leave command was not sent to the node' }
-      const finalStatus = yield* watch(tools, signal, followDown(id, hostname))
+      const finalStatus = yield* watch(tools, signal, watchUntilDown(id, hostname))
       if (finalStatus === null) return { state: 'stopped' }
       if (finalStatus.state === 'superseded') {
         status.summary = finalStatus.detail
@@ -175,8 +175,8 @@ export function waitUntilDownStep({ id, hostname }: SwarmNode, status: NodeOpera
   }
 }
 
-function followDown(id: string, hostname: string): Follower {
-  const finalStatus = (state: 'converged' | 'superseded', detail: string): FollowStatus => ({
+function watchUntilDown(id: string, hostname: string): ProgressPoller {
+  const finalStatus = (state: 'converged' | 'superseded', detail: string): PollStatus => ({
     state,
     progress: null,
     detail,

@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks } from '../services/index.ts'
 
 export interface RoleContext {
@@ -21,7 +21,7 @@ export function describeRoleEffects(
 ): Consequence[] {
   const updatedNode = { ...node, role }
   const updatedNodes = [...nodes.values()].map((each) => (each.id === node.id ? updatedNode : each))
-  const live = liveTasks(tasks)
+  const activeTasks = liveTasks(tasks)
   const constrained = [...services.values()].filter(({ constraints }) => constraints.some(isRoleConstraint))
   const mustLeave = (service: Service): boolean =>
     !meetsConstraints(updatedNode, service.constraints) && countTasksOnNode(service) > 0
@@ -45,11 +45,12 @@ export function describeRoleEffects(
   ]
 
   function countTasksOnNode(service: Service): number {
-    return live.filter(({ serviceId, nodeId }) => serviceId === service.id && nodeId === node.id).length
+    return activeTasks.filter(({ serviceId, nodeId }) => serviceId === service.id && nodeId === node.id)
+      .length
   }
 
   function describeEviction(service: Service): Consequence {
-    const serviceTasks = live.filter(({ serviceId }) => serviceId === service.id)
+    const serviceTasks = activeTasks.filter(({ serviceId }) => serviceId === service.id)
     const tasksOnNode = countTasksOnNode(service)
     const constraintText = `It runs on ${role === 'worker' ? 'managers' : 'workers'} only`
     const others = eligibleNodes(updatedNodes, service.constraints)

@@ -3,7 +3,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { staleValueError } from '../services/index.ts'
 import { getNodeCommands } from './nodeCommands.ts'
-import { consequence, pluralize } from '../../core/actions/consequence.ts'
+import { consequence, pluralize } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { simulateDemotion, guardQuorum } from './quorum.ts'
 import {

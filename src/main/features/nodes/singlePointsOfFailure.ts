@@ -2,7 +2,7 @@
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { SinglePoint } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { runInSlices, type SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import {
@@ -21,7 +21,7 @@ import {
   acceptsTasks,
   impactOf,
   causesOf,
-  managersRemedy,
+  suggestQuorumFix,
 } from './failureImpact.ts'
 
 /** The result is sorted by severity and then by name. It is cached until the cluster state changes. */
@@ -43,7 +43,7 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
   const { nodes, services } = state
   const all = [...nodes.values()]
   const activeNodes = all.filter(acceptsTasks)
-  const points: SinglePoint[] = [...managerPoints(nodes, all)]
+  const points: SinglePoint[] = [...findCriticalManagers(nodes, all)]
   const [onlyActiveNode] = activeNodes
   if (activeNodes.length === 1 && onlyActiveNode !== undefined) {
     if (services.size === 0) return points
@@ -68,20 +68,20 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
     const context: DrainContext = { node, nodes, services, tasks, together: new Set() }
     const quorumLost = breaksQuorum(nodes, node)
     for (const move of yield* planSingleNodeMoves(context, placement)) {
-      const loss = impactOf(move, node, placement, false)
-      if (loss === null || (loss.outcome !== 'down' && loss.outcome !== 'interrupted')) continue
+      const impact = impactOf(move, node, placement, false)
+      if (impact === null || (impact.outcome !== 'down' && impact.outcome !== 'interrupted')) continue
       const { service } = move
       // Skip a service that runs on one node only because its other replicas are missing. That problem is
       // reported separately.
       if (service.mode.kind === 'replicated' && move.tasks < service.mode.replicas) continue
-      const causes = causesOf(loss, context)
+      const causes = causesOf(impact, context)
       const losesData = causes[0]?.kind === 'volume'
       const host = nameOf(node)
       // Loss of quorum affects only this text, not `causes`, because it is listed as a separate point of
       // failure.
       const effect = quorumLost
         ? `If ${host} fails, the service is down until the node is back: without a quorum, Docker cannot reschedule it.`
-        : loss.outcome === 'down'
+        : impact.outcome === 'down'
           ? `If ${host} fails, the service is down until the node is back.`
           : losesData
             ? `If ${host} fails, the service starts on another node without its data.`
@@ -89,14 +89,16 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
       points.push({
         service: { id: service.id, name: service.name },
         nodes: [toNodeRef(node)],
-        outcome: quorumLost ? 'down' : loss.outcome,
+        outcome: quorumLost ? 'down' : impact.outcome,
         text: `${service.name} runs on ${host} only`,
         effect,
         causes,
       })
     }
   }
-  return points.sort((a, b) => rank(a) - rank(b) || byName(a.service?.name ?? '', b.service?.name ?? ''))
+  return points.sort(
+    (a, b) => getSeverityRank(a) - getSeverityRank(b) || byName(a.service?.name ?? '', b.service?.name ?? ''),
+  )
 }
 
 const hasSingleNodeService = ({ id }: SwarmNode, { tasks, runsOn }: PlacementIndex): boolean =>
@@ -106,13 +108,16 @@ const hasSingleNodeService = ({ id }: SwarmNode, { tasks, runsOn }: PlacementInd
  * Sorts by severity. Risks to the swarm itself come first, then services that would stay down. Services that
  * would restart without their data come next, and brief outages come last.
  */
-const rank = ({ service, outcome, causes }: SinglePoint): number => {
+const getSeverityRank = ({ service, outcome, causes }: SinglePoint): number => {
   if (service === null) return 0
   if (causes.every(({ kind }) => kind === 'oneReplica')) return 4
   return outcome === 'down' ? 1 : causes[0]?.kind === 'volume' ? 2 : 3
 }
 
-function managerPoints(nodes: FailureAnalysisState['nodes'], all: readonly SwarmNode[]): SinglePoint[] {
+function findCriticalManagers(
+  nodes: FailureAnalysisState['nodes'],
+  all: readonly SwarmNode[],
+): SinglePoint[] {
   const critical = all.filter((node) => breaksQuorum(nodes, node))
   if (critical.length === 0) return []
   const { managers, answering } = quorumOf(all)
@@ -134,7 +139,7 @@ function managerPoints(nodes: FailureAnalysisState['nodes'], all: readonly Swarm
       outcome: 'down',
       text,
       effect: `If ${critical.length === 1 ? 'this manager' : 'one manager'} fails, nothing can be changed and no tasks are rescheduled until it is back.`,
-      causes: [{ kind: 'managers', text: cause, remedy: managersRemedy(nodes), action: null }],
+      causes: [{ kind: 'managers', text: cause, remedy: suggestQuorumFix(nodes), action: null }],
     },
   ]
 }

@@ -6,7 +6,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { hostOf, portOf, joinHostPort } from '../../core/state/savedAddresses.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 

@@ -89,14 +89,17 @@ export async function setLabels(
   const name = hostnameOf(before)
   const previous = before.Spec.Labels ?? {}
   const { added, changed, removed } = labelChanges(previous, after)
-  const touched = added.length + changed.length + removed.length
+  const changedCount = added.length + changed.length + removed.length
   const applied = { ...action, node: name, labels: withoutProtoKey(after), from: withoutProtoKey(previous) }
   return {
     target: { kind: 'node', id: before.ID, name },
-    follow: { kind: 'nothing', detail: touched === 1 ? '1 label changed' : `${touched} labels changed` },
+    follow: {
+      kind: 'nothing',
+      detail: changedCount === 1 ? '1 label changed' : `${changedCount} labels changed`,
+    },
     warnings: [],
     undo:
-      touched === 0
+      changedCount === 0
         ? null
         : {
             kind: 'node.labels',

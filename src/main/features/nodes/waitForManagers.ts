@@ -21,7 +21,7 @@ const POLL_INTERVAL_MS = 500
  * Selects the nodes to wait for.
  * @param now the swarm's clock in epoch milliseconds, or NaN if unknown
  */
-type UnsettledFilter = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
+type PendingManagerFilter = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
 
 /**
  * Before the leader is demoted, waits until the other managers have been unchanged for 30 s. Stops waiting
@@ -32,19 +32,20 @@ type UnsettledFilter = (nodes: readonly SwarmNode[], now: number) => readonly Sw
  * Engine 20.10).
  */
 export const waitForManagers = (engine: Engine, demotedId: string, signal: AbortSignal): Promise<void> =>
-  waitUntilSettled(engine, MAX_WAIT_MS, signal, unsettledSuccessors(demotedId))
+  waitUntilCaughtUp(engine, MAX_WAIT_MS, signal, selectLaggingSuccessors(demotedId))
 
 /**
  * A polling version of `waitForManagers`. Operation steps use it because a blocking wait would exceed their
  * request timeout.
  * @returns a function that resolves to true once the managers have caught up, or after 45 s of waiting
  */
-export function createSettledCheck(
+export function createCatchUpCheck(
   demotedId: string,
 ): (engine: Engine, signal: AbortSignal) => Promise<boolean> {
   let since: number | null = null
   return async (engine, signal) => {
-    if ((await readUnsettled(engine, signal, unsettledSuccessors(demotedId))).length === 0) return true
+    if ((await readPendingManagers(engine, signal, selectLaggingSuccessors(demotedId))).length === 0)
+      return true
     since ??= Date.now()
     return Date.now() - since > MAX_WAIT_MS
   }
@@ -54,8 +55,8 @@ export function createSettledCheck(
  * Selects the managers that are not ready to take over as leader. Selects none if the demoted node is not the
  * leader.
  */
-const unsettledSuccessors =
-  (demotedId: string): UnsettledFilter =>
+const selectLaggingSuccessors =
+  (demotedId: string): PendingManagerFilter =>
   (nodes, now) => {
     const isLeader = nodes.some(({ id, manager }) => id === demotedId && manager?.leader === true)
     return isLeader
@@ -74,29 +75,29 @@ const unsettledSuccessors =
 export const waitForNewManagers = (
   engine: Engine,
   signal: AbortSignal,
-  known: readonly string[] = [],
+  caughtUpIds: readonly string[] = [],
   onWait?: (newcomers: readonly SwarmNode[]) => void,
 ): Promise<void> =>
-  waitUntilSettled(
+  waitUntilCaughtUp(
     engine,
     2 * NEW_MANAGER_AGE_MS,
     signal,
     (nodes, now) =>
       nodes.filter(
-        (node) => !known.includes(node.id) && isRecentlyUpdatedManager(node, now, NEW_MANAGER_AGE_MS),
+        (node) => !caughtUpIds.includes(node.id) && isRecentlyUpdatedManager(node, now, NEW_MANAGER_AGE_MS),
       ),
     onWait,
   )
 
-async function waitUntilSettled(
+async function waitUntilCaughtUp(
   engine: Engine,
   timeoutMs: number,
   signal: AbortSignal,
-  unsettled: UnsettledFilter,
+  selectPending: PendingManagerFilter,
   onWait?: (nodes: readonly SwarmNode[]) => void,
 ): Promise<void> {
   await waitUntil({
-    read: () => retryDuringElection(() => readUnsettled(engine, signal, unsettled), signal),
+    read: () => retryDuringElection(() => readPendingManagers(engine, signal, selectPending), signal),
     isDone: (nodes) => nodes.length === 0,
     onWait: (nodes) => onWait?.(nodes),
     intervalMs: POLL_INTERVAL_MS,
@@ -105,13 +106,13 @@ async function waitUntilSettled(
   })
 }
 
-async function readUnsettled(
+async function readPendingManagers(
   engine: Engine,
   signal: AbortSignal,
-  unsettled: UnsettledFilter,
+  selectPending: PendingManagerFilter,
 ): Promise<readonly SwarmNode[]> {
   const [nodes, now] = await Promise.all([listNodes(engine, signal), readManagerTime(engine, signal)])
-  return unsettled(nodes, now)
+  return selectPending(nodes, now)
 }
 
 /** Also matches a node that is still being promoted, which has the manager role but no manager status yet. */

@@ -1,7 +1,7 @@
 // When several nodes are drained together, waits until all are paused, so that tasks do not move between them.
 import { listNodes } from '../../core/state/read/nodes.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { retryRequest, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
@@ -13,17 +13,18 @@ const PROGRESS_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 500
 
 /** Waits until none of the nodes accepts tasks, or until there has been no progress for 30 seconds. */
-export function waitForOtherNodesStep(together: ReadonlySet<string>): Step {
+export function waitForOtherNodesStep(otherNodeIds: ReadonlySet<string>): Step {
   return {
-    title: `Wait until the ${together.size === 1 ? 'other node stops' : `other ${together.size} nodes stop`} accepting tasks`,
+    title: `Wait until the ${otherNodeIds.size === 1 ? 'other node stops' : `other ${otherNodeIds.size} nodes stop`} accepting tasks`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       let lastProgressMs = 0
-      let previousCount = together.size
+      let previousCount = otherNodeIds.size
       for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
         const result = yield* retryRequest(tools, signal, listNodes)
         if (result === null) break
         const active = result.value.filter(
-          ({ id, state, availability }) => together.has(id) && state === 'ready' && availability === 'active',
+          ({ id, state, availability }) =>
+            otherNodeIds.has(id) && state === 'ready' && availability === 'active',
         )
         if (active.length === 0) return { state: 'done', detail: 'None of these nodes accepts new tasks' }
         const names = formatList(active.map(({ hostname }) => hostname))

@@ -1,12 +1,12 @@
 // Watches several services until all have converged or one fails.
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
-import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import type { ProgressPoller, PollStatus } from '../../core/actions/progressPoller.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 
 /** Stops waiting for a service if someone else changes or removes it. */
 export function watchServiceUpdates(
   services: ReadonlyArray<{ readonly id: string; readonly name: string }>,
-): Follower {
+): ProgressPoller {
   const pending = new Map(services.map((each) => [each, watchServiceUpdate(each.id, false)]))
   const converged: string[] = []
   return {
@@ -45,7 +45,7 @@ export function watchServiceUpdates(
           : `${formatList(converged)} ${converged.length === 1 ? 'is' : 'are'} running`
       return { state: 'converged', progress: progress(), detail, log }
 
-      function progress(): NonNullable<FollowStatus['progress']> {
+      function progress(): NonNullable<PollStatus['progress']> {
         return { done: total - pending.size, total }
       }
     },

@@ -4,7 +4,7 @@ import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionDefinition, ActionTable, ActionContext } from '../../core/actions/defineAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 
 export interface ActionRegistry<Tools = ActionTools> {
   /** Calls `connect` only if the action needs the cluster's Docker API. Otherwise returns a placeholder. */

@@ -16,14 +16,14 @@ import {
   type RawSpec,
 } from '../../core/state/read/rawService.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
-import { listObjects } from '../../core/state/read/swarmObjects.ts'
+import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import { mergeLabels, readNode } from '../nodes/index.ts'
 import { planRotation } from '../secrets/index.ts'
 import {
   assessChanges,
   assessData,
   canonicalizeSpec,
-  depsFor,
+  createAssessmentDeps,
   applyEdits,
   findNodeMoveRisk,
   mountsOf,
@@ -37,7 +37,7 @@ import {
   type AssessedAction,
   type AssessmentContext,
 } from '../services/index.ts'
-import type { SpecChange } from '../../core/actions/tools.ts'
+import type { SpecChange } from '../../core/actions/actionTools.ts'
 import { scaledTo } from '../storage/index.ts'
 
 type NodeAction = ActionOf<'node.drain' | 'node.availability' | 'node.remove' | 'node.labels' | 'node.role'>
@@ -63,7 +63,7 @@ export async function assessAction(action: Action, context: AssessmentContext): 
   if (!isRestartingAction(action)) return NO_ASSESSMENT
   const servicesWithData = await findServicesWithData(context)
   if (servicesWithData.length === 0) return NO_ASSESSMENT
-  const restarted = new Set(await findRestarted(action, context))
+  const restarted = new Set(await findRestartedServices(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
   // Assess the current specs, so that volumes that the action unmounts are checked too. The restart could
   // move the service to another node. If the user later mounted the volume again, it would be empty on that
@@ -72,7 +72,7 @@ export async function assessAction(action: Action, context: AssessmentContext): 
 }
 
 /** Returns the names or IDs of the services that the action restarts. */
-async function findRestarted(
+async function findRestartedServices(
   action: RestartingAction,
   context: AssessmentContext,
 ): Promise<readonly string[]> {
@@ -106,10 +106,10 @@ async function findServiceChanges(action: ServiceAction, context: AssessmentCont
   // An automation rule may find no new image, so do not assess its image update yet. The action calls
   // `guardData` itself once it knows that the image changes.
   if (action.kind === 'service.image' && context.tools.caller.ruleId !== undefined) return []
-  const known =
+  const cachedService =
     state?.services.get(action.service) ??
     [...(state?.services.values() ?? [])].find(({ name }) => name === action.service)
-  if (known?.data.written.length === 0) return []
+  if (cachedService?.data.written.length === 0) return []
   const service = await readService(engine, action.service, signal)
   const { Spec: before, PreviousSpec: previous } = service
   if (action.kind === 'service.restart')
@@ -157,7 +157,7 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const before = await readNodes(context)
   const node = await getNode(engine, action.node, signal)
-  const changed = await changeNode(action, node, context)
+  const changed = await predictNode(action, node, context)
   // Other nodes that are drained at the same time cannot take over tasks, so treat them as paused. The
   // services on those nodes are assessed separately, when each node is drained.
   const batchNodes = new Set('together' in action ? action.together : [])
@@ -181,15 +181,17 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
       meetsConstraints(node, service.constraints) !== meetsConstraints(changed, service.constraints),
   )
   const changes = await readNoOpChanges(affected, false, context)
-  const assessments = (await assessData(changes, depsFor(context, nodes), signal)).map((each) => {
-    // Ignore risks that exist even without this change.
-    const existingRisk = findNodeMoveRisk(each.change, each.location, each.volumes, others)
-    return { ...each, risks: each.risks.filter(({ text }) => text !== existingRisk?.text) }
-  })
+  const assessments = (await assessData(changes, createAssessmentDeps(context, nodes), signal)).map(
+    (each) => {
+      // Ignore risks that exist even without this change.
+      const existingRisk = findNodeMoveRisk(each.change, each.location, each.volumes, others)
+      return { ...each, risks: each.risks.filter(({ text }) => text !== existingRisk?.text) }
+    },
+  )
   return { assessments, nodes }
 }
 
-async function changeNode(
+async function predictNode(
   action: NodeAction,
   node: SwarmNode,
   { engine, signal }: AssessmentContext,

@@ -8,7 +8,7 @@ import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
@@ -16,7 +16,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import {
   assessChanges,
   dataAtRiskError,
-  dataSettings,
+  getStorageFingerprint,
   nodeNames,
   replicaCount,
   startsTasks,
@@ -24,7 +24,7 @@ import {
   type Assessment,
 } from '../services/index.ts'
 import { pinService, removePin, returnToNode, type PinStore } from '../storage/index.ts'
-import type { PinJournal } from '../../core/actions/tools.ts'
+import type { PinJournal } from '../../core/actions/actionTools.ts'
 import { assessAction } from './assessAction.ts'
 
 interface DataGuardDeps {
@@ -112,7 +112,7 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
       const moves = !stopped && risks.length > 0
       store.saveLocation(connectionId, change.id, {
         nodes: moves ? [] : location.nodes,
-        ...(stopped && { stoppedWith: dataSettings(change.after) }),
+        ...(stopped && { stoppedWith: getStorageFingerprint(change.after) }),
       })
     }
     const risks = assessed.flatMap((each) => each.risks)

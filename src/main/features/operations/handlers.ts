@@ -4,7 +4,7 @@ import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Operations } from './operations.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
 import type { DataGuard } from './dataGuard.ts'
 

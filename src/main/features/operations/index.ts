@@ -1,6 +1,6 @@
 // Runs actions, tracks their progress, and recovers from interruptions.
 import { getAffectedResources } from '../../../shared/actions/index.ts'
-import type { ActionTools, GetTools, ReplicaJournal } from '../../core/actions/tools.ts'
+import type { ActionTools, GetTools, ReplicaJournal } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import type { ActionTable } from '../../core/actions/defineAction.ts'
 import { lateBinding } from '../../core/lateBinding.ts'
@@ -9,7 +9,7 @@ import { dataGuard } from './dataGuard.ts'
 import { actionsHandlers } from './handlers.ts'
 import { Operations } from './operations.ts'
 import { releasePins } from './releasePins.ts'
-import { holdsPin, pinStore } from '../storage/index.ts'
+import { moveNeedsPin, createPinStore } from '../storage/index.ts'
 import { restoreReplicas } from './restoreReplicas.ts'
 import { createReplicaChangeStore } from './replicaChangeStore.ts'
 import { createOperationJournal, type UnfinishedOperation } from './operationJournal.ts'
@@ -33,7 +33,7 @@ export function createOperationsFeature(
   const { log } = deps
   const replicaStore = createReplicaChangeStore(store.database)
   const unfinished = createOperationJournal(store.database)
-  const locations = pinStore(store.database)
+  const locations = createPinStore(store.database)
   // A CLI command exits too quickly to recover operations that a crashed process left behind. Hide them from
   // the CLI, so that the app recovers them at its next start.
   const recoverable = <Journal extends { abandoned(): unknown }>(journal: Journal): Journal =>
@@ -44,7 +44,7 @@ export function createOperationsFeature(
     store: recoverable(locations),
     clusters,
     log,
-    isHeld: (serviceId) => unfinished.recoveries().some(({ state }) => holdsPin(state, serviceId)),
+    isHeld: (serviceId) => unfinished.recoveries().some(({ state }) => moveNeedsPin(state, serviceId)),
     isChanging: (id, service) => lateOperations.get().isChanging(id, service),
   })
   const guard = dataGuard({

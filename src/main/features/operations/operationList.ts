@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { OperationList as Listed } from './operationChanges.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
-import type { FollowStatus } from '../../core/actions/follower.ts'
+import type { PollStatus } from '../../core/actions/progressPoller.ts'
 
 interface Entry {
   operation: Operation
@@ -23,11 +23,11 @@ export class OperationList implements Listed {
    * `onEnd` is called once when the operation finishes. The returned signal aborts when `detach` is called.
    */
   add(operation: Operation, onEnd: (ended: Operation) => void): AbortSignal {
-    const following = new AbortController()
-    this.#entries.set(operation.id, { operation, following, onEnd })
+    const controller = new AbortController()
+    this.#entries.set(operation.id, { operation, following: controller, onEnd })
     this.#dropOldest()
     this.#notify(operation.id)
-    return following.signal
+    return controller.signal
   }
 
   all(): Operation[] {
@@ -71,7 +71,7 @@ export class OperationList implements Listed {
   /** Applies a status update. Ignored if the operation has finished. */
   update(
     id: string,
-    { state, progress, detail, log, steps, exitCode }: FollowStatus & Partial<Pick<StepStatus, 'steps'>>,
+    { state, progress, detail, log, steps, exitCode }: PollStatus & Partial<Pick<StepStatus, 'steps'>>,
     error: AppError | null = null,
   ): void {
     const entry = this.#entries.get(id)

@@ -11,10 +11,10 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
-import { shuttingDown, type WorkTracker } from '../../core/jobs/runningWork.ts'
+import { createShutdownError, type WorkTracker } from '../../core/jobs/runningWork.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
 import { createOperation } from './createOperation.ts'
 import { emptiesNode } from './interruptedOperations.ts'
@@ -86,7 +86,7 @@ export class Operations {
    */
   async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
     const { clusters, work } = this.#deps
-    if (work.signal.aborted) throw shuttingDown()
+    if (work.signal.aborted) throw createShutdownError()
     const { title } = getActionLabels(withoutSecrets(action))
     const clusterName = clusters.connection(connectionId).name
     return work.track({ title, clusterName }, () => this.#run(connectionId, action, caller))
@@ -150,8 +150,8 @@ export class Operations {
     log('info', 'An action was accepted', { what: action.kind, connectionId })
     const operation = createOperation(connectionId, accepted)
     this.#clearInterrupted(operation)
-    const followSignal = this.#list.add(operation, (now) => {
-      const { id, state, detail } = now
+    const trackingSignal = this.#list.add(operation, (updated) => {
+      const { id, state, detail } = updated
       // During shutdown, keep the operation in the crash journal. `#recordQuit` removes it once its temporary
       // changes have been reverted.
       if (!work.signal.aborted && !this.#closing.signal.aborted)
@@ -159,7 +159,7 @@ export class Operations {
       if (state === 'running') return
       this.#deps.audit.settle(auditId, state, detail)
       this.#tryWrite(() => accepted.onEnd?.(state, detail))
-      this.clear(this.#list.findObsolete(now))
+      this.clear(this.#list.findObsolete(updated))
     })
     this.#tryWrite(() => accepted.onStart?.(operation.id))
     this.#progress.refresh(connectionId, accepted)
@@ -185,13 +185,13 @@ export class Operations {
       })
       void work.track({ title, clusterName: name }, async () => {
         await this.#progress.runSteps(id, connectionId, accepted, steps, {
-          signal: followSignal,
+          signal: trackingSignal,
           writeJournal,
         })
         await this.#afterSteps(id, connectionId)
       })
     } else if (accepted.follow.kind !== 'nothing') {
-      void this.#progress.follow(operation.id, connectionId, accepted, accepted.follow, followSignal)
+      void this.#progress.follow(operation.id, connectionId, accepted, accepted.follow, trackingSignal)
     }
     return this.get(operation.id)
   }
@@ -242,8 +242,8 @@ export class Operations {
   }
 
   /** Adds an operation from before Swarmdeck's last restart to the list. */
-  addFinished(ended: Operation): void {
-    this.#list.add(ended, () => {})
+  addFinished(operation: Operation): void {
+    this.#list.add(operation, () => {})
   }
 
   /** Streams the full list of operations, followed by each change. */

@@ -5,9 +5,9 @@ import type { Operation } from '../../../shared/model/operation.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
 import type { AcceptedAction, FollowPlan, StepStatus } from '../../core/actions/acceptedAction.ts'
-import type { FollowStatus } from '../../core/actions/follower.ts'
-import { follow, type PolledPlan } from '../../core/actions/follow.ts'
-import { withSiteGuard } from '../../core/actions/siteGuard.ts'
+import type { PollStatus } from '../../core/actions/progressPoller.ts'
+import { pollProgress, type PolledPlan } from '../../core/actions/pollProgress.ts'
+import { withSiteGuard } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { OperationList } from './operationList.ts'
 import { describePublishedUrls } from './publishedUrls.ts'
 
@@ -41,13 +41,15 @@ export class ProgressTracker {
       nodes: () => clusters.get(connectionId).feed.state.nodes,
     }
     try {
-      const updates = follow(plan, accepted.target.name, clusterAccess, signal)
+      const updates = pollProgress(plan, accepted.target.name, clusterAccess, signal)
       for await (const status of withSiteGuard(updates, accepted.siteGuard, signal)) {
         if (signal.aborted) return
-        const next = status.state === 'superseded' ? await this.#findSuperseding(id) : null
+        const supersedingOperation = status.state === 'superseded' ? await this.#findSuperseding(id) : null
         const detail =
-          next === null ? status.detail : `Superseded by a later change in Swarmdeck: ${next.title}`
-        const reportedStatus = next === null ? status : { ...status, detail, log: [detail] }
+          supersedingOperation === null
+            ? status.detail
+            : `Superseded by a later change in Swarmdeck: ${supersedingOperation.title}`
+        const reportedStatus = supersedingOperation === null ? status : { ...status, detail, log: [detail] }
         if (reportedStatus.state === 'converged') await this.#verify(connectionId, accepted, signal)
         this.#update(id, connectionId, reportedStatus)
       }
@@ -90,12 +92,12 @@ export class ProgressTracker {
       for await (const status of run(clusterAccess, signal)) {
         if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
         this.#update(id, connectionId, status)
-        const now = [
+        const currentState = [
           ...status.steps.map((step) => step.state),
           ...(getUnrevertableChanges(accepted) ?? []),
         ].join()
-        if (now !== journaledState && status.state === 'running' && !signal.aborted) writeJournal()
-        journaledState = now
+        if (currentState !== journaledState && status.state === 'running' && !signal.aborted) writeJournal()
+        journaledState = currentState
       }
       const { state, progress } = this.#list.get(id)
       if (state === 'running') {
@@ -145,7 +147,7 @@ export class ProgressTracker {
   }
 
   /** Saves the operation's status. When a deploy succeeds, also logs the URLs of its published ports. */
-  #update(id: string, connectionId: string, status: FollowStatus | StepStatus): void {
+  #update(id: string, connectionId: string, status: PollStatus | StepStatus): void {
     const { clusters } = this.#deps
     // Omit the URLs in the demo, because its node addresses are not real.
     const urls =

@@ -4,7 +4,7 @@
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { checkPin, removePin, removePinCommand, type PinStore } from '../storage/index.ts'
-import type { Pin, PinJournal } from '../../core/actions/tools.ts'
+import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
 
 const POLL_INTERVAL_MS = 3000
 const REQUEST_TIMEOUT_MS = 30_000
@@ -53,10 +53,12 @@ export function releasePins({ store, clusters, isChanging, isHeld, log }: PinRel
   })
 
   function schedule(): void {
-    const isNeeded = [...tracked.values()].some(({ isReleased }) => isReleased)
+    const isNeeded = [...tracked.values()].some(({ isReleased: canRemove }) => canRemove)
     if (timer !== null || closing.signal.aborted || !isNeeded) return
     timer = setTimeout(() => {
-      void Promise.all([...tracked.values()].filter(({ isReleased }) => isReleased).map(release)).then(() => {
+      void Promise.all(
+        [...tracked.values()].filter(({ isReleased: canRemove }) => canRemove).map(release),
+      ).then(() => {
         timer = null
         return schedule()
       })

@@ -8,7 +8,7 @@ import {
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { OwnedRule, Person } from '../../../shared/model/person.ts'
-import type { OwnStacks, StackResources } from '../../../shared/access/stackScope.ts'
+import type { TokenStackScope, StackResources } from '../../../shared/access/stackScope.ts'
 import type { Core } from '../../core/core.ts'
 import { createStackScope, type StackScopeDeps } from './stackScope.ts'
 import { TokenStore } from './tokenStore.ts'
@@ -61,7 +61,7 @@ export function createPeopleFeature(
   /**
    * Caches each token's stack permissions by token ID, so that all sessions of a token share the same object.
    */
-  const stackScopes = new Map<string, OwnStacks>()
+  const stackScopes = new Map<string, TokenStackScope>()
   const people = new TokenStore(
     store.database,
     ({ id, stacks }) => {
@@ -71,7 +71,7 @@ export function createPeopleFeature(
     deps.log,
   )
 
-  const listPeople = ({ access }: Caller, owned = rules.byToken()): Person[] => [
+  const listPeople = ({ access }: Caller, rulesByToken = rules.byToken()): Person[] => [
     {
       id: 'start',
       name: deps.user,
@@ -90,7 +90,7 @@ export function createPeopleFeature(
       ...each,
       isYou: each.id === access?.id,
       isStart: false,
-      rules: owned.get(each.id) ?? [],
+      rules: rulesByToken.get(each.id) ?? [],
     })),
   ]
   const recordAudit = ({ user: who, via }: Caller, what: string, target: string, text: string): void => {
@@ -136,8 +136,9 @@ export function createPeopleFeature(
       return { person, token }
     },
     revoke: async ({ person: reference }, { caller }) => {
-      const known = listPeople(caller)
-      const found = known.find(({ name }) => name === reference) ?? known.find(({ id }) => id === reference)
+      const allPeople = listPeople(caller)
+      const found =
+        allPeople.find(({ name }) => name === reference) ?? allPeople.find(({ id }) => id === reference)
       if (found === undefined) throw new AppError('engine.notFound', `There is no token for ${reference}.`)
       if (found.isStart)
         throw new AppError('input.invalid', 'The startup token cannot be revoked here.', {

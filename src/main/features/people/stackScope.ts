@@ -4,11 +4,11 @@ import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import {
-  isIn,
+  isInStackScope,
   canUseResource,
   ownersByBase,
   ownersOf,
-  type OwnStacks,
+  type TokenStackScope,
   type StackResource,
   type StackResources,
 } from '../../../shared/access/stackScope.ts'
@@ -18,7 +18,7 @@ import { listNetworks } from '../../core/state/read/networks.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { normalizeTask } from '../../core/state/records/taskRecord.ts'
 import { inspectService } from '../../core/state/read/services.ts'
-import { listObjects } from '../../core/state/read/swarmObjects.ts'
+import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import { inspectTask } from '../tasks/index.ts'
 
 export interface StackScopeDeps {
@@ -54,7 +54,7 @@ const isObject = (kind: StackResource['kind']): kind is ObjectKind => objectKind
 export function createStackScope(
   stacks: readonly string[],
   { clusters, volumes, findResource }: StackScopeDeps,
-): OwnStacks {
+): TokenStackScope {
   const scope = { names: new Set(stacks) }
   /**
    * The Docker objects that were changed with this token. They stay visible to the token even if their names
@@ -73,10 +73,10 @@ export function createStackScope(
     if (state === null) return false
     const { byName, stacks: existingStacks } = indexOf(state.services)
     const service = kind === 'service' ? (state.services.get(id) ?? byName.get(id)) : undefined
-    if (service !== undefined) return isIn(scope, service)
+    if (service !== undefined) return isInStackScope(scope, service)
     const network =
       kind === 'network' ? [...state.networks.values()].find(({ name }) => name === id) : undefined
-    if (network !== undefined) return isIn(scope, network)
+    if (network !== undefined) return isInStackScope(scope, network)
     if (changed.has(`${connectionId} ${kind} ${id}`)) return true
     // The object is not in the cached state, so infer its stack from its name. Use everything before the last
     // underscore, because `shop_eu_web` may belong to a stack named `shop_eu` rather than to `shop`.
@@ -89,7 +89,7 @@ export function createStackScope(
     }
     return false
   }
-  const has: OwnStacks['has'] = (connectionId, targets) =>
+  const has: TokenStackScope['has'] = (connectionId, targets) =>
     targets?.every((part) => isInScope(connectionId, part)) ?? false
 
   /**
@@ -139,7 +139,7 @@ export function createStackScope(
     }
   }
 
-  const check: OwnStacks['check'] = async (connectionId, targets, intent, signal) => {
+  const check: TokenStackScope['check'] = async (connectionId, targets, intent, signal) => {
     for (const { kind, id } of new Map(targets.map((part) => [`${part.kind} ${part.id}`, part])).values()) {
       if (kind === 'stack' && !scope.names.has(id))
         throw new AppError('access.denied', `Your token does not have access to the stack ${id}.`, {

@@ -6,11 +6,11 @@ import { watch, type Step } from '../../core/actions/steps.ts'
 import { watchServiceUpdate, type createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { acceptsLogin, verifyServicesStep } from '../backups/index.ts'
+import { acceptsPassword, verifyServicesStep } from '../backups/index.ts'
 import { mountsOf } from '../services/index.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
-import type { ChangedLogin } from './secretValues.ts'
+import type { ChangedCredentials } from './secretValues.ts'
 
 const POLL_INTERVAL_MS = 1000
 const CHECK_TIMEOUT_MS = 90_000
@@ -19,7 +19,7 @@ interface ServiceCheck {
   readonly name: string
   /** The volumes that the service must use. */
   readonly restores: readonly VolumeRestore[]
-  readonly logins: readonly ChangedLogin[]
+  readonly logins: readonly ChangedCredentials[]
   /** If true, later steps wait for the result. */
   readonly isBlocking: boolean
   readonly read: ReturnType<typeof createBatchReader>
@@ -67,7 +67,7 @@ export const checkServiceStep = (
 
 async function checkLogin(
   { id, name, database }: Service,
-  login: ChangedLogin,
+  login: ChangedCredentials,
   { tools, steps }: { readonly tools: RebuildTools; readonly steps: StepTools },
   signal: AbortSignal,
 ): Promise<void> {
@@ -78,7 +78,7 @@ async function checkLogin(
     if (!task?.nodeId || !task.containerId || database === undefined) return false
     const limit = AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)])
     const engine = await (await tools.nodeHost(task.nodeId, limit)).engine(limit)
-    return acceptsLogin(engine, { container: task.containerId, kind: database.kind }, login, limit)
+    return acceptsPassword(engine, { container: task.containerId, kind: database.kind }, login, limit)
   }
   await waitUntil({
     read: tryLogin,

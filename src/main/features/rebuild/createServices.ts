@@ -29,13 +29,13 @@ export function createServiceSteps(
   tools: RebuildTools,
 ) {
   const created = new Set<string>()
-  let live: LiveSwarm | undefined
+  let currentSwarm: LiveSwarm | undefined
   return (unpinned: RawSpec): Step => ({
     title: `Create ${unpinned.Name}`,
     async *run(steps, signal) {
       yield { detail: '' }
       const engine = await steps.engine(signal)
-      const { networks, secrets, configs } = (live ??= await readLiveSwarm(engine, signal))
+      const { networks, secrets, configs } = (currentSwarm ??= await readLiveSwarm(engine, signal))
       const { Networks: legacyNetworks, ...spec } = specs.get(unpinned.Name) ?? unpinned
       const Networks = listOf(spec.TaskTemplate['Networks'] ?? legacyNetworks).map((each) => {
         const target = textOf(getPath(each, 'Target'))

@@ -1,7 +1,7 @@
 // Restores a cluster, a stack or the services of a lost node from backups.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
-import type { ActionTools, GetTools } from '../../core/actions/tools.ts'
+import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import { owners } from '../../core/store/secrets.ts'
 import type { AppTools } from '../apps/index.ts'

@@ -7,7 +7,7 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { constraintsOf } from '../storage/index.ts'
 import { pinSpec, proposeMapping } from './nodeMapping.ts'
 import { isolateFailures } from './rebuildPlan.ts'
-import { mapStackFiles } from './restoreRecords.ts'
+import { mapStackFiles } from './restoreStacksAndRules.ts'
 import { resolveSecrets } from './secretValues.ts'
 
 const worker = (hostname: string, id = `id-${hostname}`) => sampleNode({ id, hostname, role: 'worker' })

@@ -5,12 +5,12 @@ import type { Core } from '../../core/core.ts'
 import { storedDocument } from '../../core/store/database.ts'
 import { owners } from '../../core/store/secrets.ts'
 
-const strings = z.record(z.string(), z.string())
+const stringMap = z.record(z.string(), z.string())
 const progressSchema = z.object({
   /** One key for each cluster, stack or node whose restore has started but has not succeeded yet. */
   scopes: z.array(z.string()).default([]),
   /** Maps the ID of each old node to the ID of the node that replaces it. */
-  nodes: strings,
+  nodes: stringMap,
   /**
    * The volumes that the restore created, keyed by `NODE_ID/VOLUME`. `id` is a random ID that is also set as
    * a label on the volume. `backup` is the checksum of the backup that is loaded into the volume.
@@ -23,7 +23,7 @@ export function createRebuildJournal({ database, secrets }: Core['store'], conne
   const document = storedDocument(database, `rebuild ${connectionId}`, progressSchema)
   const owner = owners.rebuild(connectionId)
   const read = (): Progress => document.read() ?? { scopes: [], nodes: {}, volumes: {} }
-  const readLogins = () => strings.parse(JSON.parse(secrets.get(owner) ?? '{}'))
+  const readSecretValues = () => stringMap.parse(JSON.parse(secrets.get(owner) ?? '{}'))
   return {
     read,
     record: ({ scopes = [], nodes, volumes }: Partial<Progress>): void => {
@@ -42,9 +42,9 @@ export function createRebuildJournal({ database, secrets }: Core['store'], conne
      * Returns the database usernames and passwords that the restore stored in Docker secrets, by secret ID. A
      * resumed restore needs these values, and Docker never returns the value of a secret.
      */
-    readLogins,
+    readLogins: readSecretValues,
     saveLogin: (secretId: string, value: string) =>
-      secrets.save(owner, 0, JSON.stringify({ ...readLogins(), [secretId]: value })),
+      secrets.save(owner, 0, JSON.stringify({ ...readSecretValues(), [secretId]: value })),
     /**
      * Marks a restore as finished, and clears the journal if no other restore is unfinished. Partly restored
      * volumes stay in the journal, so that a later restore does not start a service with incomplete data.

@@ -31,7 +31,7 @@ const namesOf = (objects: ReadonlyArray<{ readonly name: string }>): string[] =>
 
 export function planObjects(input: ObjectsInput, tools: RebuildTools) {
   const { definition, live, state, mapping, secrets } = input
-  const findAbsent = (kind: 'networks' | 'configs' | 'secrets'): SavedObject[] =>
+  const findMissing = (kind: 'networks' | 'configs' | 'secrets'): SavedObject[] =>
     definition[kind].filter((saved) => !live[kind].some(({ name }) => name === saved.name))
   const usedSubnets = live.networks.flatMap(({ subnets }) => subnets)
   const hasConflict = ({ spec }: SavedObject): boolean =>
@@ -40,16 +40,18 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
     )
   // First create the networks that keep their original subnets. Otherwise, Docker could assign those subnets
   // to other networks.
-  const networks = findAbsent('networks')
+  const networks = findMissing('networks')
     .filter(({ name, spec }) => spec['Ingress'] !== true && name !== 'host' && name !== 'bridge')
     .sort((a, b) => Number(hasConflict(a)) - Number(hasConflict(b)))
-  const configs = findAbsent('configs')
-  const { known = [], unknown = [] } = Object.groupBy(findAbsent('secrets'), ({ name, spec }) =>
-    secrets.values.has(name) || spec['Driver'] || namesOf(secrets.missing).includes(name)
-      ? 'known'
-      : 'unknown',
+  const configs = findMissing('configs')
+  const { known: restorableSecrets = [], unknown: skippedSecrets = [] } = Object.groupBy(
+    findMissing('secrets'),
+    ({ name, spec }) =>
+      secrets.values.has(name) || spec['Driver'] || namesOf(secrets.missing).includes(name)
+        ? 'known'
+        : 'unknown',
   )
-  const reused = (['configs', 'secrets'] as const).flatMap((kind) =>
+  const reusedNames = (['configs', 'secrets'] as const).flatMap((kind) =>
     namesOf(
       live[kind].filter(({ id, name }) =>
         definition[kind].some((saved) => saved.name === name && saved.id !== id),
@@ -84,7 +86,7 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
       }
       yield { detail: 'Creating configs and secrets' }
       for (const { name, spec } of configs) await create('config', name, spec)
-      for (const { name, spec } of known) {
+      for (const { name, spec } of restorableSecrets) {
         const Data = secrets.values.get(name)
         const id = textOf(getPath(await create('secret', name, { ...spec, Data }), 'ID'))
         if (Data !== undefined && secrets.loginSecrets.has(name))
@@ -128,7 +130,7 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
     ),
     ...describeList('ok', 'Networks', namesOf(networks)),
     ...describeList('ok', 'Configs', namesOf(configs)),
-    ...describeList('ok', 'Secrets', namesOf(known)),
+    ...describeList('ok', 'Secrets', namesOf(restorableSecrets)),
     ...describeList(
       'ok',
       'Credentials',
@@ -144,12 +146,12 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
     ...describeList(
       'warn',
       'Existing secrets and configs keep their values',
-      reused,
+      reusedNames,
       'If you are asked for the value of one of these secrets, enter the value that it has now.',
     ),
-    ...describeList('warn', 'Unused secrets without a saved value are skipped', namesOf(unknown)),
+    ...describeList('warn', 'Unused secrets without a saved value are skipped', namesOf(skippedSecrets)),
   ]
-  const count = labels.size + networks.length + configs.length + known.length
+  const count = labels.size + networks.length + configs.length + restorableSecrets.length
   return { step, volumes, nodes, notes, count }
 }
 
@@ -162,7 +164,7 @@ function planLabels({ definition, state, mapping }: ObjectsInput) {
     definition.services.map(({ spec }) => getPath(spec, 'TaskTemplate', 'Placement')),
   )
   // Adding a label that an existing service depends on could move that service away from its data.
-  const reserved = new Set(
+  const constraintLabelKeys = new Set(
     [...state.services.values()].flatMap(({ constraints }) => constraints.map(labelKeyOf)),
   )
   const labels = new Map<string, Record<string, string>>()
@@ -171,7 +173,7 @@ function planLabels({ definition, state, mapping }: ObjectsInput) {
     for (const [key, value] of Object.entries(from.labels)) {
       if (key.startsWith(imageLabelPrefix) || Object.hasOwn(to.labels, key)) continue
       if (definition.stack !== null && !placements.includes(`node.labels.${key}`)) continue
-      if (reserved.has(key)) skipped.push(`${key} on ${to.hostname}`)
+      if (constraintLabelKeys.has(key)) skipped.push(`${key} on ${to.hostname}`)
       else labels.set(to.id, { [key]: value, ...labels.get(to.id) })
     }
   return { labels, skipped }

@@ -6,7 +6,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { getPath } from '../../../shared/util/json.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
@@ -15,7 +15,7 @@ import {
   checkDiskSpace,
   restoreIntoNewVolume,
   serverFromSpec,
-  type DatabaseLogin,
+  type DatabaseCredentials,
   type StoredBackup,
 } from '../backups/index.ts'
 import { createVolume, type DriverConfig } from '../storage/index.ts'
@@ -33,7 +33,7 @@ export interface VolumeRestore {
   readonly services: readonly string[]
   /** Set if the volume is a network share. The backup is restored only if the share is empty. */
   readonly share?: { readonly address: string; readonly volume: DriverConfig }
-  readonly passwords?: readonly DatabaseLogin[]
+  readonly passwords?: readonly DatabaseCredentials[]
 }
 
 /** Lists the backups of one destination, newest first. */

@@ -9,8 +9,8 @@ import type { SavedSecret } from '../../../shared/model/clusterDefinition.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { usedObjects } from '../../core/compose/convert/fileObjects.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { createRegistryLogin, labelsOf, variablesOf } from '../apps/index.ts'
-import type { DatabaseLogin } from '../backups/index.ts'
+import { createRegistryCredentials, labelsOf, variablesOf } from '../apps/index.ts'
+import type { DatabaseCredentials } from '../backups/index.ts'
 import type { LiveSwarm } from '../stacks/index.ts'
 
 /**
@@ -47,7 +47,7 @@ function findAccounts(spec: RawSpec) {
   })
 }
 
-export interface ChangedLogin extends DatabaseLogin {
+export interface ChangedCredentials extends DatabaseCredentials {
   /** The path of the password file in the database's container. */
   readonly file: string
 }
@@ -59,7 +59,7 @@ export interface SecretValues {
   readonly missing: RebuildProposal['secrets']
   /** The names of the secrets that hold a database's user or password. */
   readonly loginSecrets: ReadonlySet<string>
-  readonly findChangedLogins: (spec: RawSpec) => ChangedLogin[]
+  readonly findChangedLogins: (spec: RawSpec) => ChangedCredentials[]
 }
 
 interface SecretSources {
@@ -81,51 +81,51 @@ export async function resolveSecrets({
   entered,
   journaled,
 }: SecretSources): Promise<SecretValues> {
-  const pending = specs.filter(({ Name }) => !live.services.some(({ name }) => name === Name))
-  const accounts = pending.flatMap(findAccounts)
-  const loginSecrets = new Set(accounts.flatMap(({ secret, userSecret }) => [secret, userSecret]))
+  const specsToCreate = specs.filter(({ Name }) => !live.services.some(({ name }) => name === Name))
+  const accounts = specsToCreate.flatMap(findAccounts)
+  const credentialSecrets = new Set(accounts.flatMap(({ secret, userSecret }) => [secret, userSecret]))
   const derived = await deriveValues(specs, secrets, live)
   const values = new Map<string, string>()
-  const changed = new Set<string>()
+  const changedSecrets = new Set<string>()
   const missing: SecretValues['missing'] = []
   for (const { id, name, value: saved, spec } of secrets) {
     const existing = live.secrets.find((each) => each.name === name)
     if (existing?.id === id || spec['Driver']) continue
     const original = encode(derived.get(name)) ?? saved ?? undefined
     let value = existing === undefined ? original : journaled[existing.id]
-    const services = pending
+    const services = specsToCreate
       .filter((each) => usedObjects(each).secrets.includes(name))
       .map(({ Name }) => Name)
     // Ask for a database password even if its secret already exists. The restored database must accept that
     // password, and Docker never returns a secret's value.
-    if (value === undefined && (existing === undefined ? services.length > 0 : loginSecrets.has(name))) {
+    if (value === undefined && (existing === undefined ? services.length > 0 : credentialSecrets.has(name))) {
       missing.push({
         name,
         services,
         isDatabasePassword: existing === undefined && accounts.some(({ secret }) => secret === name),
       })
       value = encode(Object.hasOwn(entered, name) ? entered[name] : undefined)
-      if (value === undefined) changed.add(name)
+      if (value === undefined) changedSecrets.add(name)
     }
     if (value === undefined) continue
     values.set(name, value)
-    if (value !== original) changed.add(name)
+    if (value !== original) changedSecrets.add(name)
   }
   // The database images read secret files with a shell, which drops trailing newlines. Do the same here.
   const readText = (name: string): string =>
     Buffer.from(values.get(name) ?? '', 'base64')
       .toString()
       .replace(/\n+$/, '')
-  const findChangedLogins = (spec: RawSpec): ChangedLogin[] =>
+  const findChangedCredentials = (spec: RawSpec): ChangedCredentials[] =>
     findAccounts(spec)
-      .filter(({ secret }) => changed.has(secret))
+      .filter(({ secret }) => changedSecrets.has(secret))
       .map(({ secret, file, user, userSecret }) => ({
         file,
         user: readText(userSecret) || user,
         password: readText(secret),
       }))
       .filter(({ user }) => user !== '')
-  return { values, missing, loginSecrets, findChangedLogins }
+  return { values, missing, loginSecrets: credentialSecrets, findChangedLogins: findChangedCredentials }
 }
 
 /**
@@ -150,7 +150,7 @@ async function deriveValues(
   // The registry's password and its hash must be generated together.
   const names = [`${registryStack}_password`, `${registryStack}_htpasswd`]
   if (names.some(isUnsaved) && !live.secrets.some(({ name }) => names.includes(name))) {
-    const { password, htpasswd } = await createRegistryLogin()
+    const { password, htpasswd } = await createRegistryCredentials()
     derived.set(`${registryStack}_password`, password).set(`${registryStack}_htpasswd`, htpasswd)
   }
   return derived

@@ -17,14 +17,14 @@ const httpError = z.looseObject({ statusCode: z.number() })
 export async function checkCredentials(
   engine: Engine,
   server: string,
-  login: RegistryAuthConfig,
+  credentials: RegistryAuthConfig,
   signal: AbortSignal,
 ): Promise<{ readonly identityToken: string | null; readonly detail: string }> {
   try {
     const response = authResponse.safeParse(
       await rawRequest(
         engine,
-        { method: 'POST', path: '/auth', body: login, about: `registry ${server}` },
+        { method: 'POST', path: '/auth', body: credentials, about: `registry ${server}` },
         signal,
       ),
     ).data
@@ -32,7 +32,7 @@ export async function checkCredentials(
   } catch (error) {
     const { data: status } = httpError.safeParse(error)
     if (status === undefined) throw toSwarmError(error, `registry ${server}`)
-    const message = redactCredentials(getDockerMessage(error), login)
+    const message = redactCredentials(getDockerMessage(error), credentials)
     if (
       status.statusCode === 401 ||
       status.statusCode === 403 ||
@@ -56,7 +56,9 @@ export async function checkCredentials(
 }
 
 /** Docker's error messages can echo the credentials. */
-function redactCredentials(message: string, login: RegistryAuthConfig): string {
-  const secrets = [login.password, login.identitytoken, login.registrytoken].flatMap((each) => each || [])
+function redactCredentials(message: string, credentials: RegistryAuthConfig): string {
+  const secrets = [credentials.password, credentials.identitytoken, credentials.registrytoken].flatMap(
+    (each) => each || [],
+  )
   return secrets.reduce((text, secret) => text.replaceAll(secret, '…'), message).trim()
 }

@@ -22,7 +22,7 @@ const configFile = z.looseObject({
 })
 type ConfigFile = z.infer<typeof configFile>
 
-const dockerHub = 'https://index.docker.io/v1/'
+const DOCKER_HUB_AUTH_ADDRESS = 'https://index.docker.io/v1/'
 
 /** Describes a set of stored credentials, without the password or token. */
 export interface DockerCredentialEntry {
@@ -51,7 +51,8 @@ export interface DockerCredentials {
 }
 
 /** Docker identifies Docker Hub credentials by the legacy index URL instead of `docker.io`. */
-export const toAuthAddress = (server: string): string => (server === 'docker.io' ? dockerHub : server)
+export const toAuthAddress = (server: string): string =>
+  server === 'docker.io' ? DOCKER_HUB_AUTH_ADDRESS : server
 
 export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
   const path = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'config.json')
@@ -61,12 +62,14 @@ export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
   const envConfig = parseConfig(deps.env[variable] ?? '')
   return {
     get: async (server) => {
-      const fromEnv = envConfig === null ? null : fromFile(envConfig, server)
+      const fromEnv = envConfig === null ? null : readFromConfig(envConfig, server)
       if (fromEnv !== null) return { login: fromEnv, trouble: null }
       const config = await readConfig(path)
       if (config === null) return { login: null, trouble: null }
-      const helper = entryOf(config.credHelpers, server)?.[1] ?? config.credsStore
-      return helper ? fromHelper(helper, server, deps) : { login: fromFile(config, server), trouble: null }
+      const helper = findRegistryEntry(config.credHelpers, server)?.[1] ?? config.credsStore
+      return helper
+        ? readFromHelper(helper, server, deps)
+        : { login: readFromConfig(config, server), trouble: null }
     },
     list: async () => {
       const config = (await readConfig(path)) ?? {}
@@ -94,15 +97,17 @@ async function listRegistryHelperEntry(
   deps: HelperDeps,
 ): Promise<DockerCredentialEntry[]> {
   const server = normalizeRegistry(key)
-  const { login, trouble } = await fromHelper(helper, server, deps)
-  if (login === null && trouble === null) return []
-  return [{ server, username: login?.username ?? '', source: 'helper', from: helper, trouble }]
+  const { login: credentials, trouble: helperError } = await readFromHelper(helper, server, deps)
+  if (credentials === null && helperError === null) return []
+  return [
+    { server, username: credentials?.username ?? '', source: 'helper', from: helper, trouble: helperError },
+  ]
 }
 
 async function listHelperEntries(helper: string, deps: HelperDeps): Promise<DockerCredentialEntry[]> {
-  const { value, trouble } = await listHelper(helper, deps)
-  const common = { source: 'helper', from: helper, trouble } as const
-  if (trouble !== null) return [{ server: '', username: '', ...common }]
+  const { value, trouble: helperError } = await listHelper(helper, deps)
+  const common = { source: 'helper', from: helper, trouble: helperError } as const
+  if (helperError !== null) return [{ server: '', username: '', ...common }]
   return (
     Object.entries(value ?? {})
       // Skip Docker Desktop's access and refresh tokens, which are not registry credentials.
@@ -118,17 +123,17 @@ async function listHelperEntries(helper: string, deps: HelperDeps): Promise<Dock
 function listFileEntries(config: ConfigFile, from: string): DockerCredentialEntry[] {
   return Object.keys(config.auths ?? {}).flatMap((key): DockerCredentialEntry[] => {
     const server = normalizeRegistry(key)
-    const login = server === '' ? null : fromFile(config, server)
-    return login === null
+    const credentials = server === '' ? null : readFromConfig(config, server)
+    return credentials === null
       ? []
-      : [{ server, username: login.username ?? '', source: 'dockerConfig', from, trouble: null }]
+      : [{ server, username: credentials.username ?? '', source: 'dockerConfig', from, trouble: null }]
   })
 }
 
-async function fromHelper(helper: string, server: string, deps: HelperDeps): Promise<CredentialLookup> {
+async function readFromHelper(helper: string, server: string, deps: HelperDeps): Promise<CredentialLookup> {
   const serveraddress = toAuthAddress(server)
-  const { value, trouble } = await getFromHelper(helper, serveraddress, deps)
-  if (value === null) return { login: null, trouble }
+  const { value, trouble: helperError } = await getFromHelper(helper, serveraddress, deps)
+  if (value === null) return { login: null, trouble: helperError }
   const { username, secret } = value
   return {
     login:
@@ -150,7 +155,7 @@ const parseConfig = (json: string): ConfigFile | null => configFile.safeParse(tr
  * Finds a registry's entry in config.json. The same registry can appear under several spellings of its
  * address. The spelling that `docker login` writes is preferred.
  */
-function entryOf<T>(entries: Readonly<Record<string, T>> | null | undefined, server: string) {
+function findRegistryEntry<T>(entries: Readonly<Record<string, T>> | null | undefined, server: string) {
   const all = Object.entries(entries ?? {})
   return (
     all.find(([key]) => key === toAuthAddress(server)) ??
@@ -158,20 +163,22 @@ function entryOf<T>(entries: Readonly<Record<string, T>> | null | undefined, ser
   )
 }
 
-function fromFile({ auths }: ConfigFile, server: string): RegistryAuthConfig | null {
-  const entry = entryOf(auths, server)?.[1]
+function readFromConfig({ auths }: ConfigFile, server: string): RegistryAuthConfig | null {
+  const entry = findRegistryEntry(auths, server)?.[1]
   if (entry === undefined) return null
   const decoded = entry.auth ? Buffer.from(entry.auth, 'base64').toString() : ''
   const colon = decoded.indexOf(':')
   const username = colon === -1 ? entry.username : decoded.slice(0, colon)
   const password = colon === -1 ? entry.password : decoded.slice(colon + 1).replace(/\0+$/, '')
-  const login = {
+  const credentials = {
     ...(username ? { username } : {}),
     ...(password ? { password } : {}),
     ...(entry.identitytoken ? { identitytoken: entry.identitytoken } : {}),
     ...(entry.registrytoken ? { registrytoken: entry.registrytoken } : {}),
   }
-  return Object.keys(login).length === 0 ? null : { ...login, serveraddress: toAuthAddress(server) }
+  return Object.keys(credentials).length === 0
+    ? null
+    : { ...credentials, serveraddress: toAuthAddress(server) }
 }
 
 // Credential helpers are programs named docker-credential-NAME. If a helper hangs, fails or is missing,
@@ -194,25 +201,26 @@ interface HelperCredentials {
   readonly secret: string
 }
 
-const getResponse = z.looseObject({ Username: z.string(), Secret: z.string() })
+const credentialsSchema = z.looseObject({ Username: z.string(), Secret: z.string() })
 /** Usernames by server. */
-const listResponse = z.record(z.string(), z.string())
+const usernamesSchema = z.record(z.string(), z.string())
 
 async function getFromHelper(
   name: string,
   server: string,
   deps: HelperDeps,
 ): Promise<HelperResult<HelperCredentials>> {
-  const { value, trouble } = await runHelper(name, 'get', server, deps, getResponse)
+  const { value, trouble: helperError } = await runHelper(name, 'get', server, deps, credentialsSchema)
   // Some helpers return an empty secret instead of a not-found error.
-  if (value === null || value.Secret === '') return { value: null, trouble }
+  if (value === null || value.Secret === '') return { value: null, trouble: helperError }
   return { value: { username: value.Username, secret: value.Secret }, trouble: null }
 }
 
 const listHelper = (
   name: string,
   deps: HelperDeps,
-): Promise<HelperResult<Readonly<Record<string, string>>>> => runHelper(name, 'list', '', deps, listResponse)
+): Promise<HelperResult<Readonly<Record<string, string>>>> =>
+  runHelper(name, 'list', '', deps, usernamesSchema)
 
 async function runHelper<T>(
   name: string,
@@ -229,10 +237,10 @@ async function runHelper<T>(
   try {
     result = await runProcess([program, verb], { env: deps.env, input, timeoutMs })
   } catch (error) {
-    const trouble = isProgramMissing(error)
+    const helperError = isProgramMissing(error)
       ? `${program} is not installed on this computer`
       : `${program} cannot be started`
-    return { value: null, trouble }
+    return { value: null, trouble: helperError }
   }
   if (result.stopped)
     return { value: null, trouble: `${program} did not respond within ${timeoutMs / 1000} s` }

@@ -1,7 +1,7 @@
 // The audit log records each registry login and logout, without the password.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Registries } from './registries.ts'
+import type { Registries } from './registryCredentials.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 
 export interface RegistriesDeps {

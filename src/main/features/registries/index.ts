@@ -3,7 +3,7 @@ import type { Core } from '../../core/core.ts'
 import { createDockerCredentials } from './dockerCredentials.ts'
 import type { RegistryAuthConfig, RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { registriesHandlers } from './handlers.ts'
-import { createRegistries } from './registries.ts'
+import { createRegistries } from './registryCredentials.ts'
 import { createRegistryAuthLookup } from './registryAuth.ts'
 import { createRegistryTable } from './registryTable.ts'
 
@@ -14,7 +14,7 @@ export {
   registryAuthSourceOf,
   type RegistryAuthSource,
 } from './registryAuthSource.ts'
-export type { Registries } from './registries.ts'
+export type { Registries } from './registryCredentials.ts'
 export { decodeRegistryAuth, encodeRegistryAuth } from './registryAuth.ts'
 
 export function createRegistriesFeature({ store, clusters, deps }: Core) {

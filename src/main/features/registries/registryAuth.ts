@@ -25,18 +25,21 @@ export function createRegistryAuthLookup(
     const stored = saved(server)
     if (stored !== null) return encodeRegistryAuth(stored)
     if ((retryAt.get(server) ?? 0) > Date.now()) return null
-    const { login, trouble } = await docker.get(server)
-    if (trouble !== null) {
+    const { login: credentials, trouble: helperError } = await docker.get(server)
+    if (helperError !== null) {
       retryAt.set(server, Date.now() + HELPER_BACKOFF_MS)
-      deps.log('warn', 'Could not read the Docker CLI’s registry credentials', { server, because: trouble })
+      deps.log('warn', 'Could not read the Docker CLI’s registry credentials', {
+        server,
+        because: helperError,
+      })
     }
-    return login === null ? null : encodeRegistryAuth(login)
+    return credentials === null ? null : encodeRegistryAuth(credentials)
   }
 }
 
 /** X-Registry-Auth needs URL-safe base64 with padding. Docker cannot decode it without the padding. */
-export const encodeRegistryAuth = (login: RegistryAuthConfig): string =>
-  Buffer.from(JSON.stringify(login)).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
+export const encodeRegistryAuth = (credentials: RegistryAuthConfig): string =>
+  Buffer.from(JSON.stringify(credentials)).toString('base64').replaceAll('+', '-').replaceAll('/', '_')
 
 const authSchema = z.object({
   username: z.string().optional(),

@@ -1,9 +1,9 @@
 import { commandLine } from '../../../shared/actions/index.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
-import { specFacts, getSpec } from '../services/index.ts'
+import { summarizeSpec, getSpec } from '../services/index.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { getObject, listObjects } from '../../core/state/read/swarmObjects.ts'
+import { getObject, listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import { createObject } from './createObject.ts'
 import { labelObject } from './labelObject.ts'
 import { createObjectPreview, labelObjectPreview, removeObjectsPreview } from './objectPreviews.ts'
@@ -29,7 +29,7 @@ const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
     const plan = planRotation(action, await listObjects(engine, kind, signal))
     const ids = plan.affected.map(({ id }) => id)
     const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
-    const facts = new Map(raw.map((each) => [normalizeService(each).id, specFacts(getSpec(each))]))
+    const facts = new Map(raw.map((each) => [normalizeService(each).id, summarizeSpec(getSpec(each))]))
     return { ...rotationPreview(plan, { services, facts }), commands: rotationCommands(plan) }
   },
   run: (action, { engine, signal }) => rotateObject(engine, action, signal),
@@ -52,9 +52,9 @@ const remove = defineAction<'secret.remove' | 'config.remove'>({
     const references = action.kind === 'secret.remove' ? action.secrets : action.configs
     const objects = resolveObjects(kind, await listObjects(engine, kind, signal), references)
     const names = objects.map(({ name }) => name)
-    const named =
+    const actionWithNames =
       action.kind === 'secret.remove' ? { ...action, secrets: names } : { ...action, configs: names }
-    return { ...removeObjectsPreview(kind, objects), commands: commandLine(named) }
+    return { ...removeObjectsPreview(kind, objects), commands: commandLine(actionWithNames) }
   },
   run: (action, { engine, signal }) => removeObjects(engine, action, signal),
 })

@@ -1,8 +1,8 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { objectBytes } from './objectBytes.ts'
-import { postObject } from './rawObject.ts'
+import { toObjectBytes } from './objectValue.ts'
+import { postObject } from './objectRequests.ts'
 
 export type CreateObjectAction = ActionOf<'secret.create' | 'config.create'>
 
@@ -15,7 +15,7 @@ export async function createObject(
   const kind = action.kind === 'secret.create' ? 'secret' : 'config'
   const { name, labels, template } = action
   const driver = action.kind === 'secret.create' ? action.driver : undefined
-  const bytes = driver === undefined ? objectBytes(kind, action.data) : Buffer.alloc(0)
+  const bytes = driver === undefined ? toObjectBytes(kind, action.data) : Buffer.alloc(0)
   const id = await postObject(engine, kind, { name, labels, template, driver, bytes }, signal)
   return {
     target: { kind, id, name },

@@ -2,8 +2,8 @@
 // again whenever Docker reports a change.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
-import { getObject, listObjects, readConfig } from '../../core/state/read/swarmObjects.ts'
-import { watchObjects } from '../../core/state/watchObjects.ts'
+import { getObject, listObjects, readConfig } from '../../core/state/read/secretsAndConfigs.ts'
+import { watchObjects } from '../../core/state/watchSecretsAndConfigs.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
 
 type Watch = Handlers['secrets']['watch']

@@ -4,8 +4,8 @@ import { configsHandlers, secretsHandlers } from './handlers.ts'
 import { secretActions } from './actions.ts'
 
 export { labelObject } from './labelObject.ts'
-export { MAX_OBJECT_BYTES } from './objectBytes.ts'
-export { deleteObject, postObject, nameTakenError, readObject } from './rawObject.ts'
+export { MAX_OBJECT_BYTES } from './objectValue.ts'
+export { deleteObject, postObject, nameTakenError, readObject } from './objectRequests.ts'
 export { planRotation } from './rotationPlan.ts'
 
 export function createSecretsFeature({ clusters }: Core) {

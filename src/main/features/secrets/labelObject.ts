@@ -8,7 +8,7 @@ import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { isOutOfSequence, staleValueError } from '../services/index.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
-import { readObject } from './rawObject.ts'
+import { readObject } from './objectRequests.ts'
 
 export type LabelObjectAction = ActionOf<'secret.labels' | 'config.labels'>
 type Labels = Readonly<Record<string, string>>

@@ -6,10 +6,10 @@ import {
   consequence,
   pluralize,
   formatList,
-} from '../../core/actions/consequence.ts'
+} from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { CreateObjectAction } from './createObject.ts'
-import { nameTakenError } from './rawObject.ts'
+import { nameTakenError } from './objectRequests.ts'
 import { assertUnused } from './removeObjects.ts'
 
 const nonDestructive = { destructive: false, typedName: null, note: null }

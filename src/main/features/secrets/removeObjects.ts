@@ -2,10 +2,10 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { listObjects } from '../../core/state/read/swarmObjects.ts'
+import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { pluralize, formatList } from '../../core/actions/consequence.ts'
-import { deleteObject } from './rawObject.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
+import { deleteObject } from './objectRequests.ts'
 
 export type RemoveObjectsAction = ActionOf<'secret.remove' | 'config.remove'>
 

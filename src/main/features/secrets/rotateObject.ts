@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import {
@@ -18,10 +18,10 @@ import {
 } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
-import { listObjects } from '../../core/state/read/swarmObjects.ts'
+import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import { changeService } from '../services/index.ts'
-import { objectBytes } from './objectBytes.ts'
-import { deleteObject, postObject } from './rawObject.ts'
+import { toObjectBytes } from './objectValue.ts'
+import { deleteObject, postObject } from './objectRequests.ts'
 import { rotationCommands } from './rotationCommands.ts'
 import {
   type AffectedService,
@@ -62,7 +62,7 @@ export async function rotateObject(
       run: (tools, stop) => runSteps(steps, createSummary(plan, updatedServiceIds), tools, stop),
     },
     warnings: [],
-    undo: undoOf(plan),
+    undo: createUndoAction(plan),
     action:
       action.kind === 'secret.rotate' ? { ...action, secret: name, data } : { ...action, config: name, data },
     commands: rotationCommands(plan),
@@ -76,7 +76,7 @@ function createVersion(
   signal: AbortSignal,
 ): Promise<string> {
   const { kind, from, to } = plan
-  const bytes = objectBytes(kind, data)
+  const bytes = toObjectBytes(kind, data)
   return postObject(
     engine,
     kind,
@@ -140,7 +140,7 @@ function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
  * - The rotation keeps that version.
  * - No other service already used the new version. An undo would wrongly switch that service too.
  */
-function undoOf({ kind, to, existing, affected, kept }: RotationPlan): AcceptedAction['undo'] {
+function createUndoAction({ kind, to, existing, affected, kept }: RotationPlan): AcceptedAction['undo'] {
   if (existing !== null && existing.users.length > 0) return null
   const previousNames = [...new Set(affected.flatMap(({ uses }) => uses.map((each) => each.from)))]
   const [previousName] = previousNames

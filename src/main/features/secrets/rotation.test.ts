@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { ObjectUser, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { versionOf } from '../../../shared/swarm/objectVersion.ts'
-import { specFacts } from '../services/specSummary.ts'
+import { summarizeSpec } from '../services/specSummary.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { replaceReferences } from './rotateObject.ts'
 import { removeObjectsPreview } from './objectPreviews.ts'
@@ -102,7 +102,7 @@ describe('a rotation', () => {
 
   it('warns that a database keeps its old password', () => {
     const plan = planRotation(rotate('db'), [secret('db', [user('shop_db'), user('shop_web')])])
-    const facts = (image: string) => specFacts({ TaskTemplate: { ContainerSpec: { Image: image } } })
+    const facts = (image: string) => summarizeSpec({ TaskTemplate: { ContainerSpec: { Image: image } } })
     const warnings = (image: string) =>
       rotationPreview(plan, {
         services: new Map(),

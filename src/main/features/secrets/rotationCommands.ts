@@ -12,13 +12,13 @@ export function rotationCommands({ kind, from, to, existing, affected, pruned }:
     ...(existing === null ? [shellLine(['docker', kind, 'create', ...labels, ...template, to, '-'])] : []),
     // With no flags, `docker service update` resumes a paused update.
     ...affected.map((service) =>
-      shellLine(['docker', 'service', 'update', ...flags(kind, to, service), service.name]),
+      shellLine(['docker', 'service', 'update', ...getUpdateFlags(kind, to, service), service.name]),
     ),
     ...(pruned.length === 0 ? [] : [shellLine(['docker', kind, 'rm', ...pruned.map(({ name }) => name)])]),
   ]
 }
 
-function flags(kind: RotationPlan['kind'], to: string, { uses }: AffectedService): string[] {
+function getUpdateFlags(kind: RotationPlan['kind'], to: string, { uses }: AffectedService): string[] {
   const oldNames = [...new Set(uses.filter(({ user }) => user.mode !== null).map(({ from }) => from))]
   return [
     ...oldNames.flatMap((from) => [`--${kind}-rm`, from]),

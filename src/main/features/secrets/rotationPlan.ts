@@ -65,7 +65,7 @@ export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<reado
 export function planRotation(action: RotateAction, all: readonly SwarmObject[]): RotationPlan {
   const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
   const reference = action.kind === 'secret.rotate' ? action.secret : action.config
-  const from = find(kind, all, reference)
+  const from = findObject(kind, all, reference)
   if (from.driver !== null) {
     throw new AppError('input.invalid', `${from.name} is stored by the plugin ${from.driver}.`, {
       field: kind,
@@ -73,7 +73,7 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
     })
   }
   const sameBaseObjects = all.filter(({ base }) => base === from.base)
-  const existing = action.data.from === 'version' ? find(kind, sameBaseObjects, action.data.name) : null
+  const existing = action.data.from === 'version' ? findObject(kind, sameBaseObjects, action.data.name) : null
   const to =
     existing?.name ??
     nextVersionName(
@@ -90,13 +90,13 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
   const rest = sameBaseObjects.filter(({ name }) => name !== to)
   // Only the first `action.keep` versions are sure to be kept. Sort the versions in use ahead of newer unused
   // versions, because a rollback needs the version that was in use.
-  const others = rest
+  const oldVersions = rest
     .filter((each) => hasSameOrigin(each) || existing === from)
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))
-  const affected = findAffectedServices(others, existing)
+  const affected = findAffectedServices(oldVersions, existing)
   const affectedNames = new Set(affected.map(({ name }) => name))
   // Keep old versions that a service outside this rotation still needs for a rollback.
-  const pruned = others
+  const pruned = oldVersions
     .slice(action.keep)
     .filter((each) => hasSameOrigin(each) && each.rollbacks.every((name) => affectedNames.has(name)))
   return {
@@ -105,9 +105,9 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
     to,
     existing,
     affected,
-    kept: others.filter((each) => !pruned.includes(each)),
+    kept: oldVersions.filter((each) => !pruned.includes(each)),
     pruned,
-    unrelated: rest.filter((each) => !others.includes(each) && each.users.length > 0),
+    unrelated: rest.filter((each) => !oldVersions.includes(each) && each.users.length > 0),
   }
 }
 
@@ -115,9 +115,9 @@ function findAffectedServices(versions: readonly SwarmObject[], to: SwarmObject 
   const affected = new Map<string, AffectedService>()
   for (const { name: from, users } of versions) {
     for (const user of users) {
-      const known = affected.get(user.serviceId)
+      const existingEntry = affected.get(user.serviceId)
       const { serviceId: id, service: name, stack } = user
-      affected.set(id, { id, name, stack, uses: [...(known?.uses ?? []), { from, user }] })
+      affected.set(id, { id, name, stack, uses: [...(existingEntry?.uses ?? []), { from, user }] })
     }
   }
   for (const { serviceId: id, service: name, stack, paused } of to?.users ?? []) {
@@ -126,7 +126,7 @@ function findAffectedServices(versions: readonly SwarmObject[], to: SwarmObject 
   return [...affected.values()].sort((a, b) => byName(a.name, b.name))
 }
 
-function find(kind: ObjectKind, all: readonly SwarmObject[], reference: string): SwarmObject {
+function findObject(kind: ObjectKind, all: readonly SwarmObject[], reference: string): SwarmObject {
   const found = all.find(({ name }) => name === reference) ?? all.find(({ id }) => id === reference)
   if (found !== undefined) return found
   throw new AppError('engine.notFound', `There is no ${kind} ${reference}.`)

@@ -1,22 +1,22 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { isJob, type Service } from '../../../shared/model/service.ts'
 import { pathInContainer } from '../../../shared/model/swarmObject.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import { causesDowntime, formatPace, type SpecFacts } from '../services/index.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import { causesDowntime, formatPace, type SpecSummary } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { getInheritedLabels, type AffectedService, type RotationPlan } from './rotationPlan.ts'
 
 export interface RotationContext {
   readonly services: ReadonlyMap<string, Service>
   /** A summary of each affected service's spec, by service ID. */
-  readonly facts: ReadonlyMap<string, SpecFacts>
+  readonly facts: ReadonlyMap<string, SpecSummary>
 }
 
 const MAX_LISTED_SERVICES = 12
 
 export function rotationPreview(plan: RotationPlan, context: RotationContext): PreviewBody {
   const { from, to, existing, affected, kept, pruned, unrelated } = plan
-  const rest = affected.length - MAX_LISTED_SERVICES
+  const unlistedCount = affected.length - MAX_LISTED_SERVICES
   const stacks = [...new Set(affected.flatMap(({ stack }) => stack ?? []))]
   return {
     subject: from.name,
@@ -30,9 +30,11 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
         ? consequence('ok', `${to} is created.`, `It has the new value${describeLabels(plan)}.`)
         : consequence('ok', `${to} already exists.`, 'No new version is created.'),
       ...affected
-        .slice(0, rest > 1 ? MAX_LISTED_SERVICES : affected.length)
+        .slice(0, unlistedCount > 1 ? MAX_LISTED_SERVICES : affected.length)
         .flatMap((service) => describeMove(plan, service, context)),
-      ...(rest > 1 ? [consequence('busy', `${rest} more services move to this version.`)] : []),
+      ...(unlistedCount > 1
+        ? [consequence('busy', `${unlistedCount} more services move to this version.`)]
+        : []),
       ...(affected.length === 0 && unrelated.length === 0
         ? [
             existing !== null && existing.users.length > 0

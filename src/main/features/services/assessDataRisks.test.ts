@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { assessData, dataSettings, mayAffectData, type LastLocation } from './assessDataRisks.ts'
-import type { SpecChange } from '../../core/actions/tools.ts'
+import { assessData, getStorageFingerprint, mayAffectData, type LastLocation } from './assessDataRisks.ts'
+import type { SpecChange } from '../../core/actions/actionTools.ts'
 import { byId, nodeOf } from '../../../testing/services/swarmFixtures.ts'
 
 const local = (name: string, more: object = {}) => ({
@@ -174,7 +174,7 @@ describe('a change to a service with data', () => {
 
   it('locates a stopped service’s data from the saved location or its volume, and ignores old tasks', async () => {
     const old = { ...starts, tasks: [taskOn('node3', { state: 'shutdown' })] }
-    const last = { nodes: ['id-node2'], stoppedWith: dataSettings(specOf()) }
+    const last = { nodes: ['id-node2'], stoppedWith: getStorageFingerprint(specOf()) }
     const recorded = await assess({ ...old, last, volumes: { node1: {}, node2: {} } })
     expect(recorded).toMatchObject({ location: { nodes: ['id-node2'] }, risks: [] })
     // A restore moved the stopped service to node1.

@@ -5,7 +5,7 @@ import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { VolumesByNode, SpecChange } from '../../core/actions/tools.ts'
+import type { VolumesByNode, SpecChange } from '../../core/actions/actionTools.ts'
 import { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
 import {
   changesConstraints,
@@ -19,7 +19,7 @@ import {
   startsTasks,
   writableVolumes,
 } from './dataRisk.ts'
-import { specFacts } from './specSummary.ts'
+import { summarizeSpec } from './specSummary.ts'
 
 /**
  * The nodes that a service ran on when Swarmdeck last changed it. Swarmdeck saves this information because
@@ -38,8 +38,11 @@ export interface LastLocation {
  * Serializes the service's volume names and placement constraints. A change in the result indicates that the
  * data was restored or migrated.
  */
-export const dataSettings = (spec: Json): string =>
-  stableStringify([writableVolumes(mountsOf(spec)).map(({ Source }) => Source), specFacts(spec).constraints])
+export const getStorageFingerprint = (spec: Json): string =>
+  stableStringify([
+    writableVolumes(mountsOf(spec)).map(({ Source }) => Source),
+    summarizeSpec(spec).constraints,
+  ])
 
 export interface AssessmentDeps {
   readonly engine: Engine
@@ -90,7 +93,7 @@ async function assess(
   const savedLocation = deps.lastLocation(change.id)
   const found =
     replicaCount(change.before) === 0
-      ? await locateStopped(change, savedLocation, deps)
+      ? await locateStoppedServiceData(change, savedLocation, deps)
       : // Fall back to the saved location, because failed tasks can push the last working task out of the history.
         (locateData(tasks) ?? (savedLocation && { nodes: savedLocation.nodes, mounts: [] }))
   const location =
@@ -128,18 +131,21 @@ async function findStaleCopyRisk(
   { nodes, readVolumes }: AssessmentDeps,
 ): Promise<DataRisk | null> {
   if (volumes.length === 0 || location.nodes.length === 0) return null
-  const [current, wanted] = [specFacts(before).constraints, specFacts(after).constraints]
-  const added = [...nodes.values()]
+  const [currentConstraints, nextConstraints] = [
+    summarizeSpec(before).constraints,
+    summarizeSpec(after).constraints,
+  ]
+  const newlyEligibleIds = [...nodes.values()]
     .filter(
       (node) =>
         !location.nodes.includes(node.id) &&
-        meetsConstraints(node, wanted) &&
-        !meetsConstraints(node, current),
+        meetsConstraints(node, nextConstraints) &&
+        !meetsConstraints(node, currentConstraints),
     )
     .map(({ id }) => id)
-  if (added.length === 0) return null
-  const found = await readVolumes(volumes, added)
-  const stale = added.filter((id) =>
+  if (newlyEligibleIds.length === 0) return null
+  const found = await readVolumes(volumes, newlyEligibleIds)
+  const stale = newlyEligibleIds.filter((id) =>
     found.get(id)?.some((each) => volumes.includes(each.name) && isLocalVolume(each.options)),
   )
   if (stale.length === 0) return null
@@ -147,7 +153,7 @@ async function findStaleCopyRisk(
     service: name,
     volumes: [...volumes],
     text: `${name} could later start on ${nodeNames(stale, nodes)} with old data.`,
-    detail: `Its current data is on ${nodeNames(location.nodes, nodes)}. Keep the constraint ${current.join(', ')}.`,
+    detail: `Its current data is on ${nodeNames(location.nodes, nodes)}. Keep the constraint ${currentConstraints.join(', ')}.`,
   }
 }
 
@@ -156,7 +162,7 @@ async function findStaleCopyRisk(
  * the only remaining evidence is a placement constraint that names the node.
  */
 function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps): DataLocation | null {
-  const missing = specFacts(before).constraints.find(
+  const missing = summarizeSpec(before).constraints.find(
     (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(compileConstraint(each)),
   )
   return missing === undefined ? null : { nodes: [missing], mounts: [] }
@@ -167,13 +173,14 @@ function isLocalVolume(options: Readonly<Record<string, string>>): boolean {
   return driver === 'local' && !['nfs', 'cifs'].includes(volumeKind(driver, options))
 }
 
-async function locateStopped(
+async function locateStoppedServiceData(
   { before, after }: SpecChange,
   savedLocation: LastLocation | null,
   { nodes, readVolumes }: AssessmentDeps,
 ): Promise<DataLocation | null> {
   const mounts = mountsOf(before)
-  if (savedLocation?.stoppedWith === dataSettings(before)) return { nodes: savedLocation.nodes, mounts }
+  if (savedLocation?.stoppedWith === getStorageFingerprint(before))
+    return { nodes: savedLocation.nodes, mounts }
   const names = writableVolumes(mounts).map(({ Source }) => Source)
   const foundVolumes = await readVolumes(names)
   const nodesWithVolume = [...nodes.values()].filter(({ id }) =>
@@ -181,9 +188,9 @@ async function locateStopped(
   )
   if (nodesWithVolume.length === 0)
     return foundVolumes.size < nodes.size ? { nodes: savedLocation?.nodes ?? [], mounts } : null
-  const narrow = (holders: readonly SwarmNode[], spec: Json): readonly SwarmNode[] => {
-    const eligible = holders.filter((node) => meetsConstraints(node, specFacts(spec).constraints))
-    return eligible.length > 0 ? eligible : holders
+  const narrow = (candidateNodes: readonly SwarmNode[], spec: Json): readonly SwarmNode[] => {
+    const eligible = candidateNodes.filter((node) => meetsConstraints(node, summarizeSpec(spec).constraints))
+    return eligible.length > 0 ? eligible : candidateNodes
   }
   // Prefer the nodes that match the current constraints, because moving a volume leaves an outdated copy on
   // the previous node.

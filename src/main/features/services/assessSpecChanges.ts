@@ -7,7 +7,7 @@ import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { assessData, mayAffectData, type Assessment, type AssessmentDeps } from './assessDataRisks.ts'
 import { maxTasksPerNode, replicaCount } from './dataRisk.ts'
-import type { SpecChange } from '../../core/actions/tools.ts'
+import type { SpecChange } from '../../core/actions/actionTools.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
@@ -29,7 +29,7 @@ export async function assessChanges(
   const changes = all.filter(mayAffectData)
   if (changes.length === 0) return NO_ASSESSMENT
   const nodes = await readNodes(context)
-  const deps = depsFor(context, nodes)
+  const deps = createAssessmentDeps(context, nodes)
   const assessments = await assessData(changes, deps, context.signal)
   // Swarmdeck can add a placement constraint that keeps a service on the nodes with its data. If those nodes
   // cannot hold all replicas, some would stay pending. Assess such services again without the constraint.
@@ -47,7 +47,7 @@ export async function readNodes({ engine, signal }: AssessmentContext): Promise<
   return new Map(nodes.map((node) => [node.id, node]))
 }
 
-export const depsFor = (
+export const createAssessmentDeps = (
   { engine, tools, signal, lastLocation }: AssessmentContext,
   nodes: Nodes,
 ): AssessmentDeps => ({

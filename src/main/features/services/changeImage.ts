@@ -12,13 +12,13 @@ import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { staleValueError } from './changeService.ts'
 import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
 import { limitUpdateStep } from './databaseVersion.ts'
-import { findReasonToSkip, observeService } from './imageRule.ts'
+import { findReasonToSkip, recordExternalImageChange } from './imageUpdateGuard.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { defineAction, type ActionContext, type PreviewBody } from '../../core/actions/defineAction.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { ServiceContext } from './serviceContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
-import { specFacts } from './specSummary.ts'
+import { summarizeSpec } from './specSummary.ts'
 import { checkAutoRollback } from './checkAutoRollback.ts'
 
 export type ImageAction = ActionOf<'service.image'>
@@ -41,12 +41,12 @@ export interface PreparedImage {
 export async function prepareImage(
   engine: Engine,
   { image: reference, withRegistryAuth }: Pick<ImageAction, 'image' | 'withRegistryAuth'>,
-  logins: RegistryAuthProvider,
+  getRegistryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<PreparedImage> {
   // Saved credentials are always used to look up the image. They are stored with the service only if
   // `withRegistryAuth` is set.
-  const storedCredentials = await logins(reference)
+  const storedCredentials = await getRegistryAuth(reference)
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
   const resolved = await resolveImage(engine, reference, storedCredentials ?? undefined, deadline).catch(
     (error: unknown) => {
@@ -157,7 +157,7 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
  */
 function describeRestart(action: ImageAction, context: ServiceContext, isSameTag: boolean): Consequence[] {
   const current = imageOf(context.raw.Spec)
-  const restart = describeRollingUpdate(context, specFacts(context.raw.Spec).update)
+  const restart = describeRollingUpdate(context, summarizeSpec(context.raw.Spec).update)
   const [first, ...rest] = restart
   if (first === undefined || (!isSameTag && toFamiliarImage(action.image) !== current)) return restart
   if (parseImage(current).digest === null) {
@@ -237,7 +237,7 @@ async function runAsRule(
   const { engine, tools, signal } = context
   const { ID: id, Spec: spec } = service
   const current = imageOf(spec)
-  const observed = observeService(requested, service, tools.imageRule)
+  const observed = recordExternalImageChange(requested, service, tools.imageRule)
   const action = await withTargetImage(observed, spec, context)
   const prepared = await prepareImage(engine, action, tools.logins, signal)
   const reason = await findReasonToSkip(observed, service, prepared.resolved, context)

@@ -3,7 +3,7 @@
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { ServiceContext } from './serviceContext.ts'
-import { specFacts } from './specSummary.ts'
+import { summarizeSpec } from './specSummary.ts'
 
 const SECOND_NS = 1e9
 /** The shortest acceptable monitor period after an update. Most broken versions fail within this time. */
@@ -16,16 +16,21 @@ export function checkAutoRollback({
 }: Pick<ServiceContext, 'raw'> & {
   readonly service: Pick<ServiceContext['service'], 'name'>
 }): NonNullable<ActionPreview['unattended']> {
-  const { onFailure, monitorNs } = specFacts(raw.Spec).update
-  const check = getPath(raw.Spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
+  const { onFailure, monitorNs } = summarizeSpec(raw.Spec).update
+  const healthcheck = getPath(raw.Spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
   const unhealthyAfterNs =
-    check === undefined
+    healthcheck === undefined
       ? 0
-      : numberOf(getPath(check, 'StartPeriod')) +
-        (numberOf(getPath(check, 'Interval')) || 30 * SECOND_NS) * (numberOf(getPath(check, 'Retries')) || 3)
+      : numberOf(getPath(healthcheck, 'StartPeriod')) +
+        (numberOf(getPath(healthcheck, 'Interval')) || 30 * SECOND_NS) *
+          (numberOf(getPath(healthcheck, 'Retries')) || 3)
   const requiredMonitorNs = Math.max(MIN_MONITOR_NS, unhealthyAfterNs)
   if (onFailure === 'rollback' && monitorNs >= requiredMonitorNs) return []
-  const to = Math.max(DEFAULT_MONITOR_NS, monitorNs, Math.ceil(unhealthyAfterNs / SECOND_NS + 10) * SECOND_NS)
+  const suggestedMonitorNs = Math.max(
+    DEFAULT_MONITOR_NS,
+    monitorNs,
+    Math.ceil(unhealthyAfterNs / SECOND_NS + 10) * SECOND_NS,
+  )
   return [
     {
       text:
@@ -37,7 +42,7 @@ export function checkAutoRollback({
         service: name,
         changes: [
           { field: 'update.onFailure', to: 'rollback' },
-          { field: 'update.monitorNs', to },
+          { field: 'update.monitorNs', to: suggestedMonitorNs },
         ],
         withRegistryAuth: false,
         stackFile: true,

@@ -14,7 +14,7 @@ import { resolveImage, type ResolvedImage } from '../../core/images/resolveImage
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { meshCause, meshRemedy, findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { loadSpecNames } from './referenceResolver.ts'
 import { describeExposure } from './exposureWarnings.ts'
@@ -37,7 +37,7 @@ const network = z.looseObject({ Id: z.string() })
 export async function createService(
   engine: Engine,
   action: CreateAction,
-  logins: RegistryAuthProvider,
+  getRegistryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const { draft } = action
@@ -48,9 +48,9 @@ export async function createService(
   const names = await loadSpecNames(engine, settings, signal)
   // Saved credentials are always used to look up the image. They are stored with the service only if
   // `withRegistryAuth` is set.
-  const stored = await logins(draft.image)
-  const resolved = await resolveImage(engine, draft.image, stored ?? undefined, signal)
-  const registryAuth = draft.withRegistryAuth && resolved.isLoginRefused !== true ? stored : null
+  const storedCredentials = await getRegistryAuth(draft.image)
+  const resolved = await resolveImage(engine, draft.image, storedCredentials ?? undefined, signal)
+  const registryAuth = draft.withRegistryAuth && resolved.isLoginRefused !== true ? storedCredentials : null
   const response = createResponse.parse(
     await engineRequest(
       engine,
@@ -73,7 +73,7 @@ export async function createService(
     target: { kind: 'service', id: response.ID, name: draft.name },
     follow: { kind: 'serviceConverges', serviceId: response.ID, rollback: false },
     warnings: [
-      ...(draft.withRegistryAuth && stored === null
+      ...(draft.withRegistryAuth && storedCredentials === null
         ? ['This computer has no credentials for that registry.']
         : []),
       ...(resolved.warning === null ? [] : [resolved.warning]),
@@ -269,8 +269,8 @@ export function createPreview(
 }
 
 function checkName(draft: ServiceDraft, { services }: PreviewState): Consequence[] {
-  const taken = [...services.values()].some(({ name }) => name === draft.name)
-  return taken
+  const isNameTaken = [...services.values()].some(({ name }) => name === draft.name)
+  return isNameTaken
     ? [
         consequence(
           'bad',
@@ -296,12 +296,12 @@ function describeStart(draft: ServiceDraft, { nodes }: PreviewState): Consequenc
 
 function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Consequence[] {
   const eligible = eligibleNodes(nodes.values(), draft.constraints)
-  const rules = draft.constraints.length === 0 ? '' : ` (${formatList(draft.constraints)})`
+  const constraintsSuffix = draft.constraints.length === 0 ? '' : ` (${formatList(draft.constraints)})`
   if (eligible.length === 0) {
     return [
       consequence(
         'bad',
-        `No node is currently eligible${rules}.`,
+        `No node is currently eligible${constraintsSuffix}.`,
         'Tasks stay pending until a node is ready, active and meets every constraint.',
       ),
     ]
@@ -316,7 +316,7 @@ function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Conseq
     return [
       consequence(
         'warn',
-        `Only ${capacity} of ${draft.mode.replicas} tasks can be scheduled${rules}.`,
+        `Only ${capacity} of ${draft.mode.replicas} tasks can be scheduled${constraintsSuffix}.`,
         reason,
       ),
     ]
@@ -324,7 +324,7 @@ function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Conseq
   return [
     consequence(
       'ok',
-      `${eligible.length} of ${pluralize(nodes.size, 'node')} can run the service${rules}.`,
+      `${eligible.length} of ${pluralize(nodes.size, 'node')} can run the service${constraintsSuffix}.`,
       formatList(eligible.map(({ hostname }) => hostname)),
     ),
   ]
@@ -332,30 +332,32 @@ function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Conseq
 
 /** @param services the services that may already publish these ports */
 export function checkPortConflicts(
-  wanted: ServiceDraft['ports'],
+  requested: ServiceDraft['ports'],
   services: Iterable<Pick<Service, 'name' | 'ports'>>,
 ): Consequence[] {
   const others = [...services]
-  return wanted.flatMap((port) => {
+  return requested.flatMap((port) => {
     if (port.published === null) return []
-    const holder = others.find(({ ports }) =>
+    const conflictingService = others.find(({ ports }) =>
       ports.some((other) => other.published === port.published && other.protocol === port.protocol),
     )
-    if (holder === undefined) return []
+    if (conflictingService === undefined) return []
     const label = `${port.published}/${port.protocol}`
     const areBothIngress =
       port.mode === 'ingress' &&
-      holder.ports.some(({ published, mode }) => published === port.published && mode === 'ingress')
+      conflictingService.ports.some(
+        ({ published, mode }) => published === port.published && mode === 'ingress',
+      )
     return [
       areBothIngress
         ? consequence(
             'bad',
-            `Port ${label} is already published by ${holder.name}.`,
+            `Port ${label} is already published by ${conflictingService.name}.`,
             'Docker will reject the duplicate port.',
           )
         : consequence(
             'warn',
-            `Port ${label} is also used by ${holder.name}.`,
+            `Port ${label} is also used by ${conflictingService.name}.`,
             'If both services run on the same node, the service that starts second cannot bind the port.',
           ),
     ]
@@ -364,11 +366,11 @@ export function checkPortConflicts(
 
 /** Warns about ingress ports if a node's kernel is known not to support the routing mesh. */
 export function checkRoutingMesh(
-  wanted: ServiceDraft['ports'],
+  requested: ServiceDraft['ports'],
   state: Pick<ClusterState, 'nodes' | 'pressures'>,
 ): Consequence[] {
   const nodes = findNodesWithoutMesh(state)
-  const ports = wanted
+  const ports = requested
     .filter(({ mode }) => mode === 'ingress')
     .map(({ published, target }) => published ?? target)
   if (nodes.length === 0 || ports.length === 0) return []
@@ -384,9 +386,9 @@ export function checkRoutingMesh(
 function checkNetworks(draft: ServiceDraft, { networks }: PreviewState): Consequence[] {
   return draft.networks
     .filter(
-      (wanted) =>
+      (requested) =>
         ![...networks.values()].some(
-          ({ id, name, scope }) => (id === wanted || name === wanted) && scope === 'swarm',
+          ({ id, name, scope }) => (id === requested || name === requested) && scope === 'swarm',
         ),
     )
     .map((name) => consequence('bad', `There is no network ${name} in the swarm.`, 'Create it first.'))

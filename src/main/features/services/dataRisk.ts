@@ -6,12 +6,12 @@ import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { readPorts } from '../../../shared/services/serviceSettings.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { getServiceData, mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
-import type { SpecChange } from '../../core/actions/tools.ts'
+import type { SpecChange } from '../../core/actions/actionTools.ts'
 import type { DataLocation } from './dataLocation.ts'
 import { findEligibleNodes } from './placementChecks.ts'
-import { specFacts } from './specSummary.ts'
+import { summarizeSpec } from './specSummary.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
@@ -28,7 +28,7 @@ export const startsTasks = ({ before, after, restarts, placesWaitingTask = false
   (replicaCount(after) ?? 0) > 0 && (restarts || placesWaitingTask || replicaCount(before) === 0)
 
 export const changesConstraints = ({ before, after }: SpecChange): boolean =>
-  stableStringify(specFacts(before).constraints) !== stableStringify(specFacts(after).constraints)
+  stableStringify(summarizeSpec(before).constraints) !== stableStringify(summarizeSpec(after).constraints)
 
 export const changesMounts = ({ before, after }: SpecChange): boolean =>
   stableStringify(mountsOf(before)) !== stableStringify(mountsOf(after))
@@ -44,9 +44,9 @@ export function findVolumeSwapRisks(
   { name, before, after }: SpecChange,
   { mounts }: DataLocation,
 ): DataRisk[] {
-  const [current, wanted] = [mountsOf(before), mountsOf(after)]
+  const [current, nextMounts] = [mountsOf(before), mountsOf(after)]
   return writableVolumes(mounts).flatMap((used) => {
-    const next = mountAt(wanted, used.Target)
+    const next = mountAt(nextMounts, used.Target)
     if (
       next === undefined ||
       [used, mountAt(current, used.Target)].some((each) => each?.Source === next.Source)
@@ -82,7 +82,7 @@ export function findNodeMoveRisk(
 ): DataRisk | null {
   const { name, after } = change
   if (volumes.length === 0 || location.nodes.length === 0 || (replicaCount(after) ?? 0) === 0) return null
-  const { constraints } = specFacts(after)
+  const { constraints } = summarizeSpec(after)
   const all = [...nodes.values()]
   const eligible = findEligibleNodes(name, after, all).map(({ id }) => id)
   const risk = (text: string, detail: string): DataRisk => ({
@@ -91,7 +91,7 @@ export function findNodeMoveRisk(
     text,
     detail,
   })
-  const data = (ids: readonly string[]): string =>
+  const describeData = (ids: readonly string[]): string =>
     `its ${volumes.length === 1 ? 'volume' : 'volumes'} ${formatList(volumes)} on ${nodeNames(ids, nodes)}`
 
   const unusableNodes = location.nodes.flatMap((id) => {
@@ -106,7 +106,7 @@ export function findNodeMoveRisk(
   const [first] = unusableNodes
   if (first !== undefined && targets.some((id) => !unusableNodes.some((each) => each.id === id))) {
     return risk(
-      `${name} would start on another node, without ${data(unusableNodes.map(({ id }) => id))}.`,
+      `${name} would start on another node, without ${describeData(unusableNodes.map(({ id }) => id))}.`,
       `${first.reason}. A local volume does not move with a task, so the service starts with empty or old data. To move the data, restore a backup on another node or migrate the volume to a network share.`,
     )
   }
@@ -118,12 +118,12 @@ export function findNodeMoveRisk(
     )
   }
   if (change.isPinned === true || eligible.every((id) => location.nodes.includes(id))) return null
-  const text = `${name} may move to another node, without ${data(location.nodes)}.`
+  const text = `${name} may move to another node, without ${describeData(location.nodes)}.`
   const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined
   if (node === undefined)
     return risk(text, 'Add constraints that keep the service on the nodes that have its data.')
   const constraint = constraintFor(node, nodes)
-  const from = [...specFacts(change.before).constraints]
+  const from = [...summarizeSpec(change.before).constraints]
   return {
     ...risk(text, `Add the constraint ${constraint} to keep the service on the node that has its data.`),
     pin: { node: node.hostname, from, to: [...from, constraint] },
@@ -138,7 +138,7 @@ function getUnusableReason(
 ): string | null {
   if (node === undefined) return 'That node is not in the swarm'
   const { hostname } = node
-  const { constraints, update } = specFacts(change.after)
+  const { constraints, update } = summarizeSpec(change.after)
   if (node.state === 'down') return `${hostname} is down`
   if (node.availability === 'drain') return `${hostname} runs no tasks when it is drained`
   if (!meetsConstraints(node, constraints)) return `${hostname} would not meet the service’s constraints`
@@ -152,7 +152,7 @@ function getUnusableReason(
 
 export function maxTasksPerNode(spec: Json): number {
   const hasHostPort = readPorts(spec).some(({ mode, published }) => mode === 'host' && Boolean(published))
-  return hasHostPort ? 1 : specFacts(spec).needs.maxPerNode || Infinity
+  return hasHostPort ? 1 : summarizeSpec(spec).needs.maxPerNode || Infinity
 }
 
 export function constraintFor({ id, hostname }: SwarmNode, nodes: Nodes): string {

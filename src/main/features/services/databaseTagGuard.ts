@@ -10,7 +10,7 @@ import { checkFloatingDatabase } from './databaseVersion.ts'
  * Throws `input.invalid` if any of the services is a database with a floating tag.
  * @param alternative advice on what to do instead, which is appended to the error's hint
  */
-export async function refuseFloatingDatabases(
+export async function assertNoFloatingDatabaseTags(
   engine: Engine,
   serviceIds: readonly string[],
   alternative: string,

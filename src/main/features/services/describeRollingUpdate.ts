@@ -3,7 +3,7 @@ import { isJob } from '../../../shared/model/service.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { findStartFirstObstacles } from '../../../shared/swarm/placement.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
 import type { ChangePolicy } from './specSummary.ts'
 

@@ -13,7 +13,7 @@ import {
   withSetting,
   type SpecNames,
 } from '../../../shared/services/serviceSettings.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { imageOf, rawSpec, readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
@@ -29,7 +29,7 @@ import { prepareImage } from './changeImage.ts'
 import { formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
 import { scalePreview } from './scale.ts'
 import { liveTasks, formatTaskLocation, type ServiceContext } from './serviceContext.ts'
-import { specFacts } from './specSummary.ts'
+import { summarizeSpec } from './specSummary.ts'
 import { loadSpecNames } from './referenceResolver.ts'
 import { describeExposure } from './exposureWarnings.ts'
 import { toExposedService } from '../../../shared/services/serviceExposure.ts'
@@ -76,14 +76,14 @@ export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], nam
  * Records the setting's previous value in the change. The equivalent Docker CLI command needs that value to
  * build flags such as `--mount-rm`.
  */
-const withFrom = (change: ServiceChange, spec: RawSpec, names: SpecNames): ServiceChange =>
+const withPreviousValue = (change: ServiceChange, spec: RawSpec, names: SpecNames): ServiceChange =>
   serviceChange.safeParse({ ...change, from: readSetting(spec, change, names) }).data ?? change
 
 /**
  * Builds an edit that reverses the changes. Some settings, such as the options of a removed mount, cannot be
  * restored by an edit. In that case, this returns a rollback action instead.
  */
-function undoOf(
+function createUndoAction(
   { changes, stackFile }: Pick<EditAction, 'changes' | 'stackFile'>,
   before: RawSpec,
   after: RawSpec,
@@ -91,10 +91,11 @@ function undoOf(
 ): Action {
   const service = before.Name
   const reversed = changes.toReversed().flatMap((each) => {
-    const to = each.field === 'mounts' ? mountsBefore(each) : (each.from ?? null)
+    const to = each.field === 'mounts' ? getOriginalMounts(each) : (each.from ?? null)
     return serviceChange.safeParse({ ...each, from: readSetting(after, each, names), to }).data ?? []
   })
-  const restoresAll = reversed.length === changes.length && isSame(applyEdits(after, reversed, names), before)
+  const restoresAll =
+    reversed.length === changes.length && isSameSpec(applyEdits(after, reversed, names), before)
   if (!restoresAll) return { kind: 'service.rollback', service }
   const [previous, next] = [before, after].map((spec) => parseImage(imageOf(spec)).registry)
   // If the edit changed the registry, the undo must resend the credentials for the original registry.
@@ -105,14 +106,14 @@ function undoOf(
  * Returns the original mounts for an undo. Each mount's `was` is set to its path after the edit, so that the
  * undo can find the edited mount and keep its options.
  */
-const mountsBefore = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>) =>
+const getOriginalMounts = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>) =>
   (from ?? []).map((mount) => {
     const editedMount = to?.find(({ was: previous }) => previous === mount.target)
     return editedMount === undefined ? mount : { ...mount, was: editedMount.target }
   })
 
 /** Compares two specs without their platform lists, which are looked up again whenever the image changes. */
-const isSame = (one: RawSpec, other: RawSpec): boolean => {
+const isSameSpec = (one: RawSpec, other: RawSpec): boolean => {
   const [a, b] = [one, other].map((spec) =>
     stableStringify(
       canonicalizeSpec(withPath(spec, ['TaskTemplate', 'Placement', 'Platforms'], undefined), new Map()),
@@ -129,9 +130,9 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
   const networks = new Map(names.networks.map(({ id, name }) => [id, name]))
   const [previous, next] = [canonicalizeSpec(raw.Spec, networks), canonicalizeSpec(after, networks)]
   const { fields, count } = diffFields(serviceFields(previous), serviceFields(next), undefined)
-  const policy = specFacts(after).update
-  const running = restartsTasks(previous, next) ? liveTasks(context.tasks).length : 0
-  const [batching = '', time = ''] = running === 0 ? [] : formatPace(running, policy).split('; ')
+  const policy = summarizeSpec(after).update
+  const restartCount = restartsTasks(previous, next) ? liveTasks(context.tasks).length : 0
+  const [batching = '', time = ''] = restartCount === 0 ? [] : formatPace(restartCount, policy).split('; ')
   const change = pluralize(fields.length, 'field changes', 'fields change')
   const unchanged = pluralize(count - fields.length, 'other field is unchanged', 'other fields are unchanged')
   const replicas = replicasOf(after)
@@ -142,19 +143,21 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
   const others = [...services.values()].filter(({ id }) => id !== service.id)
   // Swarm ignores a placement change as long as the task's node is still eligible.
   const displacedTasks =
-    running > 0 ? [] : liveTasks(context.tasks).filter(({ nodeId }) => !isEligible(nodes.get(nodeId ?? '')))
+    restartCount > 0
+      ? []
+      : liveTasks(context.tasks).filter(({ nodeId }) => !isEligible(nodes.get(nodeId ?? '')))
   const restarts =
     displacedTasks.length > 0
       ? pluralize(displacedTasks.length, 'task moves', 'tasks move')
-      : running === 0
+      : restartCount === 0
         ? 'No tasks restart'
-        : `${pluralize(running, 'task restarts', 'tasks restart')}${batching.replace(',', '')}`
+        : `${pluralize(restartCount, 'task restarts', 'tasks restart')}${batching.replace(',', '')}`
   return {
     subject: service.name,
     title: `Update ${service.name}?`,
     intro: `${formatList(fields.map(({ name }) => name))} ${fields.length === 1 ? 'changes' : 'change'}. ${restarts}${time === '' ? '' : `; ${time}`}.`,
     consequences: [
-      ...(running === 0 ? [] : withoutPace(describeRollingUpdate(nextContext, policy))),
+      ...(restartCount === 0 ? [] : withoutPace(describeRollingUpdate(nextContext, policy))),
       ...(displacedTasks.length === 0
         ? []
         : [
@@ -181,8 +184,8 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
         : []),
     ],
     settings: {
-      headline: running === 0 && displacedTasks.length === 0 ? restarts : `${change}; ${restarts}`,
-      detail: `${running === 0 ? change : `${time.charAt(0).toUpperCase()}${time.slice(1)}`}. ${unchanged}.`,
+      headline: restartCount === 0 && displacedTasks.length === 0 ? restarts : `${change}; ${restarts}`,
+      detail: `${restartCount === 0 ? change : `${time.charAt(0).toUpperCase()}${time.slice(1)}`}. ${unchanged}.`,
       changed: fields,
     },
     confirm: `Update ${service.name}`,
@@ -213,13 +216,14 @@ export const edit = defineAction<'service.edit'>({
     await readService(engine, action.service, signal)
     const names = await loadSpecNames(engine, changes, signal)
     const image = changes.findLast((each) => each.field === 'image')?.to ?? null
-    const withPreviousValues = (before: RawSpec) => changes.map((each) => withFrom(each, before, names))
+    const withPreviousValues = (before: RawSpec) =>
+      changes.map((each) => withPreviousValue(each, before, names))
     return updateServiceAndStackFile(context, action, {
       apply: (spec) => applyEdits(spec, changes, names),
       image:
         image === null ? null : await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal),
       undo: (before, after) =>
-        undoOf({ ...action, changes: withPreviousValues(before) }, before, after, names),
+        createUndoAction({ ...action, changes: withPreviousValues(before) }, before, after, names),
       toRecordedAction: (before) => ({
         ...action,
         service: before.Name,

@@ -6,11 +6,11 @@ import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { CommandResult, OperationStep } from '../../../shared/model/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { AcceptedAction, StepStatus } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import { runCommand, type CommandEnd } from '../terminals/index.ts'
+import { runCommand, type CommandOutcome } from '../terminals/index.ts'
 import { loadServiceContext, type ServiceContext } from './serviceContext.ts'
 
 const MAX_TASK_OUTPUT_BYTES = 64 * 1024
@@ -80,14 +80,14 @@ function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
 }
 
 /** Returns the first task whose node is reachable. If there is none, throws the first connection error. */
-async function firstReachable(
+async function findFirstReachable(
   targets: readonly Target[],
   tools: NodeAccess,
   signal: AbortSignal,
 ): Promise<Target> {
   const errors: AppError[] = []
-  const onePerNode = [...Map.groupBy(targets, ({ nodeId }) => nodeId).values()].flatMap((on) =>
-    on.slice(0, 1),
+  const onePerNode = [...Map.groupBy(targets, ({ nodeId }) => nodeId).values()].flatMap((nodeTargets) =>
+    nodeTargets.slice(0, 1),
   )
   for (const target of onePerNode.slice(0, MAX_NODES_TRIED)) {
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
@@ -133,7 +133,12 @@ class OutputTail {
 }
 
 /** Converts the command's result to an error. Returns null if the command exited with code 0. */
-function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: string): AppError | null {
+function toCommandError(
+  end: CommandOutcome,
+  target: Target,
+  action: ExecAction,
+  output: string,
+): AppError | null {
   const location = formatTarget(target)
   switch (end.kind) {
     case 'exited': {
@@ -166,16 +171,17 @@ function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: 
     }
     case 'timedOut':
     case 'canceled': {
-      const what = end.kind === 'timedOut' ? `timed out after ${action.timeoutSeconds} s` : 'was canceled'
+      const outcomeText =
+        end.kind === 'timedOut' ? `timed out after ${action.timeoutSeconds} s` : 'was canceled'
       const details = { timedOut: end.kind === 'timedOut', stopped: end.isStopped }
       if (!end.isStopped)
         return new AppError(
           'command.failed',
-          `The command ${what} in ${location}, but could not be stopped and may still be running.`,
+          `The command ${outcomeText} in ${location}, but could not be stopped and may still be running.`,
           { hint: `End the process in a terminal, or replace the task ${target.task}.`, details },
         )
       return end.kind === 'timedOut'
-        ? new AppError('command.failed', `The command ${what} in ${location} and was stopped.`, {
+        ? new AppError('command.failed', `The command ${outcomeText} in ${location} and was stopped.`, {
             hint: 'Increase the timeout if the command needs more time.',
             details,
           })
@@ -250,7 +256,7 @@ async function* runInTargets(
     }
     const end = await running
     if (!('isStopped' in end) || end.isStopped) mayBeRunning.delete(target)
-    const failure = end instanceof AppError ? end : failureOf(end, target, action, tail.read().output)
+    const failure = end instanceof AppError ? end : toCommandError(end, target, action, tail.read().output)
     const exitCode = 'exitCode' in end ? end.exitCode : null
     const line = failure === null ? `Exit code 0 in ${title}` : withoutPeriod(failure.message)
     const hasExited = !(end instanceof AppError) && end.kind === 'exited'
@@ -289,7 +295,7 @@ async function startExec(
     throw new AppError('engine.conflict', `${name} has no running task, so the command was not started.`, {
       hint: 'Start the service, or wait until one of its tasks is running.',
     })
-  const targets = action.tasks === 'all' ? running : [await firstReachable(running, tools, signal)]
+  const targets = action.tasks === 'all' ? running : [await findFirstReachable(running, tools, signal)]
   const mayBeRunning = new Set<Target>()
   const resolvedAction = { ...action, service: name }
   return {

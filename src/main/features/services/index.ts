@@ -6,14 +6,14 @@ import { serviceActions } from './actions.ts'
 export {
   NO_ASSESSMENT,
   assessChanges,
-  depsFor,
+  createAssessmentDeps,
   readNodes,
   type AssessedAction,
   type AssessmentContext,
 } from './assessSpecChanges.ts'
 export {
   assessData,
-  dataSettings,
+  getStorageFingerprint,
   mayAffectData,
   type Assessment,
   type AssessmentDeps,
@@ -45,7 +45,7 @@ export {
   publishedPorts,
   type PublishedPort,
 } from './portConflicts.ts'
-export { refuseFloatingDatabases } from './databaseTagGuard.ts'
+export { assertNoFloatingDatabaseTags } from './databaseTagGuard.ts'
 export { prepareImage } from './changeImage.ts'
 export { causesDowntime, formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
 export { specForRestart } from './restart.ts'
@@ -53,7 +53,7 @@ export { rollbackService } from './rollBack.ts'
 export { estimateCapacity, type CapacityEstimate } from './estimateCapacity.ts'
 export { isLive, liveTasks, loadServiceContext, type ServiceContext } from './serviceContext.ts'
 export { MASKED_VALUE, serviceFields, type FieldValue, type Fields } from './serviceFields.ts'
-export { specFacts, getSpec, type SpecFacts } from './specSummary.ts'
+export { summarizeSpec, getSpec, type SpecSummary } from './specSummary.ts'
 export { loadSpecNames } from './referenceResolver.ts'
 
 export function createServicesFeature({ clusters }: Core) {

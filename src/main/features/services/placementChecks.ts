@@ -9,12 +9,12 @@ import {
 } from '../../../shared/swarm/placement.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { formatList } from '../../core/actions/consequence.ts'
-import { specFacts } from './specSummary.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import { summarizeSpec } from './specSummary.ts'
 import { publishedPorts } from './portConflicts.ts'
 
 function toPlaceable(name: string, spec: Json, id = name): Placeable {
-  const { constraints, needs } = specFacts(spec)
+  const { constraints, needs } = summarizeSpec(spec)
   const ports = publishedPorts(name, spec).map(({ port, host }) => {
     const [published = '', protocol = ''] = port.split('/')
     return { published: Number(published), protocol, mode: host ? 'host' : 'ingress' } as const
@@ -51,7 +51,7 @@ export function findUnschedulable(
 
 /** Finds start-first updates that would hang because the old task holds resources that the new task needs. */
 export function findBlockedStartFirst(
-  wanted: ReadonlyArray<{
+  plannedServices: ReadonlyArray<{
     readonly name: string
     readonly spec: Json
     readonly live: { readonly id: string } | null
@@ -60,9 +60,9 @@ export function findBlockedStartFirst(
   state: ClusterState,
 ): PlanFinding[] {
   const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
-  return wanted.flatMap(({ name, spec, live }) => {
+  return plannedServices.flatMap(({ name, spec, live }) => {
     if (live === null || !restarting.has(name)) return []
-    if (specFacts(spec).update.order !== 'start-first') return []
+    if (summarizeSpec(spec).update.order !== 'start-first') return []
     const service = toPlaceable(name, spec, live.id)
     const rejections = findStartFirstObstacles(service, [...state.tasks.values()], state.services, [
       ...state.nodes.values(),

@@ -55,19 +55,19 @@ export function getAssignedPorts(
  * @param others the ports of all other services that will still exist after the deploy
  */
 export function findPortConflicts(
-  wanted: readonly PublishedPort[],
+  stackPorts: readonly PublishedPort[],
   others: readonly PublishedPort[],
 ): PlanFinding[] {
   const findings: PlanFinding[] = []
-  for (const [index, requested] of wanted.entries()) {
-    const duplicate = wanted.slice(0, index).find((each) => portsConflict(each, requested))
-    const taken = duplicate ?? others.find((each) => portsConflict(each, requested))
-    if (taken === undefined) continue
-    const owner = duplicate === undefined ? taken.service : `${taken.service}, in the same file`
+  for (const [index, requested] of stackPorts.entries()) {
+    const duplicate = stackPorts.slice(0, index).find((each) => portsConflict(each, requested))
+    const conflict = duplicate ?? others.find((each) => portsConflict(each, requested))
+    if (conflict === undefined) continue
+    const owner = duplicate === undefined ? conflict.service : `${conflict.service}, in the same file`
     findings.push({
       severity: 'error',
       code: 'plan.portTaken',
-      message: `Port ${requested.port} of ${requested.service} is already used by ${owner}${taken.host ? ' on its nodes' : ''}.`,
+      message: `Port ${requested.port} of ${requested.service} is already used by ${owner}${conflict.host ? ' on its nodes' : ''}.`,
       hint: 'Publish a different port, or remove this port from the other service first.',
       item: requested.service,
       place: null,

@@ -4,7 +4,7 @@ import type { ServiceChange } from '../../../shared/model/serviceChange.ts'
 import type { SpecNames } from '../../../shared/services/serviceSettings.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
-import { listObjects } from '../../core/state/read/swarmObjects.ts'
+import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 
 /**
  * Lists networks, secrets and configs, but only the kinds that the changes refer to. Throws `input.invalid`
@@ -24,8 +24,8 @@ export async function loadSpecNames(
   const names = { networks: networks.filter(({ scope }) => scope === 'swarm'), secrets, configs }
   for (const change of changes) {
     if (change.field !== 'networks' && change.field !== 'secrets' && change.field !== 'configs') continue
-    for (const wanted of change.to ?? []) {
-      const name = typeof wanted === 'string' ? wanted : wanted.name
+    for (const reference of change.to ?? []) {
+      const name = typeof reference === 'string' ? reference : reference.name
       if (names[change.field].some((each) => each.name === name || each.id === name)) continue
       throw new AppError('input.invalid', `There is no ${change.field.slice(0, -1)} ${name} in the swarm.`, {
         field: change.field,

@@ -5,9 +5,9 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
-import { specFacts } from './specSummary.ts'
+import { summarizeSpec } from './specSummary.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { previewServiceAction } from './serviceContext.ts'
 
@@ -40,7 +40,7 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
   const live = liveTasks(tasks)
   const database = readDatabaseRecord(service.labels)
   const ports = formatPublishedPorts(service.ports)
-  const volumes = [...new Set(specFacts(raw.Spec).volumes)]
+  const volumes = [...new Set(summarizeSpec(raw.Spec).volumes)]
   const locations = formatList(
     live.map((task) => formatTaskLocation(task, nodes)),
     6,

@@ -10,7 +10,7 @@ import {
 } from '../../../shared/model/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { consequence, pluralize } from '../../core/actions/consequence.ts'
+import { consequence, pluralize } from '../../core/actions/previewText.ts'
 import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
@@ -20,7 +20,7 @@ import { checkFloatingDatabase } from './databaseVersion.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
-import { specFacts } from './specSummary.ts'
+import { summarizeSpec } from './specSummary.ts'
 
 export type RestartAction = ActionOf<'service.restart'>
 
@@ -174,7 +174,7 @@ export function restartPreview(context: ServiceContext): PreviewBody {
   return {
     title: `Restart ${name}?`,
     intro: 'Every task is replaced by a new one with the same image and settings.',
-    consequences: describeRollingUpdate(context, specFacts(context.raw.Spec).update),
+    consequences: describeRollingUpdate(context, summarizeSpec(context.raw.Spec).update),
     confirm: `Restart ${name}`,
     destructive: false,
     typedName: null,

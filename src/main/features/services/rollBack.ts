@@ -5,17 +5,17 @@ import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, text } from '../../core/docker/fieldSchemas.ts'
-import { listObjects } from '../../core/state/read/swarmObjects.ts'
+import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import { changeService, losesPlacement } from './changeService.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { canonicalizeSpec, type NetworkNames } from './canonicalizeSpec.ts'
 import { assertSafeRollback } from './databaseVersion.ts'
 import { diffFields } from './fieldDiff.ts'
 import { serviceFields } from './serviceFields.ts'
 import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
-import { specFacts, type ChangePolicy } from './specSummary.ts'
+import { summarizeSpec, type ChangePolicy } from './specSummary.ts'
 import { readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 
 export type RollbackAction = ActionOf<'service.rollback'>
@@ -154,7 +154,7 @@ export function rollbackPreview(
   }
 }
 
-const rollbackPolicy = (spec: RawSpec): ChangePolicy => specFacts(spec).rollback
+const rollbackPolicy = (spec: RawSpec): ChangePolicy => summarizeSpec(spec).rollback
 
 export const rollBack = defineAction<'service.rollback'>({
   preview: (action, context) =>

@@ -5,10 +5,10 @@ import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { staleValueError } from './changeService.ts'
 import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
 import { replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
 import { estimateCapacity } from './estimateCapacity.ts'
-import { specFacts } from './specSummary.ts'
+import { summarizeSpec } from './specSummary.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { isDatabase } from '../../../shared/databases/databasePorts.ts'
 
@@ -63,7 +63,7 @@ function describeScaleUp(
   added: number,
   { service, raw, nodes, services, clusterTasks }: ServiceContext,
 ): Consequence[] {
-  const { constraints, needs } = specFacts(raw.Spec)
+  const { constraints, needs } = summarizeSpec(raw.Spec)
   const { nanoCpus, memoryBytes } = needs
   const reserved = [
     ...(nanoCpus > 0 ? [pluralize((nanoCpus * added) / 1e9, 'core')] : []),
@@ -88,11 +88,11 @@ function describeScaleUp(
   ]
 
   function describeCapacity(): Consequence {
-    const rules = constraints.length === 0 ? '' : ` (${formatList(constraints)})`
-    const wanted = { ...service, constraints: [...constraints], needs }
+    const constraintsSuffix = constraints.length === 0 ? '' : ` (${formatList(constraints)})`
+    const serviceToPlace = { ...service, constraints: [...constraints], needs }
     const simulatedCount = Math.min(added, MAX_SIMULATED_TASKS)
     const { placed, eligible, available, reasons } = estimateCapacity(
-      wanted,
+      serviceToPlace,
       simulatedCount,
       nodes,
       services,
@@ -102,7 +102,7 @@ function describeScaleUp(
       return consequence(
         'bad',
         'No node can run the new tasks right now.',
-        `A node must be ready, active and meet the service’s constraints${rules}.`,
+        `A node must be ready, active and meet the service’s constraints${constraintsSuffix}.`,
       )
     }
     if (placed < simulatedCount) {
@@ -114,7 +114,7 @@ function describeScaleUp(
     }
     return consequence(
       'ok',
-      `${added === 1 ? 'It fits' : 'They fit'}: ${available.length} of ${pluralize(nodes.size, 'node')} ${available.length === 1 ? 'has' : 'have'} capacity${rules}.`,
+      `${added === 1 ? 'It fits' : 'They fit'}: ${available.length} of ${pluralize(nodes.size, 'node')} ${available.length === 1 ? 'has' : 'have'} capacity${constraintsSuffix}.`,
       formatList(available.map(({ hostname }) => hostname)),
     )
   }

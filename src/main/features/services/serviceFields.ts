@@ -182,7 +182,7 @@ export function serviceFields(spec: Json): Fields {
     }
   }
   rest = withPath(rest, ['Mode'], undefined)
-  for (const [path, value] of leaves(rest, '')) add(path, formatPlain(value), stableStringify(value))
+  for (const [path, value] of flattenValues(rest, '')) add(path, formatPlain(value), stableStringify(value))
   return fields
 }
 
@@ -197,14 +197,14 @@ const modes: Readonly<Record<string, string>> = {
 }
 
 /** Yields each nested value with its dotted path. Used for spec fields that have no Compose name. */
-function* leaves(value: unknown, path: string): Generator<readonly [string, unknown]> {
+function* flattenValues(value: unknown, path: string): Generator<readonly [string, unknown]> {
   if (!isRecord(value)) {
     yield [path, value]
     return
   }
   for (const [key, each] of Object.entries(value)) {
     if (isRecord(each) && Object.keys(each).length === 0) continue
-    yield* leaves(each, path === '' ? key : `${path}.${key}`)
+    yield* flattenValues(each, path === '' ? key : `${path}.${key}`)
   }
 }
 

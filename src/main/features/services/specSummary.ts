@@ -51,7 +51,7 @@ export interface ChangePolicy {
   readonly order: 'stop-first' | 'start-first'
 }
 
-export interface SpecFacts extends ServiceData {
+export interface SpecSummary extends ServiceData {
   readonly image: string
   readonly env: readonly string[]
   readonly constraints: readonly string[]
@@ -67,7 +67,7 @@ export function getSpec(service: unknown): unknown {
 }
 
 /** @param raw Spec or PreviousSpec from the Docker API */
-export function specFacts(raw: unknown): SpecFacts {
+export function summarizeSpec(raw: unknown): SpecSummary {
   const parsed = spec.parse(raw)
   const container = parsed.TaskTemplate?.ContainerSpec
   const mounts = container?.Mounts ?? []

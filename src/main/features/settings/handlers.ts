@@ -10,7 +10,7 @@ export function appHandlers(
   alwaysOn: () => { readonly name: string; readonly here: boolean; readonly reachable?: boolean } | null,
 ): Handlers['app'] {
   /** Returns a display name for the owner of a secret. */
-  function nameOf(owner: string): string {
+  function getOwnerName(owner: string): string {
     const [kind = '', id = ''] = owner.split(':')
     const connection = connections.list().find((each) => each.id === (kind === 'node' ? id : owner))
     if (connection !== undefined) return connection.name
@@ -22,7 +22,7 @@ export function appHandlers(
   const since = new Date().toISOString()
   return {
     info: async (_, { caller: { access } }) => {
-      const deleted = [...new Set(secrets.unsaved.map(nameOf))]
+      const deletedSecretOwners = [...new Set(secrets.unsaved.map(getOwnerName))]
       return {
         version: deps.version,
         since,
@@ -40,7 +40,7 @@ export function appHandlers(
         secrets: {
           persistent: secrets.persistent,
           reason: secrets.reason,
-          ...(deleted.length > 0 && { deleted }),
+          ...(deletedSecretOwners.length > 0 && { deleted: deletedSecretOwners }),
         },
       }
     },

@@ -1,5 +1,5 @@
 // Adding and removing servers are actions, so they get a preview, an audit entry and progress tracking.
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import type { SetupTools } from './setupTools.ts'
 

@@ -74,9 +74,9 @@ function findingOf(id: string, probes: readonly ReachProbe[], nameOf: (id: strin
 
 function describeProbes(id: string, probes: readonly ReachProbe[], nameOf: (id: string) => string): string {
   const sent = probes.filter(({ from }) => from === id)
-  const counted = sent.length > 0 ? sent : probes
-  const names = [...new Set(counted.map((probe) => nameOf(sent.length > 0 ? probe.to : probe.from)))]
-  const ports = [...new Set(counted.map(({ label }) => label))]
+  const reportedProbes = sent.length > 0 ? sent : probes
+  const names = [...new Set(reportedProbes.map((probe) => nameOf(sent.length > 0 ? probe.to : probe.from)))]
+  const ports = [...new Set(reportedProbes.map(({ label }) => label))]
   const peers = names.length > 2 ? `${names[0]} and ${names.length - 1} more` : names.join(' and ')
   return `${sent.length > 0 ? 'Cannot reach' : 'Unreachable from'} ${peers} on ${ports.join(', ')}`
 }

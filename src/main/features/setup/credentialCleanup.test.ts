@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest'
-import { nodeLinkTable } from '../../core/nodeLinks/nodeLinkTable.ts'
+import { createNodeLinkTable } from '../../core/nodeLinks/nodeLinkTable.ts'
 import { owners } from '../../core/store/secrets.ts'
 import {
   createCheckedDraft,
@@ -33,7 +33,7 @@ const storedSecret = (id: string, machineId: string | null) =>
 
 /** Stores the node connections as the real implementation would. */
 async function saveLinks(user = 'ops'): Promise<void> {
-  const table = nodeLinkTable(app.store.database)
+  const table = createNodeLinkTable(app.store.database)
   for (const [connectionId, node, { endpoint, secrets }] of app.links.remembered) {
     const own = endpoint.kind === 'ssh' ? { ...endpoint, user } : endpoint
     table.put(connectionId, [{ ...node, way: 'own', own, seenAt: '' }])

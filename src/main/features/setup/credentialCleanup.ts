@@ -32,20 +32,20 @@ export function restoreCredentials(
   { id, connectionId, choices, ended, scene: context }: SetupDocument,
 ): void {
   if (ended !== 'done' || connectionId === null) return
-  const isSameLogin = (machine: SetupMachine, nodeId: string): boolean => {
+  const isSameAccount = (machine: SetupMachine, nodeId: string): boolean => {
     const endpoint = table.getNodeEndpoint(connectionId, nodeId)
     const savedHops = endpoint === null ? [] : hopsOf(endpoint)
     const setupHops = hopsOf(machineEndpoint(machine, choices.shared))
     return (
       savedHops.length === setupHops.length &&
-      setupHops.every((hop, at) => canReuseSecret(savedHops[at], hop))
+      setupHops.every((hop, index) => canReuseSecret(savedHops[index], hop))
     )
   }
   for (const machine of choices.machines) {
     const nodeId = context?.nodeIds[machine.id]
     // Skip the node if its SSH settings changed after the setup, because its password may be for another
     // account.
-    if (nodeId !== undefined && isSameLogin(machine, nodeId))
+    if (nodeId !== undefined && isSameAccount(machine, nodeId))
       secrets.copy(owners.node(connectionId, nodeId), owners.setup(id, machine.id))
   }
 }

@@ -25,7 +25,7 @@ export interface SplitChoices {
 const sharedEndpoint = (choices: SetupChoices): Endpoint =>
   machineEndpoint({ id: 'shared', way: { kind: 'shared', host: 'shared' } }, choices.shared)
 
-export function splitChoices(given: SetupChoices): SplitChoices {
+export function splitChoices(submitted: SetupChoices): SplitChoices {
   const secrets: Array<SplitChoices['secrets'][number]> = []
   const extract = (machineId: string | null, endpoint: Endpoint): Endpoint => {
     const split = splitEndpoint(endpoint)
@@ -34,18 +34,20 @@ export function splitChoices(given: SetupChoices): SplitChoices {
     }
     return split.endpoint
   }
-  const shared = extract(null, sharedEndpoint(given))
-  const machines = given.machines.map((machine): SetupMachine => {
+  const shared = extract(null, sharedEndpoint(submitted))
+  const machines = submitted.machines.map((machine): SetupMachine => {
     if (machine.way.kind !== 'own') return machine
     const endpoint = extract(machine.id, machine.way.endpoint)
     return endpoint.kind === 'ssh' ? { ...machine, way: { kind: 'own', endpoint } } : machine
   })
   return {
     choices: {
-      ...given,
+      ...submitted,
       machines,
       shared:
-        shared.kind === 'ssh' ? { ...given.shared, auth: shared.auth, jump: shared.jump } : given.shared,
+        shared.kind === 'ssh'
+          ? { ...submitted.shared, auth: shared.auth, jump: shared.jump }
+          : submitted.shared,
     },
     secrets,
   }
@@ -56,7 +58,7 @@ export async function saveSecrets(
   secrets: Secrets,
   id: string,
   before: SetupChoices,
-  { choices, secrets: given }: SplitChoices,
+  { choices, secrets: submitted }: SplitChoices,
 ): Promise<void> {
   const deleteStaleSecrets = (machineId: string | null, previous: Endpoint, current: Endpoint): void => {
     for (const hop of findStaleSecretHops(current, previous)) secrets.forget(owners.setup(id, machineId), hop)
@@ -75,8 +77,8 @@ export async function saveSecrets(
       )
   }
   // Save the shared secrets first, because saving a shared secret deletes the per-server secrets.
-  for (const each of given) if (each.machineId === null) await saveSecret(secrets, id, choices, each)
-  for (const each of given) if (each.machineId !== null) await saveSecret(secrets, id, choices, each)
+  for (const each of submitted) if (each.machineId === null) await saveSecret(secrets, id, choices, each)
+  for (const each of submitted) if (each.machineId !== null) await saveSecret(secrets, id, choices, each)
 }
 
 /** If `machineId` is null, the secret applies to every server that uses the shared credentials. */
@@ -101,12 +103,12 @@ export function secretsOf(
   machine: SetupMachine,
   endpoint: Endpoint,
 ): EndpointSecrets {
-  const own = secrets.forEndpoint(owners.setup(id, machine.id), endpoint)
-  if (machine.way.kind !== 'shared') return own
+  const serverSecrets = secrets.forEndpoint(owners.setup(id, machine.id), endpoint)
+  if (machine.way.kind !== 'shared') return serverSecrets
   const shared = secrets.forEndpoint(owners.setup(id, null), endpoint)
   return {
-    hops: own.hops.map((secret, hop) => secret ?? shared.hops[hop] ?? null),
-    sudo: own.sudo ?? shared.sudo ?? null,
+    hops: serverSecrets.hops.map((secret, hop) => secret ?? shared.hops[hop] ?? null),
+    sudo: serverSecrets.sudo ?? shared.sudo ?? null,
   }
 }
 

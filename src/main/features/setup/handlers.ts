@@ -1,7 +1,7 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
-import type { Setups } from './setups.ts'
+import type { SetupManager } from './setupManager.ts'
 
-export function setupHandlers(setups: Setups): Handlers['setup'] {
+export function setupHandlers(setups: SetupManager): Handlers['setup'] {
   return {
     list: async () => setups.list(),
     create: ({ connectionId }) => setups.create(connectionId),

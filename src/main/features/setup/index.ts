@@ -4,7 +4,7 @@ import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { setupHandlers } from './handlers.ts'
 import { createProbes } from './probe/createProbes.ts'
-import { Setups } from './setups.ts'
+import { SetupManager } from './setupManager.ts'
 import { setupTable } from './setupTable.ts'
 import type { SetupTools } from './setupTools.ts'
 import { setupActions } from './actions.ts'
@@ -17,7 +17,7 @@ export function createSetupFeature(
   { deps, store, openHost, clusters, nodeLinks }: Core,
   { run }: SetupFeatureDeps,
 ) {
-  const setups = new Setups({
+  const setups = new SetupManager({
     table: setupTable(store.database, deps.log),
     secrets: store.secrets,
     run,

@@ -1,6 +1,6 @@
 // Matches the MTU of the setup's overlay networks to the network between the servers.
 import type { MachineCheck } from '../../../shared/model/setup.ts'
-import { mtuAt } from './probe/findings/network.ts'
+import { getInterfaceMtu } from './probe/findings/network.ts'
 import type { RunSpec } from './setupDocument.ts'
 
 const DEFAULT_MTU_BYTES = 1500
@@ -16,7 +16,7 @@ export function findReducedMtu(
 ): number | null {
   const minMtu = Math.min(
     ...checks.flatMap(({ machineId, facts }) =>
-      facts === null ? [] : (mtuAt(facts, advertised.get(machineId)) ?? []),
+      facts === null ? [] : (getInterfaceMtu(facts, advertised.get(machineId)) ?? []),
     ),
   )
   return minMtu < DEFAULT_MTU_BYTES ? minMtu : null

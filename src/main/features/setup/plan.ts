@@ -31,10 +31,10 @@ export const setupLabel = 'swarmdeck.setup'
 export function planSteps(
   spec: RunSpec,
   repairs: readonly Repair[] = [],
-  without: ReadonlySet<string> = new Set(),
+  skippedIds: ReadonlySet<string> = new Set(),
 ): PlannedStep[] {
   const first = spec.machines.find(({ id }) => id === spec.first) ?? null
-  const rest = spec.machines.filter((machine) => machine !== first && !without.has(machine.id))
+  const rest = spec.machines.filter((machine) => machine !== first && !skippedIds.has(machine.id))
   const steps: PlannedStep[] = []
   const add = (step: PlannedStep): string => {
     steps.push(step)
@@ -70,7 +70,7 @@ export function planSteps(
           needs: [preflightId],
         })
       : preflightId
-  const swarm =
+  const initStepId =
     first === null
       ? serversReadyId
       : add({
@@ -81,8 +81,8 @@ export function planSteps(
           commands: initCommands(spec, first),
           needs: [serversReadyId],
         })
-  let previousStepId = swarm
-  for (const { id, name } of spec.machines.filter((machine) => without.has(machine.id))) {
+  let previousStepId = initStepId
+  for (const { id, name } of spec.machines.filter((machine) => skippedIds.has(machine.id))) {
     previousStepId = add({
       id: `leaveOut:${id}`,
       kind: 'leaveOut',
@@ -116,7 +116,7 @@ export function planSteps(
     needs: joinStepIds,
   })
   const lastStepId =
-    spec.firewall?.machineIds.some((id) => !without.has(id)) === true
+    spec.firewall?.machineIds.some((id) => !skippedIds.has(id)) === true
       ? add({
           id: 'restrict',
           kind: 'restrict',

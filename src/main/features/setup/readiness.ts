@@ -92,11 +92,11 @@ export function assertReady(input: ReadinessInput): void {
       )
     }
   }
-  const added = choices.machines.some(({ id }) => !previous?.machines.some((each) => each.id === id))
+  const hasNewServers = choices.machines.some(({ id }) => !previous?.machines.some((each) => each.id === id))
   if (
     reach.length === 0 &&
     input.isAlone !== true &&
-    added &&
+    hasNewServers &&
     (choices.machines.length > 1 || input.kind === 'join')
   ) {
     throw notReadyError('Connectivity between the servers has not been tested yet.', 'reach')
@@ -109,9 +109,9 @@ export function validateAssignments({ kind }: ReadinessInput, machines: readonly
   if (kind === 'new' && managers === 0) {
     throw notReadyError('A swarm needs at least one manager.', 'choices.plans')
   }
-  const taken = new Map<string, string>()
+  const namesByAddress = new Map<string, string>()
   for (const { address, name, id } of machines) {
-    const duplicate = taken.get(address)
+    const duplicate = namesByAddress.get(address)
     if (duplicate !== undefined) {
       throw notReadyError(
         `${name} and ${duplicate} would both advertise ${address}.`,
@@ -119,7 +119,7 @@ export function validateAssignments({ kind }: ReadinessInput, machines: readonly
         id,
       )
     }
-    taken.set(address, name)
+    namesByAddress.set(address, name)
   }
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { MachineFacts } from '../../../shared/model/setup.ts'
-import { recommendAddresses } from './runSpec.ts'
+import { recommendAddresses } from './buildSwarmConfig.ts'
 import { recommendManagers, type Candidate } from './recommendManagers.ts'
 
 const GIB = 1024 ** 3

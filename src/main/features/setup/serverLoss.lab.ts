@@ -66,7 +66,7 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
   let swarmdeck: SetupInstance
   let id = ''
   /** The next failure to inject. It is triggered when the setup reaches the scenario's step. */
-  let armed: Scenario | null = null
+  let pendingScenario: Scenario | null = null
   let faultInjected: Promise<unknown> = Promise.resolve()
 
   const injectFault = ({ how, machine, when }: Scenario): void => {
@@ -79,11 +79,11 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
       })
   }
   const injectFaultAtStep = (operation: Operation): void => {
-    const scenario = armed
+    const scenario = pendingScenario
     if (scenario === null) return
     if (!operation.steps.some(({ title, state }) => title.startsWith(scenario.step) && state === 'running'))
       return
-    armed = null
+    pendingScenario = null
     injectFault(scenario)
   }
 
@@ -98,7 +98,7 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
     removeFolder(folder)
   })
   afterEach(async (test) => {
-    armed = null
+    pendingScenario = null
     if (test.task.result?.state !== 'fail') return
     await powerOn(lab, nodes)
     if (swarmdeck.setups.get(id).state !== 'undone') await undoSetup(swarmdeck, id)
@@ -120,11 +120,11 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
     '$machine, $how $when “$step”: the setup stops, reports why, and resumes once the server is back',
     async (scenario) => {
       const { machine, how } = scenario
-      armed = scenario
+      pendingScenario = scenario
       const { operation: first, setup } = await runSetup(swarmdeck, id)
       await faultInjected
       const output = describeRun(first)
-      expect(armed, `The step never started.\n${output}`).toBeNull()
+      expect(pendingScenario, `The step never started.\n${output}`).toBeNull()
       await lab.lab(how === 'kill' ? 'start' : 'heal', machine)
       // The setup can still succeed if it no longer needed the server, or could use another one.
       if (first.state !== 'converged') {

@@ -5,10 +5,10 @@ import { MachineChecker } from './check/machineChecker.ts'
 import { readExistingSwarm, type ExistingSwarm } from './check/existingSwarm.ts'
 import type { CheckContext } from './check/crossChecker.ts'
 import { machinesWithoutSecret } from './draftSecrets.ts'
-import { MachineHosts } from './machineHosts.ts'
+import { MachineHosts } from './serverConnections.ts'
 import type { ReadinessInput } from './readiness.ts'
 import { repairsOf } from './repairs.ts'
-import { addressesOf, optionsOf, plansOf, type RunSpecInput } from './runSpec.ts'
+import { addressesOf, optionsOf, plansOf, type RunSpecInput } from './buildSwarmConfig.ts'
 import type { SetupDeps } from './setupDeps.ts'
 import type { SetupState } from './setupState.ts'
 
@@ -47,7 +47,7 @@ export class SetupChecks {
   getSpecInput(skippedIds: readonly string[] = []): RunSpecInput {
     const { id, kind, connectionId, choices, scene: spec, begun } = this.#state.document
     const machineIds = choices.machines.map((machine) => machine.id)
-    const checks = this.checker.checks(machineIds).map((check) => this.#withSwarmNamed(check))
+    const checks = this.checker.checks(machineIds).map((check) => this.#withClusterName(check))
     return {
       setupId: id,
       kind,
@@ -60,7 +60,7 @@ export class SetupChecks {
       isAlone: this.checker.isAlone,
       existing: this.#countExistingNodes(),
       nodeAddresses: this.checker.nodeAddresses,
-      secretsMissing: this.#secretsMissing().filter((each) => !skippedIds.includes(each)),
+      secretsMissing: this.#findMachinesMissingSecrets().filter((each) => !skippedIds.includes(each)),
       takenNames: this.#state.takenNames(),
       previous: spec,
       startedIds: new Set([...begun, ...skippedIds]),
@@ -84,27 +84,29 @@ export class SetupChecks {
    * A server that is already in a swarm fails its check. If that swarm is one of the user's saved clusters,
    * the message is changed to name the cluster, and the suggested fix (leaving the swarm) is removed.
    */
-  #withSwarmNamed(check: Setup['checks'][number]): Setup['checks'][number] {
+  #withClusterName(check: Setup['checks'][number]): Setup['checks'][number] {
     const swarmId = check.facts?.swarm.clusterId ?? null
-    const found = check.findings.find(({ about, severity }) => about === 'swarm' && severity === 'blocking')
-    if (swarmId === null || found === undefined) return check
+    const swarmFinding = check.findings.find(
+      ({ about, severity }) => about === 'swarm' && severity === 'blocking',
+    )
+    if (swarmId === null || swarmFinding === undefined) return check
     const [cluster] = this.#deps.clusters.findOtherConnections(
       this.#state.document.connectionId ?? '',
       swarmId,
     )
     if (cluster === undefined) return check
     const role = check.facts?.swarm.manager === true ? 'manager' : 'worker'
-    const named = {
-      ...found,
+    const namedFinding = {
+      ...swarmFinding,
       text: `Already a ${role} of ${cluster.name}, one of your clusters`,
       reason: `Open ${cluster.name} to see its services or add servers to it. To use this server here, first remove it from that cluster.`,
       remedies: [],
     }
-    return { ...check, findings: check.findings.map((each) => (each === found ? named : each)) }
+    return { ...check, findings: check.findings.map((each) => (each === swarmFinding ? namedFinding : each)) }
   }
 
   /** Lists servers that have no saved password, or that prompted for a password or passphrase during the check. */
-  #secretsMissing(): string[] {
+  #findMachinesMissingSecrets(): string[] {
     const prompted = this.checker.localChecks.filter(({ machineId }) => this.lacksSecret(machineId))
     const notProvided = machinesWithoutSecret(
       this.#deps.secrets,

@@ -88,7 +88,7 @@ const legacyRun = z.object({
     }),
   ),
 })
-const extras = z.object({ extras: z.object({ verifyImage: z.string().nullable() }) })
+const legacyExtras = z.object({ extras: z.object({ verifyImage: z.string().nullable() }) })
 const legacyDocument = z.looseObject({
   choices: z.looseObject({}),
   scene: z.looseObject({}).nullable(),
@@ -96,8 +96,8 @@ const legacyDocument = z.looseObject({
 })
 
 const withVerifyImage = (input: Record<string, unknown>): Record<string, unknown> => {
-  const found = extras.safeParse(input)
-  return found.success ? { ...input, verifyImage: found.data.extras.verifyImage } : input
+  const parsed = legacyExtras.safeParse(input)
+  return parsed.success ? { ...input, verifyImage: parsed.data.extras.verifyImage } : input
 }
 
 export const setupDocument = z.preprocess((input) => {
@@ -125,13 +125,13 @@ export const setupDocument = z.preprocess((input) => {
 
 /** Creates a draft setup. If `connectionId` is null, the setup creates a new swarm instead of joining one. */
 export function emptyDocument(name: string, connectionId: string | null): SetupDocument {
-  const at = new Date().toISOString()
+  const now = new Date().toISOString()
   return {
     id: randomUUID(),
     kind: connectionId === null ? 'new' : 'join',
     connectionId,
-    createdAt: at,
-    updatedAt: at,
+    createdAt: now,
+    updatedAt: now,
     choices: {
       name,
       shared: { user: 'root', port: 22, auth: { kind: 'auto' }, jump: [] },

@@ -12,7 +12,7 @@ import { restoreCredentials, deleteFinishedCredentials } from './credentialClean
 import { planSteps } from './plan.ts'
 import { buildAddSteps, buildRemoveSteps } from './run/steps.ts'
 import type { RunState, RunTools } from './run/stepHandler.ts'
-import { buildRunSpec } from './runSpec.ts'
+import { buildRunSpec } from './buildSwarmConfig.ts'
 import type { RunSpec, MachineSpec, SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 import type { SetupChecks } from './setupChecks.ts'
@@ -41,7 +41,7 @@ export interface MachineSetup {
   remove(): AcceptedAction
 }
 
-const LINK_TEST_TIMEOUT_MS = 30_000
+const NODE_CONNECTION_TEST_TIMEOUT_MS = 30_000
 
 export class SetupRunner implements MachineSetup {
   readonly #deps: SetupDeps
@@ -110,10 +110,10 @@ export class SetupRunner implements MachineSetup {
     // Stopping tasks is safe until the setup has finished, because the servers are not in use yet.
     const mayStopTasks = this.#state.document.ended !== 'done'
     this.#start({ scene: spec, connectionId, isUndoing: false })
-    const roots = new Map(
+    const rootAccess = new Map(
       this.#checks.checker.localChecks.map(({ machineId, facts }) => [machineId, facts?.root ?? 'sudo']),
     )
-    const steps = buildAddSteps(this.#createRunState(spec, { skippedIds, mayStopTasks }), repairs, roots)
+    const steps = buildAddSteps(this.#createRunState(spec, { skippedIds, mayStopTasks }), repairs, rootAccess)
     const machines = spec.machines.map(({ name, address, role }) => ({ name, address, role }))
     const undo = { kind: 'swarm.removeMachines', setup: this.#state.id, machines } as const
     return {
@@ -225,10 +225,10 @@ export class SetupRunner implements MachineSetup {
   }
 
   #createRunState(
-    before: RunSpec,
+    initialSpec: RunSpec,
     { skippedIds, mayStopTasks }: { readonly skippedIds: readonly string[]; readonly mayStopTasks: boolean },
   ): RunState {
-    let spec = before
+    let spec = initialSpec
     const updateSpec = (facts: Partial<RunSpec>): void => {
       spec = { ...spec, ...facts }
       this.#state.write({ scene: spec })
@@ -279,7 +279,9 @@ export class SetupRunner implements MachineSetup {
         if (this.#state.document.scene?.first === id) clusters.connect(connection)
         // Test the connection to the node in the background, so that its status is already known when the user
         // opens the cluster.
-        void nodeLinks.test(connection, nodeId, AbortSignal.timeout(LINK_TEST_TIMEOUT_MS)).catch(() => {})
+        void nodeLinks
+          .test(connection, nodeId, AbortSignal.timeout(NODE_CONNECTION_TEST_TIMEOUT_MS))
+          .catch(() => {})
       },
       forget: async (nodeId) => void (await nodeLinks.clear(connectionId(), nodeId)),
       unlockKeys: {

@@ -11,7 +11,13 @@ import { owners } from '../../core/store/secrets.ts'
 import { applyChoicesPatch, type ChoicesPatch } from './validateChoices.ts'
 import { saveSecret, saveSecrets, splitChoices } from './draftSecrets.ts'
 import { planSteps } from './plan.ts'
-import { addressesOf, optionsOf, recommendationOf, buildRunSpec, type RunSpecInput } from './runSpec.ts'
+import {
+  addressesOf,
+  optionsOf,
+  recommendationOf,
+  buildRunSpec,
+  type RunSpecInput,
+} from './buildSwarmConfig.ts'
 import type { MachineSpec, SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 import { SetupChecks } from './setupChecks.ts'
@@ -85,10 +91,10 @@ export class SetupSession {
         hint: 'Use the Cluster page to add servers or change nodes.',
       })
     }
-    const given = Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined))
-    const split = splitChoices({ ...before, ...given })
+    const definedFields = Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined))
+    const split = splitChoices({ ...before, ...definedFields })
     const sanitizedPatch = Object.fromEntries(
-      Object.entries(split.choices).filter(([key]) => Object.hasOwn(given, key)),
+      Object.entries(split.choices).filter(([key]) => Object.hasOwn(definedFields, key)),
     )
     const choices = applyChoicesPatch(before, sanitizedPatch, {
       kind,
@@ -190,9 +196,9 @@ function getNamesAndAddresses(input: RunSpecInput): Setup['places'] {
   const addresses = addressesOf(input)
   return Object.fromEntries(
     input.choices.machines.map(({ id }) => {
-      const found = input.localChecks.find(({ machineId }) => machineId === id)?.facts?.hostname
+      const hostname = input.localChecks.find(({ machineId }) => machineId === id)?.facts?.hostname
       const before = input.previous?.machines.find((machine) => machine.id === id)
-      const name = found === undefined || found === '' ? (before?.name ?? null) : found
+      const name = hostname === undefined || hostname === '' ? (before?.name ?? null) : hostname
       return [id, { name, address: addresses.get(id) ?? before?.address ?? null }]
     }),
   )

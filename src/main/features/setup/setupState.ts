@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { machineEndpoint, type Setup, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hasInstanceExited } from '../../core/store/processInstance.ts'
 import { secretsOf } from './draftSecrets.ts'
-import type { MachineRoute } from './machineHosts.ts'
+import type { MachineRoute } from './serverConnections.ts'
 import type { SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 
@@ -70,10 +70,10 @@ export class SetupState {
   takenNames(): string[] {
     const { connectionId, scene: spec, choices } = this.document
     const first = choices.machines.find(({ id }) => id === spec?.first) ?? choices.machines[0]
-    const own =
+    const setupConnectionId =
       connectionId ??
       (first === undefined ? null : this.#deps.clusters.savedAs(this.routeTo(first.id).endpoint))
-    return this.#deps.clusters.all().flatMap(({ id, name }) => (id === own ? [] : [name]))
+    return this.#deps.clusters.all().flatMap(({ id, name }) => (id === setupConnectionId ? [] : [name]))
   }
 }
 

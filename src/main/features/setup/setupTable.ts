@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { Log } from '../../core/deps.ts'
-import { nodeLinkTable } from '../../core/nodeLinks/nodeLinkTable.ts'
+import { createNodeLinkTable } from '../../core/nodeLinks/nodeLinkTable.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { setupDocument, type SetupDocument } from './setupDocument.ts'
 
@@ -27,17 +27,17 @@ const row = z.object({ id: z.string(), document: z.string() })
 
 export function setupTable(database: DatabaseSync, log: Log): SetupTable {
   /** Parsed documents by setup ID. The cache matters because an open wizard reads its setup very often. */
-  const parsed = new Map<string, { readonly text: string; readonly document: SetupDocument | null }>()
+  const documentCache = new Map<string, { readonly text: string; readonly document: SetupDocument | null }>()
   const parse = (input: unknown): SetupDocument | null => {
     const { id, document: text } = row.parse(input)
-    const cached = parsed.get(id)
+    const cached = documentCache.get(id)
     if (cached?.text === text) return cached.document
     const read = setupDocument.safeParse(JSON.parse(text))
     if (!read.success) log('warn', 'A saved setup could not be read', { id, error: String(read.error) })
-    parsed.set(id, { text, document: read.data ?? null })
+    documentCache.set(id, { text, document: read.data ?? null })
     return read.data ?? null
   }
-  const links = nodeLinkTable(database)
+  const links = createNodeLinkTable(database)
   const find = (id: string): SetupDocument => {
     const found = database.prepare('SELECT id, document FROM setups WHERE id = ?').get(id)
     const document = found === undefined ? null : parse(found)
@@ -68,7 +68,7 @@ export function setupTable(database: DatabaseSync, log: Log): SetupTable {
       }),
     remove: (id) =>
       withStoreErrors('remove the setup', () => {
-        parsed.delete(id)
+        documentCache.delete(id)
         database.prepare('DELETE FROM setups WHERE id = ?').run(id)
       }),
     getNodeEndpoint: (connectionId, nodeId) =>

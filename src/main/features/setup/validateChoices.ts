@@ -26,8 +26,8 @@ export function applyChoicesPatch(
   patch: ChoicesPatch,
   context: ValidationContext,
 ): SetupChoices {
-  const given = Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined))
-  const merged: SetupChoices = { ...before, ...given }
+  const definedFields = Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined))
+  const merged: SetupChoices = { ...before, ...definedFields }
   const name = context.kind === 'join' ? before.name : merged.name
   if (patch.name !== undefined && context.kind === 'new') checkName(name, context.takenNames)
   checkMachines(merged)
@@ -36,30 +36,39 @@ export function applyChoicesPatch(
   const ids = new Set(merged.machines.map(({ id }) => id))
   const unknownPlanId = Object.keys(patch.plans ?? {}).find((id) => !ids.has(id))
   if (unknownPlanId !== undefined) {
-    throw invalid(`Server ${unknownPlanId} is not part of this setup.`, `choices.plans.${unknownPlanId}`)
+    throw invalidInputError(
+      `Server ${unknownPlanId} is not part of this setup.`,
+      `choices.plans.${unknownPlanId}`,
+    )
   }
-  const unknownAcceptedIndex = (patch.accepted ?? []).findIndex((each) => !ids.has(machineOf(each)))
+  const unknownAcceptedIndex = (patch.accepted ?? []).findIndex((each) => !ids.has(parseMachineId(each)))
   if (unknownAcceptedIndex >= 0) {
-    throw invalid('That server is not part of this setup.', `choices.accepted.${unknownAcceptedIndex}`)
+    throw invalidInputError(
+      'That server is not part of this setup.',
+      `choices.accepted.${unknownAcceptedIndex}`,
+    )
   }
   return {
     ...merged,
     name,
     plans: Object.fromEntries(Object.entries(merged.plans).filter(([id]) => ids.has(id))),
-    accepted: [...new Set(merged.accepted)].filter((each) => ids.has(machineOf(each))),
+    accepted: [...new Set(merged.accepted)].filter((each) => ids.has(parseMachineId(each))),
   }
 }
 
 /** Extracts the server ID from a key of the form `<server ID>/<check name>`. The ID may contain slashes. */
-const machineOf = (accepted: string): string => accepted.slice(0, accepted.lastIndexOf('/'))
+const parseMachineId = (accepted: string): string => accepted.slice(0, accepted.lastIndexOf('/'))
 
-function checkName(name: string, taken: readonly string[]): void {
+function checkName(name: string, takenNames: readonly string[]): void {
   const parsed = connectionName.safeParse(name)
   if (!parsed.success) {
-    throw invalid(parsed.error.issues[0]?.message ?? 'Enter a valid connection name.', 'choices.name')
+    throw invalidInputError(
+      parsed.error.issues[0]?.message ?? 'Enter a valid connection name.',
+      'choices.name',
+    )
   }
-  if (taken.some((each) => each.toLowerCase() === name.toLowerCase())) {
-    throw invalid(`Another connection is named ${name}.`, 'choices.name')
+  if (takenNames.some((each) => each.toLowerCase() === name.toLowerCase())) {
+    throw invalidInputError(`Another connection is named ${name}.`, 'choices.name')
   }
 }
 
@@ -68,8 +77,9 @@ function checkMachines({ machines, shared }: SetupChoices): void {
   const indexByKey = new Map<string, number>()
   for (const [index, machine] of machines.entries()) {
     const field = `choices.machines.${index}`
-    if (ids.has(machine.id)) throw invalid('Another server has that ID.', `${field}.id`)
-    if (machine.id.startsWith('node:')) throw invalid('A server ID cannot start with “node:”.', `${field}.id`)
+    if (ids.has(machine.id)) throw invalidInputError('Another server has that ID.', `${field}.id`)
+    if (machine.id.startsWith('node:'))
+      throw invalidInputError('A server ID cannot start with “node:”.', `${field}.id`)
     ids.add(machine.id)
     const endpoint = machineEndpoint(machine, shared)
     const key = endpointKey(endpoint)
@@ -77,7 +87,7 @@ function checkMachines({ machines, shared }: SetupChoices): void {
     if (duplicateIndex !== undefined) {
       const { kind } = machine.way
       const fieldPath = kind === 'local' ? 'way.socket' : kind === 'own' ? 'way.endpoint.host' : 'way.host'
-      throw invalid(
+      throw invalidInputError(
         `${nameOf(endpoint)} is already in the list as server ${duplicateIndex + 1}.`,
         `${field}.${fieldPath}`,
       )
@@ -89,7 +99,7 @@ function checkMachines({ machines, shared }: SetupChoices): void {
 function checkImage({ verifyImage }: SetupChoices): void {
   if (verifyImage === null) return
   const [issue] = imageReference.safeParse(verifyImage).error?.issues ?? []
-  if (issue !== undefined) throw invalid(issue.message, 'choices.verifyImage')
+  if (issue !== undefined) throw invalidInputError(issue.message, 'choices.verifyImage')
 }
 
 /** Endpoints that lead to the same server have the same key, regardless of the user name. */
@@ -122,5 +132,5 @@ function assertJoinedNotRemoved(
   }
 }
 
-const invalid = (message: string, field: string): AppError =>
+const invalidInputError = (message: string, field: string): AppError =>
   new AppError('input.invalid', message, { field })

@@ -14,7 +14,7 @@ import {
 } from '../services/index.ts'
 import { engineRequest, getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
 import { getUpdateAuth } from '../registries/index.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
@@ -91,16 +91,16 @@ async function update(
   const body = withObjectIds(wanted.spec, ids)
   let current = planned
   for (let attempt = 1; ; attempt += 1) {
-    const login = getUpdateAuth(registryAuth, getCredentialSource(current, imageOf(wanted.spec)))
+    const auth = getUpdateAuth(registryAuth, getCredentialSource(current, imageOf(wanted.spec)))
     try {
       const response = await rawRequest(
         engine,
         {
           method: 'POST',
           path: `/services/${encodeURIComponent(planned.id)}/update`,
-          query: { version: current.version, ...login.query },
+          query: { version: current.version, ...auth.query },
           body,
-          registryAuth: login.registryAuth,
+          registryAuth: auth.registryAuth,
           about: `service ${wanted.name}`,
         },
         signal,
@@ -111,8 +111,8 @@ async function update(
         throw toSwarmError(error, `service ${wanted.name}`)
       const live = await readService(engine, planned.id, signal)
       const networks = await options.networks()
-      const untouched = matchesSpec(planned, body, networks) && live.status.runs === planned.status.runs
-      if (matchesSpec(live, body, networks) && !untouched) return { id: live.id, warnings: [] }
+      const isRerunPending = matchesSpec(planned, body, networks) && live.status.runs === planned.status.runs
+      if (matchesSpec(live, body, networks) && !isRerunPending) return { id: live.id, warnings: [] }
       assertUnchanged(planned, live, networks)
       current = live
     }

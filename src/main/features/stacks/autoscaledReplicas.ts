@@ -8,14 +8,14 @@ import type { LiveService } from './liveStack.ts'
 export type AutoscaledServices = ReadonlySet<string>
 
 export const isAutoscaled = (
-  scaled: AutoscaledServices,
+  autoscaled: AutoscaledServices,
   { id, name }: Pick<LiveService, 'id' | 'name'>,
-): boolean => scaled.has(name) || scaled.has(id)
+): boolean => autoscaled.has(name) || autoscaled.has(id)
 
 export function withCurrentReplicas(
   requests: StackRequests,
   live: ReadonlyArray<Pick<LiveService, 'id' | 'name' | 'spec'>>,
-  scaled: AutoscaledServices,
+  autoscaled: AutoscaledServices,
 ): { readonly requests: StackRequests; readonly findings: readonly PlanFinding[] } {
   const findings: PlanFinding[] = []
   const services = requests.services.map((service) => {
@@ -24,7 +24,7 @@ export function withCurrentReplicas(
     const requested = getPath(service.spec, 'Mode', 'Replicated', 'Replicas')
     if (
       existing === undefined ||
-      !isAutoscaled(scaled, existing) ||
+      !isAutoscaled(autoscaled, existing) ||
       typeof current !== 'number' ||
       typeof requested !== 'number'
     )

@@ -6,7 +6,7 @@ import type { RepositoryCommit } from '../../../shared/model/app.ts'
 import { isJob } from '../../../shared/model/service.ts'
 import { lastReadFromGit, type GitOrigin } from '../../../shared/model/stack.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { commitsSince, getLatestCommit, listRecentCommits } from '../../core/git/queryGit.ts'
+import { listCommitsSince, getLatestCommit, listRecentCommits } from '../../core/git/queryGit.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import { readEarlierCommit, readRepository, type RepositoryStack } from './files/readRepository.ts'
 import { getLastGitRevision } from './planLatestCommit.ts'
@@ -99,7 +99,7 @@ export class BranchChanges {
     signal: AbortSignal,
   ): Promise<RepositoryCommit[]> {
     if (current === null) return (await listRecentCommits(deployed, this.#git, signal)).slice(0, 1)
-    const commits = await commitsSince(deployed.commit, deployed, current.paths, this.#git, signal)
+    const commits = await listCommitsSince(deployed.commit, deployed, current.paths, this.#git, signal)
     return commits.length > 0 ? commits : [current.commit]
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { renderForDiff } from '../../core/compose/export/renderForDiff.ts'
-import { liveService, type LiveStack } from '../../core/compose/export/liveSchemas.ts'
+import { liveService, type LiveStack } from '../../core/compose/export/deployedObjectSchemas.ts'
 import { loadStackRequests, compareRequests } from './compareRevisions.ts'
 import { canonicalizeSpec } from '../services/canonicalizeSpec.ts'
 import { findStackDrift } from './stackDrift.ts'

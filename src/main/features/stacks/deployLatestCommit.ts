@@ -4,10 +4,10 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { deployPlan } from './deployStack.ts'
-import { followedLocation, getLastGitRevision, planNewest, readNewestFiles } from './planLatestCommit.ts'
+import { getTrackedLocation, getLastGitRevision, planNewest, readNewestFiles } from './planLatestCommit.ts'
 import { checkUnattendedPlan, deployBlockedError } from './unattendedChecks.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
@@ -29,7 +29,7 @@ export async function deployNewest(
   const isUnattended = tools.caller.ruleId !== undefined
   const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
   const history = stacks.revisions.list(swarmId, stack)
-  const last = history[0] ?? getLastGitRevision(history, stack)
+  const lastRevision = history[0] ?? getLastGitRevision(history, stack)
   const { source, dropsEdits } = await readNewestFiles(
     history,
     { ...request, from: action.from },
@@ -44,7 +44,7 @@ export async function deployNewest(
     )
   // Cloning can take minutes, so the cluster state is read again.
   const state = await tools.clusterState(signal)
-  const pending = await planNewest(
+  const pendingPlan = await planNewest(
     { engine, state, logins, stacks },
     { ...request, source, isUnattended },
     signal,
@@ -52,9 +52,9 @@ export async function deployNewest(
   try {
     // If the plan would create every service, the stack was removed and must not be recreated. The plan is
     // used for this check because it is more up to date than the cached cluster state.
-    if (pending.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
+    if (pendingPlan.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
       throw stackRemovedError(stack)
-    if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== last.revision.id)
+    if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== lastRevision.revision.id)
       throw new AppError(
         'engine.conflict',
         `${stack} was deployed by another request while its newest commit was being planned.`,
@@ -62,14 +62,14 @@ export async function deployNewest(
           hint: 'Check the stack’s history, then try again.',
         },
       )
-    assertNoRemovals(pending.plan)
-    if (isUnattended) checkUnattendedPlan(pending, [last, ...history.slice(1)], state)
+    assertNoRemovals(pendingPlan.plan)
+    if (isUnattended) checkUnattendedPlan(pendingPlan, [lastRevision, ...history.slice(1)], state)
   } catch (error) {
-    stacks.plans.drop(pending.plan.id)
+    stacks.plans.drop(pendingPlan.plan.id)
     throw error
   }
-  const accepted = await deployPlan(engine, pending, action, tools, signal)
-  return { ...accepted, warnings: [...accepted.warnings, ...describeRevertedDrift(pending.plan)] }
+  const accepted = await deployPlan(engine, pendingPlan, action, tools, signal)
+  return { ...accepted, warnings: [...accepted.warnings, ...describeRevertedDrift(pendingPlan.plan)] }
 }
 
 const stackRemovedError = (stack: string): AppError =>
@@ -101,7 +101,7 @@ export async function deployNewestPreview(
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { info } = await tools.clusterState(signal)
-  const git = followedLocation(tools.stacks.revisions.list(info?.swarmId ?? '', stack), { stack, from })
+  const git = getTrackedLocation(tools.stacks.revisions.list(info?.swarmId ?? '', stack), { stack, from })
   return {
     title: `Deploy the newest commit of ${stack}?`,
     intro: `Plans and deploys the newest files from ${git.ref === '' ? 'the default branch' : git.ref}.`,

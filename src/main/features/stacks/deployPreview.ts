@@ -4,7 +4,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
 /** Throws `stack.planGone` if the plan has expired or was already deployed. */

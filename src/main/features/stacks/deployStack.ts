@@ -7,9 +7,9 @@ import type { PendingPlan } from './pendingPlans.ts'
 import { networkNames, readLiveSwarm, type LiveSwarm } from './liveStack.ts'
 import { specChanges } from './planServices.ts'
 import { recordDeploy } from './recordDeploy.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { withSiteGuard } from '../../core/actions/siteGuard.ts'
+import { withSiteGuard } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
@@ -24,37 +24,41 @@ export async function deployStack(
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  const pending = tools.stacks.plans.get(action.plan, tools.connection.id, action.stack)
-  return deployPlan(engine, pending, action, tools, signal)
+  const pendingPlan = tools.stacks.plans.get(action.plan, tools.connection.id, action.stack)
+  return deployPlan(engine, pendingPlan, action, tools, signal)
 }
 
 export async function deployPlan(
   engine: Engine,
-  pending: PendingPlan,
+  pendingPlan: PendingPlan,
   action: Action,
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  const { plan } = pending
-  if (plan.blocked) throw blockedError(pending)
-  const services = pending.services.flatMap((each) => each.live?.id ?? [])
-  const unchanged = pending.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
+  const { plan } = pendingPlan
+  if (plan.blocked) throw blockedError(pendingPlan)
+  const services = pendingPlan.services.flatMap((each) => each.live?.id ?? [])
+  const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
   const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
   const live = await readLiveSwarm(engine, signal)
-  assertPlanIsCurrent(pending, live)
-  await tools.guardData?.(specChanges(pending.services, plan.items))
+  assertPlanIsCurrent(pendingPlan, live)
+  await tools.guardData?.(specChanges(pendingPlan.services, plan.items))
   tools.stacks.plans.drop(plan.id)
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const existingIds = { secrets: byName(live.secrets), configs: byName(live.configs) }
-  const { undo, settle, ...callbacks } = await recordDeploy(pending, tools, live)
+  const { undo, settle, ...callbacks } = await recordDeploy(pendingPlan, tools, live)
   return {
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
       kind: 'steps',
       run: (steps, stop) =>
         settle(
-          withSiteGuard(runDeploySteps(pending, existingIds, tools, steps, stop, callbacks), siteGuard, stop),
+          withSiteGuard(
+            runDeploySteps(pendingPlan, existingIds, tools, steps, stop, callbacks),
+            siteGuard,
+            stop,
+          ),
         ),
     },
     warnings: plan.findings.flatMap(({ severity, message }) => (severity === 'warning' ? [message] : [])),
@@ -93,12 +97,14 @@ function assertPlanIsCurrent({ plan, services, removed }: PendingPlan, live: Liv
       })
     }
   }
-  const known = new Set([...services.map(({ name }) => name), ...plan.items.map(({ name }) => name)])
-  const others = live.services.filter(({ stack, name }) => stack === plan.stack && !known.has(name))
-  if (plan.prune && others.length > 0) {
+  const plannedNames = new Set([...services.map(({ name }) => name), ...plan.items.map(({ name }) => name)])
+  const unplannedServices = live.services.filter(
+    ({ stack, name }) => stack === plan.stack && !plannedNames.has(name),
+  )
+  if (plan.prune && unplannedServices.length > 0) {
     throw new AppError(
       'engine.conflict',
-      `${formatList(others.map(({ name }) => name))} appeared in the stack since the plan was made.`,
+      `${formatList(unplannedServices.map(({ name }) => name))} appeared in the stack since the plan was made.`,
       { hint: 'Create a new plan to see what the deploy would change now.' },
     )
   }

@@ -2,11 +2,11 @@
 // in the Compose file are normally removed last. The steps within a phase run in parallel.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import { watchServiceUpdate, createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
-import type { Follower, FollowStatus } from '../../core/actions/follower.ts'
+import type { ProgressPoller, PollStatus } from '../../core/actions/progressPoller.ts'
 import {
   retryRequest,
   runSteps,
@@ -74,8 +74,8 @@ export function runDeploySteps(
     )
   const applyObjectStep = (object: DesiredObject): Step => {
     const { kind, name, verb } = object
-    const word = verb === 'create' ? 'Create' : verb === 'update' ? 'Relabel' : 'Check'
-    return requests.step(`${word} ${kind} ${name}`, async (engine, requestSignal) => {
+    const verbLabel = verb === 'create' ? 'Create' : verb === 'update' ? 'Relabel' : 'Check'
+    return requests.step(`${verbLabel} ${kind} ${name}`, async (engine, requestSignal) => {
       const id = await applyObject(engine, object, plan.stack, requestSignal)
       ids[kind === 'secret' ? 'secrets' : 'configs'][name] = id
       callbacks.onObject?.(object, id)
@@ -99,10 +99,10 @@ export function runDeploySteps(
       title: request.title,
       halts: true,
       async *run(context, stop) {
-        const login = wanted.keepsLogin === true ? null : await logins(wanted.image)
+        const credentials = wanted.keepsLogin === true ? null : await logins(wanted.image)
         const sent = yield* request.send(context, stop, (engine, requestSignal) => {
           const readNetworks = (): Promise<NetworkNames> => readNetworkNames(engine, requestSignal)
-          const registryAuth = login ?? undefined
+          const registryAuth = credentials ?? undefined
           const apply = () =>
             applyService(engine, { wanted, ids, registryAuth, networks: readNetworks }, requestSignal)
           return retryUntilPortFree(portOwners.get(name), apply, requestSignal)
@@ -111,7 +111,8 @@ export function runDeploySteps(
         const { id, warnings } = sent.value
         // If no credentials are sent, the service keeps its stored credentials unless the registry changed.
         const keepsCurrentCredentials = live !== null && getCredentialSource(live, imageOf(spec)) === 'spec'
-        if (login !== null || !keepsCurrentCredentials) callbacks.onCredentialsChange?.(id, login ?? '')
+        if (credentials !== null || !keepsCurrentCredentials)
+          callbacks.onCredentialsChange?.(id, credentials ?? '')
         const log = warnings.map((warning) => `${name}: ${warning}`)
         yield { detail: 'Accepted by Docker', isAccepted: true, log }
         const result = yield* watch(
@@ -162,7 +163,7 @@ export function runDeploySteps(
   return runSteps(steps, summary, tools, signal)
 }
 
-type ServiceResults = Map<string, Pick<FollowStatus, 'state' | 'detail' | 'exitCode'>>
+type ServiceResults = Map<string, Pick<PollStatus, 'state' | 'detail' | 'exitCode'>>
 
 /** Each phase starts after every step of the previous phase has finished. */
 function inPhases(phases: ReadonlyArray<readonly Step[]>): Step[] {
@@ -218,11 +219,11 @@ class TrackedRequest {
 
 /** Tracks a deploy's requests, so that a failure can report which of them were applied. */
 class RequestLog {
-  readonly #all: TrackedRequest[] = []
+  readonly #requests: TrackedRequest[] = []
 
   add(title: string): TrackedRequest {
     const request = new TrackedRequest(title)
-    this.#all.push(request)
+    this.#requests.push(request)
     return request
   }
 
@@ -243,9 +244,9 @@ class RequestLog {
   }
 
   summarize(): string {
-    const titles = (which: RequestStatus): string[] =>
-      this.#all
-        .filter(({ status }) => status === which)
+    const titles = (expectedStatus: RequestStatus): string[] =>
+      this.#requests
+        .filter(({ status }) => status === expectedStatus)
         .map(({ title }) => title.charAt(0).toLowerCase() + title.slice(1))
     const [applied, unknown, notStarted] = [titles('accepted'), titles('unknown'), titles('not begun')]
     return [
@@ -257,7 +258,11 @@ class RequestLog {
 }
 
 /** Adds the service's name to each log line, and records in `waitReasons` what the service is waiting for. */
-const withServiceName = (name: string, follower: Follower, waitReasons: Map<string, string>): Follower => ({
+const withServiceName = (
+  name: string,
+  follower: ProgressPoller,
+  waitReasons: Map<string, string>,
+): ProgressPoller => ({
   ...follower,
   poll: async (...context) => {
     const progress = await follower.poll(...context)
@@ -274,8 +279,8 @@ function describeSuccess({ plan }: PendingPlan, services: number): string {
   const changed = plan.items.filter(({ verb }) => verb !== 'leave').length
   if (changed === 0) return 'No changes'
   if (services === 0) return 'The stack is up to date'
-  const all = plan.items.filter(({ kind, verb }) => kind === 'service' && verb !== 'remove').length
-  return all === 1 ? 'The service is up to date' : `All ${all} services are up to date`
+  const serviceCount = plan.items.filter(({ kind, verb }) => kind === 'service' && verb !== 'remove').length
+  return serviceCount === 1 ? 'The service is up to date' : `All ${serviceCount} services are up to date`
 }
 
 /** Describes the failures, the number of converged services, and what the other services are waiting for. */
@@ -300,8 +305,8 @@ function describeProgress(
 }
 
 function worstState(states: ReadonlyArray<StepStatus['state']>): StepStatus['state'] {
-  for (const bad of ['failed', 'paused', 'superseded', 'rolledBack'] as const) {
-    if (states.includes(bad)) return bad
+  for (const failureState of ['failed', 'paused', 'superseded', 'rolledBack'] as const) {
+    if (states.includes(failureState)) return failureState
   }
   return 'converged'
 }

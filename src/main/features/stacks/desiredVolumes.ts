@@ -29,22 +29,22 @@ interface NamedSpec {
 
 /** Returns one entry per volume name, in mount order. */
 export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolume[] {
-  const found = new Map<string, DesiredVolume>()
+  const volumes = new Map<string, DesiredVolume>()
   for (const { name: service, spec } of services) {
     for (const mount of listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))) {
       const name = textOf(getPath(mount, 'Source'))
       if (getPath(mount, 'Type') !== 'volume' || name === '') continue
-      const known = found.get(name)
-      const config = known === undefined || known.asked === null ? getCreateOptions(mount) : known
-      found.set(name, {
+      const existing = volumes.get(name)
+      const config = existing === undefined || existing.asked === null ? getCreateOptions(mount) : existing
+      volumes.set(name, {
         name,
-        services: [...new Set([...(known?.services ?? []), service])],
+        services: [...new Set([...(existing?.services ?? []), service])],
         asked: config.asked,
         passwordMark: config.passwordMark,
       })
     }
   }
-  return [...found.values()]
+  return [...volumes.values()]
 }
 
 /** Returns null options for an external volume, whose mount has neither a driver config nor a stack label. */

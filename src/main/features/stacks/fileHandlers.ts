@@ -8,7 +8,7 @@ import { readRepository } from './files/readRepository.ts'
 import { readStackFolder } from './files/readStackFolder.ts'
 import { withInheritedVariables, type RevisionStores } from './inheritedVariables.ts'
 import type { ShareProfiles } from '../storage/index.ts'
-import { unpublishPorts } from './planExposure.ts'
+import { unpublishPorts } from './checkServiceExposure.ts'
 
 export type StackFileHandlers = Pick<
   Handlers['stacks'],

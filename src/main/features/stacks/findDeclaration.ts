@@ -6,7 +6,7 @@ import { engineName } from '../../core/compose/convert/convertContext.ts'
 
 const sections = { network: 'networks', volume: 'volumes', secret: 'secrets', config: 'configs' } as const
 type DeclarationKind = keyof typeof sections
-const isDeclared = (kind: PlanFinding['kind']): kind is DeclarationKind =>
+const isDeclarationKind = (kind: PlanFinding['kind']): kind is DeclarationKind =>
   kind !== undefined && kind in sections
 
 /** Maps an object's Docker name back to its key in the Compose file. */
@@ -28,7 +28,7 @@ export function findDeclaration(
   stack: string,
   { kind, item }: Pick<PlanFinding, 'kind' | 'item'>,
 ): ComposeLocation | null {
-  if (!isDeclared(kind) || item === null) return null
+  if (!isDeclarationKind(kind) || item === null) return null
   const key = findComposeKey(file, stack, kind, item)
   if (key === undefined) return null
   return source.compose.flatMap((path) => findInFile(source, path, sections[kind], key) ?? [])[0] ?? null

@@ -3,9 +3,9 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { findEligibleNodes, publishedPorts, type PublishedPort } from '../services/index.ts'
-import type { PortHolder, NodeInspection } from './inspectNodes.ts'
+import type { PortBinding, NodeInspection } from './inspectNodes.ts'
 
 export interface PortCheckContext {
   readonly wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>
@@ -16,19 +16,24 @@ export interface PortCheckContext {
 }
 
 /** Returns one warning per port and conflicting service or container, listing the affected nodes. */
-export function findPortsInUse({ wanted, own, nodes, holders }: PortCheckContext): PlanFinding[] {
+export function findPortsInUse({
+  wanted,
+  own: stackServices,
+  nodes,
+  holders,
+}: PortCheckContext): PlanFinding[] {
   return wanted.flatMap(({ name, spec }) =>
     publishedPorts(name, spec).flatMap((port) => {
       // The routing mesh opens an ingress port on every node, even on nodes that run no task of the service.
       const candidates = port.host ? findEligibleNodes(name, spec, nodes) : nodes
       const conflicts = candidates.flatMap(({ id, hostname }) =>
         (holders.get(id) ?? [])
-          .filter((each) => each.port === port.port && isConflict(each, port, own))
+          .filter((each) => each.port === port.port && isConflict(each, port, stackServices))
           .map(({ container, service }) => ({ hostname, container, service })),
       )
       return [...Map.groupBy(conflicts, ({ container, service }) => service ?? container).values()].map(
         (group) =>
-          finding(
+          createPortWarning(
             port,
             group.map(({ hostname }) => hostname),
             group[0]?.service ?? null,
@@ -43,10 +48,13 @@ export function findPortsInUse({ wanted, own, nodes, holders }: PortCheckContext
  * Ignores an ingress port that another service uses. Swarm rejects that conflict, so another check reports
  * it as an error.
  */
-const isConflict = ({ service }: PortHolder, port: PublishedPort, own: ReadonlySet<string>): boolean =>
-  service === null || (port.host && !own.has(service))
+const isConflict = (
+  { service }: PortBinding,
+  port: PublishedPort,
+  stackServices: ReadonlySet<string>,
+): boolean => service === null || (port.host && !stackServices.has(service))
 
-function finding(
+function createPortWarning(
   { service: name, port, host }: PublishedPort,
   hostnames: readonly string[],
   service: string | null,

@@ -2,7 +2,7 @@
 // node can forward traffic to that IP only if it has the ip_vs kernel module.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
 import { findEligibleNodes } from '../services/index.ts'

@@ -1,8 +1,8 @@
 // Sets up the stacks feature, which imports Compose files, plans and runs deploys, and stores revisions.
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
-import { pinStore, type ShareProfiles } from '../storage/index.ts'
-import { imageUses } from '../../core/store/imageUses.ts'
+import { createPinStore, type ShareProfiles } from '../storage/index.ts'
+import { imageUses } from '../../core/store/imageUsageStore.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { BranchChanges, type StackBranchStatus } from './branchChanges.ts'
 import { stackFileHandlers } from './fileHandlers.ts'
@@ -12,7 +12,7 @@ import { PendingPlans } from './pendingPlans.ts'
 import { inspectNodes } from './inspectNodes.ts'
 import { stackFileTools } from './syncStackFile.ts'
 import { stackPlanHandlers } from './planHandlers.ts'
-import { isRunning } from './planLatestCommit.ts'
+import { hasStackServices } from './planLatestCommit.ts'
 import { revisionTable } from './revisionTable.ts'
 import { Catalogs } from './templates/catalogs.ts'
 import { templatesHandlers } from './templates/handlers.ts'
@@ -30,7 +30,7 @@ export { deployPlan } from './deployStack.ts'
 export { findReferencedFiles, parseComposeRoot } from './files/referencedFiles.ts'
 export { stackFileOf } from './files/readStackFolder.ts'
 export { inspectNodes } from './inspectNodes.ts'
-export { planSource } from './planSource.ts'
+export { planSource } from './planFromFiles.ts'
 export { removeVolumesStep } from './removeSteps.ts'
 export { revisionDocument, type StoredRevision } from './revisionTable.ts'
 export { createNetwork } from './applyObjects.ts'
@@ -60,7 +60,7 @@ export function createStacksFeature(
     marks: createFingerprintStore(store.secrets),
     images: imageUses(store.database),
     scaledByLoad,
-    lastLocation: pinStore(store.database).location,
+    lastLocation: createPinStore(store.database).location,
     git,
     nodes: (id, stack, query, signal) =>
       inspectNodes(
@@ -88,7 +88,7 @@ export function createStacksFeature(
     ): Promise<StackBranchStatus | null> => {
       const { feed } = clusters.get(connectionId)
       const state = await feed.synced(signal)
-      if (!isRunning(state, stack)) return null
+      if (!hasStackServices(state, stack)) return null
       const readHistory = () => stacks.revisions.list(state.info?.swarmId ?? '', stack)
       const history = readHistory()
       const news = await branches.news(history, stack, () => feed.state, signal)

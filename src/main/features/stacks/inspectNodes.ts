@@ -1,6 +1,6 @@
 // Queries each node for the stack's volumes and for containers that use the stack's published ports.
 // Managers do not have this information. Slow nodes are skipped.
-import type { ActionTools, FoundVolume, VolumesByNode } from '../../core/actions/tools.ts'
+import type { ActionTools, FoundVolume, VolumesByNode } from '../../core/actions/actionTools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { stackOf } from '../../core/docker/fieldSchemas.ts'
 import { listNodeContainers, listNodeVolumes, type EngineContainer } from '../storage/index.ts'
@@ -14,7 +14,7 @@ const PORTS_ONLY_TIMEOUT_MS = 1000
 const CONCURRENCY = 8
 
 /** A running container that has published a port on its node. */
-export interface PortHolder {
+export interface PortBinding {
   readonly container: string
   /** Null for a standalone container. */
   readonly service: string | null
@@ -25,7 +25,7 @@ export interface PortHolder {
 export interface NodeInspection {
   readonly volumes: VolumesByNode
   /** The containers that use the requested ports, by node ID. */
-  readonly holders: ReadonlyMap<string, readonly PortHolder[]>
+  readonly holders: ReadonlyMap<string, readonly PortBinding[]>
 }
 
 export interface NodeQuery {
@@ -46,7 +46,7 @@ export async function inspectNodes(
   signal: AbortSignal,
 ): Promise<NodeInspection> {
   const volumes = new Map<string, readonly FoundVolume[]>()
-  const holders = new Map<string, readonly PortHolder[]>()
+  const holders = new Map<string, readonly PortBinding[]>()
   if (names.size === 0 && ports.size === 0) return { volumes, holders }
   const timeout = AbortSignal.timeout(names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS)
   const deadline = AbortSignal.any([signal, timeout])
@@ -57,11 +57,11 @@ export async function inspectNodes(
     try {
       const engine = await (await nodeHost(id, deadline)).engine(deadline)
       const containers = listNodeContainers(engine, deadline)
-      const [all, nodeVolumes] = await Promise.all([
+      const [nodeContainers, nodeVolumes] = await Promise.all([
         containers,
         names.size === 0 ? null : listNodeVolumes(engine, false, deadline, containers),
       ])
-      holders.set(id, holdersOf(all, ports))
+      holders.set(id, findPortBindings(nodeContainers, ports))
       if (nodeVolumes === null) return
       volumes.set(
         id,
@@ -84,7 +84,10 @@ export async function inspectNodes(
   return { volumes: new Map(volumes), holders: new Map(holders) }
 }
 
-const holdersOf = (containers: readonly EngineContainer[], ports: ReadonlySet<string>): PortHolder[] =>
+const findPortBindings = (
+  containers: readonly EngineContainer[],
+  ports: ReadonlySet<string>,
+): PortBinding[] =>
   containers
     .filter(({ running }) => running)
     .flatMap(({ name, service, ports: published }) =>

@@ -28,17 +28,17 @@ export function findLiveRevisions(
   history: readonly StoredRevision[],
   live: LiveSwarm,
   stack: string,
-  scaledByLoad: AutoscaledServices = new Set(),
+  autoscaled: AutoscaledServices = new Set(),
 ): LiveRevisions {
-  const converged = history.findIndex(({ revision }) => revision.outcome === 'converged')
-  const candidates = converged === -1 ? history : history.slice(0, converged + 1)
+  const lastSuccessIndex = history.findIndex(({ revision }) => revision.outcome === 'converged')
+  const candidates = lastSuccessIndex === -1 ? history : history.slice(0, lastSuccessIndex + 1)
   const names = networkNames(live.networks)
   const services = new Map<string, ServiceRevision>()
   for (const service of live.services) {
     const { name, spec, stack: owner } = service
     if (owner !== stack) continue
     const countsAsDrift = (field: string): boolean =>
-      field !== 'replicas' || !isAutoscaled(scaledByLoad, service)
+      field !== 'replicas' || !isAutoscaled(autoscaled, service)
     const liveFields = serviceFields(canonicalizeSpec(spec, names))
     const [closestMatch] = candidates
       .flatMap((candidate) => {

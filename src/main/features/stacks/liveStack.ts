@@ -97,14 +97,17 @@ export async function readLiveSwarm(engine: Engine, signal: AbortSignal): Promis
     readList('/configs', 'the configs'),
   ])
   const services = rawServices.map(parseLiveService)
-  const listed = rawNetworks.map(parseLiveNetwork)
-  const used = services.flatMap(({ spec }) =>
+  const listedNetworks = rawNetworks.map(parseLiveNetwork)
+  const usedNetworkIds = services.flatMap(({ spec }) =>
     itemsOf(getPath(spec, 'TaskTemplate', 'Networks')).map((use) => textOf(getPath(use, 'Target'))),
   )
-  const others = used.filter((id) => !listed.some((network) => network.id === id))
+  const unlistedIds = usedNetworkIds.filter((id) => !listedNetworks.some((network) => network.id === id))
   return {
     services,
-    networks: [...listed, ...(await readUnlistedNetworks(engine, others, parseLiveNetwork, signal))],
+    networks: [
+      ...listedNetworks,
+      ...(await readUnlistedNetworks(engine, unlistedIds, parseLiveNetwork, signal)),
+    ],
     secrets: secrets.map(parseLiveObject),
     configs: configs.map(parseLiveObject),
   }
@@ -128,18 +131,18 @@ export function parseLiveService(raw: unknown): LiveService {
 }
 
 function parseLiveNetwork(raw: unknown): LiveNetwork {
-  const found = parseRecord(networkRecord, raw, 'a network')
+  const network = parseRecord(networkRecord, raw, 'a network')
   return {
-    id: found.Id,
-    name: found.Name,
-    stack: stackOf(found.Labels),
-    scope: found.Scope,
-    driver: found.Driver,
-    internal: found.Internal,
-    attachable: found.Attachable,
-    options: found.Options,
-    labels: found.Labels,
-    subnets: (found.IPAM?.Config ?? []).map(({ Subnet }) => Subnet).filter((each) => each !== ''),
+    id: network.Id,
+    name: network.Name,
+    stack: stackOf(network.Labels),
+    scope: network.Scope,
+    driver: network.Driver,
+    internal: network.Internal,
+    attachable: network.Attachable,
+    options: network.Options,
+    labels: network.Labels,
+    subnets: (network.IPAM?.Config ?? []).map(({ Subnet }) => Subnet).filter((each) => each !== ''),
   }
 }
 

@@ -21,18 +21,18 @@ export async function lookUpImages(
   logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, LookedUpImage>> {
-  const found = new Map<string, LookedUpImage>()
+  const results = new Map<string, LookedUpImage>()
   await forEachConcurrent([...new Set(images)], CONCURRENCY, async (image) => {
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
     const login = await logins(image)
     try {
-      found.set(image, { ...(await resolveImage(engine, image, login ?? undefined, deadline)), login })
+      results.set(image, { ...(await resolveImage(engine, image, login ?? undefined, deadline)), login })
     } catch (error) {
       signal.throwIfAborted()
       if (!deadline.aborted) throw error
       const reason = `Its registry did not respond within ${LOOKUP_TIMEOUT_MS / 1000} s.`
-      found.set(image, { ...unresolvedImage(image, 'unreachable', reason), login })
+      results.set(image, { ...unresolvedImage(image, 'unreachable', reason), login })
     }
   })
-  return found
+  return results
 }

@@ -13,7 +13,7 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseList, parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ImageUse } from '../../core/store/imageUses.ts'
+import type { ImageUse } from '../../core/store/imageUsageStore.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { findComposeKey } from './findDeclaration.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
@@ -47,9 +47,9 @@ import { getPath, textOf } from '../../../shared/util/json.ts'
 import { type LiveSwarm, readLiveSwarm } from './liveStack.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import { lookUpImages } from './lookUpImages.ts'
-import { findExposures, listNonDatabasePorts } from './planExposure.ts'
+import { findExposures, listNonDatabasePorts } from './checkServiceExposure.ts'
 import { planNetworks } from './planNetworks.ts'
-import { planObjects } from './planObjects.ts'
+import { planObjects } from './planSecretsAndConfigs.ts'
 import { toDockerService, planOrphanedService, planServices, specChanges } from './planServices.ts'
 import { findPortCycles } from './portHandover.ts'
 import { withCurrentReplicas, type AutoscaledServices } from './autoscaledReplicas.ts'
@@ -145,15 +145,15 @@ export async function makePlan(
     manager: state.info?.nodeName ?? 'the connected manager',
     nodes: [...state.nodes.values()],
   })
-  const facts = {
+  const lookups = {
     isSame: options.isSameSecret,
     keyOf: (kind: 'secret' | 'config', name: string) => findComposeKey(file, stack, kind, name) ?? name,
   }
   const secrets = planObjects('secret', requests.secrets, live, {
-    ...facts,
+    ...lookups,
     hasValue: options.hasSecretValue,
   })
-  const configs = planObjects('config', requests.configs, live, { ...facts, hasValue: () => true })
+  const configs = planObjects('config', requests.configs, live, { ...lookups, hasValue: () => true })
   const imagesToRenew = new Set<string>()
   if (options.renewCredentials)
     for (const image of new Set(requests.services.map(({ spec }) => imageIn(spec))))
@@ -170,7 +170,7 @@ export async function makePlan(
     options.isUnattended,
     imagesToRenew,
   )
-  const { wanted } = services
+  const { wanted: desiredServices } = services
 
   const names = new Set(requests.services.map(({ name }) => name))
   const orphans = stackServices.filter((each) => !names.has(each.name))
@@ -178,7 +178,7 @@ export async function makePlan(
   const nodes = [...state.nodes.values()]
   const volumePlan = planVolumes({
     stack,
-    wanted,
+    wanted: desiredServices,
     orphans: prune ? [] : orphans,
     live: stackServices,
     nodeVolumes: inspection.volumes,
@@ -186,7 +186,7 @@ export async function makePlan(
   })
   const volumes = planVolumeFiles(
     volumePlan.items,
-    wanted,
+    desiredServices,
     { ...source, files: options.files },
     nodes,
     inspection.volumes,
@@ -202,36 +202,36 @@ export async function makePlan(
   const findings: PlanFinding[] = [
     ...findMissingExternals(requests, live),
     ...findLongNames(requests),
-    ...findNameConflicts(wanted, stack),
-    ...findModeChanges(wanted),
+    ...findNameConflicts(desiredServices, stack),
+    ...findModeChanges(desiredServices),
     ...networks.findings,
     ...secrets.findings,
     ...configs.findings,
     ...findPortConflicts(ports, [
       ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
       ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
-      ...wanted.flatMap(({ name, spec, live: existing }) =>
+      ...desiredServices.flatMap(({ name, spec, live: existing }) =>
         getAssignedPorts(name, spec, existing?.endpointPorts),
       ),
     ]),
-    ...findPortCycles(wanted),
-    ...findMeshProblems(listNonDatabasePorts(wanted), state),
-    ...findVirtualIpProblems(wanted, stack, state),
+    ...findPortCycles(desiredServices),
+    ...findMeshProblems(listNonDatabasePorts(desiredServices), state),
+    ...findVirtualIpProblems(desiredServices, stack, state),
     ...findPortsInUse({
-      wanted,
+      wanted: desiredServices,
       own: new Set(stackServices.map(({ name }) => name)),
       nodes,
       holders: inspection.holders,
     }),
-    ...findUnschedulable(wanted, nodes),
-    ...findBlockedStartFirst(wanted, services.items, state),
-    ...findImageProblems(wanted, resolvedImages),
-    ...findIgnoredStartIntervals(wanted, nodes),
-    ...findSharedNames(wanted, stack, live),
+    ...findUnschedulable(desiredServices, nodes),
+    ...findBlockedStartFirst(desiredServices, services.items, state),
+    ...findImageProblems(desiredServices, resolvedImages),
+    ...findIgnoredStartIntervals(desiredServices, nodes),
+    ...findSharedNames(desiredServices, stack, live),
     ...passwords.findings,
-    ...findHiddenDatabaseMounts(wanted),
-    ...findExposures(wanted, stack),
-    ...findCronjobLabels(wanted, state),
+    ...findHiddenDatabaseMounts(desiredServices),
+    ...findExposures(desiredServices, stack),
+    ...findCronjobLabels(desiredServices, state),
     ...volumePlan.findings,
     ...(rollbackTarget === undefined
       ? []
@@ -241,14 +241,14 @@ export async function makePlan(
     ...findDrift(liveRevisions),
     ...scaled.findings,
     ...options.findings,
-    ...findBindMounts(wanted),
+    ...findBindMounts(desiredServices),
     ...findOrphanedServices(
       orphans.map(({ name }) => name),
       prune,
     ),
   ]
   const assessments = await assessData(
-    specChanges(wanted, services.items).filter(mayAffectData),
+    specChanges(desiredServices, services.items).filter(mayAffectData),
     {
       engine,
       nodes: state.nodes,
@@ -274,7 +274,7 @@ export async function makePlan(
       connectionId,
       stack,
       items,
-      findings: bySeverity(findings),
+      findings: sortBySeverity(findings),
       blocked: findings.some(({ severity }) => severity === 'error'),
       ...(dataRisks.length > 0 && { dataRisks }),
       prune,
@@ -289,7 +289,7 @@ export async function makePlan(
     networks: networks.wanted,
     listedNetworks: requests.networks.filter((each) => !networks.wanted.includes(each)),
     objects: [...secrets.wanted, ...configs.wanted],
-    services: wanted,
+    services: desiredServices,
     fills: volumes.fills,
     removed,
     removedFirst: new Set(portConflictServices.map(({ name }) => name)),
@@ -298,7 +298,7 @@ export async function makePlan(
 }
 
 const severityOrder = ['error', 'warning', 'note'] as const
-const bySeverity = (findings: readonly PlanFinding[]): PlanFinding[] =>
+const sortBySeverity = (findings: readonly PlanFinding[]): PlanFinding[] =>
   severityOrder.flatMap((severity) => findings.filter((each) => each.severity === severity))
 
 const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string =>
@@ -374,7 +374,7 @@ export function findOlderObjects(
         if (newer === undefined) return []
         // Do not suggest `external: true` for an object that the stack created, because removing the stack
         // would still remove that object.
-        const isOwn = (kind === 'secret' ? live.secrets : live.configs).some(
+        const belongsToStack = (kind === 'secret' ? live.secrets : live.configs).some(
           (each) => each.name === newer.object && each.stack === stack,
         )
         return [
@@ -382,7 +382,7 @@ export function findOlderObjects(
             severity: 'warning',
             code: 'plan.olderObject',
             message: `${service} will revert from ${kind} ${newer.object} to the older ${object}.`,
-            hint: `To keep ${newer.object}, set ${isOwn ? '' : '“external: true” and '}“name: ${newer.object}” for this ${kind} in the file.`,
+            hint: `To keep ${newer.object}, set ${belongsToStack ? '' : '“external: true” and '}“name: ${newer.object}” for this ${kind} in the file.`,
             item: service,
             place: null,
           },
@@ -406,9 +406,9 @@ const missingFinding = (code: string, message: string, hint: string, item: strin
 export function findMissingExternals(requests: StackRequests, live: LiveSwarm): PlanFinding[] {
   const networks = requests.externalNetworks.flatMap((name) => {
     if (BUILT_IN_NETWORKS.has(name)) return []
-    const found = live.networks.filter((each) => each.name === name || each.id === name)
-    if (found.some(({ scope }) => scope === 'swarm')) return []
-    const [local] = found
+    const matchingNetworks = live.networks.filter((each) => each.name === name || each.id === name)
+    if (matchingNetworks.some(({ scope }) => scope === 'swarm')) return []
+    const [local] = matchingNetworks
     return [
       local === undefined
         ? missingFinding(

@@ -1,7 +1,7 @@
 // Masks the values of secret variables before a deploy plan is shown or stored. A value is masked in every
 // field that it was interpolated into, such as a service's command.
 import type { PlanField, PlanItem, StackSource } from '../../../shared/model/stack.ts'
-import { Files } from '../../core/compose/load/files.ts'
+import { Files } from '../../core/compose/load/stackFileLookup.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { MASKED_VALUE } from '../services/index.ts'

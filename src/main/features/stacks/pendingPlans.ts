@@ -84,11 +84,15 @@ export class PendingPlans {
   /** Throws `stack.planGone` if the plan is unknown, has expired, or belongs to another connection or stack. */
   get(id: string, connectionId: string, stack: string): PendingPlan {
     this.#removeExpired()
-    const found = this.#plans.get(id)?.plan
-    if (found === undefined || found.plan.connectionId !== connectionId || found.plan.stack !== stack) {
+    const pendingPlan = this.#plans.get(id)?.plan
+    if (
+      pendingPlan === undefined ||
+      pendingPlan.plan.connectionId !== connectionId ||
+      pendingPlan.plan.stack !== stack
+    ) {
       throw new AppError('stack.planGone', `This plan for ${stack} is no longer available.`)
     }
-    return found
+    return pendingPlan
   }
 
   /** Discards a plan. A deploy calls this when it starts, so that the same plan cannot be deployed twice. */

@@ -4,9 +4,9 @@ import { findSchedulers, isTrueLabel } from '../../../shared/model/cronjob.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
-import { type NamedService, sharedNames } from '../../../shared/network/dnsNameConflicts.ts'
+import { type NamedService, findDnsNameConflicts } from '../../../shared/network/dnsNameConflicts.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
 import { findEligibleNodes, type PublishedPort } from '../services/index.ts'
 import { type LiveSwarm, networkNames } from './liveStack.ts'
@@ -17,7 +17,7 @@ import { getPath, listOf, numberOf, recordOf, textOf, type Json } from '../../..
 import { getCredentialSource } from './serviceCredentials.ts'
 import type { LiveRevisions } from './liveRevisions.ts'
 
-const finding = (
+const createFinding = (
   severity: PlanFinding['severity'],
   code: string,
   item: string | null,
@@ -34,7 +34,7 @@ export function findLongNames(requests: StackRequests): PlanFinding[] {
     name.length <= maxLength
       ? []
       : [
-          finding(
+          createFinding(
             'error',
             'plan.nameTooLong',
             name,
@@ -50,12 +50,12 @@ export function findLongNames(requests: StackRequests): PlanFinding[] {
 }
 
 /** Warns about ingress ports if the routing mesh is known not to work on some nodes. */
-export function findMeshProblems(wanted: readonly PublishedPort[], state: ClusterState): PlanFinding[] {
+export function findMeshProblems(desired: readonly PublishedPort[], state: ClusterState): PlanFinding[] {
   const nodes = findNodesWithoutMesh(state)
-  const ingressPorts = wanted.filter(({ host }) => !host)
+  const ingressPorts = desired.filter(({ host }) => !host)
   if (nodes.length === 0) return []
   return [...Map.groupBy(ingressPorts, ({ service }) => service)].map(([service, ports]) =>
-    finding(
+    createFinding(
       'warning',
       'plan.noMesh',
       service,
@@ -68,11 +68,12 @@ export function findMeshProblems(wanted: readonly PublishedPort[], state: Cluste
 export function findModeChanges(services: readonly DesiredService[]): PlanFinding[] {
   return services.flatMap(({ name, spec, live }) => {
     if (live === null) return []
-    const mode = (of: unknown): string => Object.keys(recordOf(getPath(of, 'Mode')))[0] ?? 'Replicated'
+    const mode = (serviceSpec: unknown): string =>
+      Object.keys(recordOf(getPath(serviceSpec, 'Mode')))[0] ?? 'Replicated'
     const [now, after] = [mode(live.spec), mode(spec)]
     if (now === after) return []
     return [
-      finding(
+      createFinding(
         'error',
         'plan.modeChanged',
         name,
@@ -88,7 +89,7 @@ export function findNameConflicts(services: readonly DesiredService[], stack: st
     live === null || live.stack === stack
       ? []
       : [
-          finding(
+          createFinding(
             'error',
             'plan.nameTaken',
             name,
@@ -106,7 +107,7 @@ export function findBindMounts(services: readonly DesiredService[]): PlanFinding
       .map((mount) => textOf(getPath(mount, 'Source')))
     if (paths.length === 0) return []
     return [
-      finding(
+      createFinding(
         'note',
         'plan.bindMount',
         name,
@@ -119,10 +120,10 @@ export function findBindMounts(services: readonly DesiredService[]): PlanFinding
 
 export function findImageProblems(
   services: readonly DesiredService[],
-  lookedUp: ReadonlyMap<string, ResolvedImage>,
+  imageLookups: ReadonlyMap<string, ResolvedImage>,
 ): PlanFinding[] {
   return services.flatMap(({ name, image, live, changes }) => {
-    const { warning = null, isLoginRefused = false, missing } = lookedUp.get(image) ?? {}
+    const { warning = null, isLoginRefused = false, missing } = imageLookups.get(image) ?? {}
     if (warning === null) return []
     if (isLoginRefused) {
       const message =
@@ -130,17 +131,17 @@ export function findImageProblems(
           ? 'The service will not get these credentials.'
           : 'The service keeps its current credentials.'
       const hint = `${message} Log in again under Settings ▸ Registries.`
-      return [finding('warning', 'plan.imageUnresolved', name, warning, hint)]
+      return [createFinding('warning', 'plan.imageUnresolved', name, warning, hint)]
     }
     if (missing !== undefined && (live === null || getCredentialSource(live, image) === null)) {
       const message = `The tasks of ${name} cannot start: ${missing}.`
       const hint =
         'Check the image name and tag, push the image, or log in under Settings ▸ Registries. Only nodes that already have the image can run it.'
-      return [finding('warning', 'plan.imageMissing', name, message, hint)]
+      return [createFinding('warning', 'plan.imageMissing', name, message, hint)]
     }
     const restarts = live !== null && changes
     return [
-      finding(
+      createFinding(
         'warning',
         'plan.imageUnresolved',
         name,
@@ -173,7 +174,7 @@ export function findIgnoredStartIntervals(
     const nodeLabel =
       outdatedNodes.length === 1 ? first.hostname : `${first.hostname} and ${outdatedNodes.length - 1} more`
     return [
-      finding(
+      createFinding(
         'warning',
         'plan.startInterval',
         name,
@@ -186,13 +187,13 @@ export function findIgnoredStartIntervals(
 
 /** Finds network aliases that a service shares with a service of another stack. */
 export function findSharedNames(
-  wanted: readonly DesiredService[],
+  desired: readonly DesiredService[],
   stack: string,
   live: Pick<LiveSwarm, 'services' | 'networks'>,
 ): PlanFinding[] {
   const names = networkNames(live.networks)
   const idOf = (network: string): string => names.get(network) ?? network
-  const own = new Set(wanted.map(({ name }) => name))
+  const stackServiceNames = new Set(desired.map(({ name }) => name))
   const toNamedService = (name: string, owner: string | null, spec: unknown): NamedService => ({
     name,
     stack: owner,
@@ -203,21 +204,21 @@ export function findSharedNames(
       ]),
     ),
   })
-  const shared = sharedNames(
+  const shared = findDnsNameConflicts(
     [
-      ...wanted.map(({ name, spec }) => toNamedService(name, stack, spec)),
+      ...desired.map(({ name, spec }) => toNamedService(name, stack, spec)),
       ...live.services.flatMap((each) =>
-        own.has(each.name) ? [] : [toNamedService(each.name, each.stack, each.spec)],
+        stackServiceNames.has(each.name) ? [] : [toNamedService(each.name, each.stack, each.spec)],
       ),
     ],
     idOf,
   )
   return shared.flatMap(({ network, name, services }) => {
-    const stackService = services.find((each) => own.has(each))
-    const others = services.filter((each) => !own.has(each))
+    const stackService = services.find((each) => stackServiceNames.has(each))
+    const others = services.filter((each) => !stackServiceNames.has(each))
     if (stackService === undefined || others.length === 0) return []
     return [
-      finding(
+      createFinding(
         'warning',
         'plan.sharedName',
         stackService,
@@ -233,7 +234,7 @@ export function findDrift({ services }: LiveRevisions): PlanFinding[] {
     drift.length === 0
       ? []
       : [
-          finding(
+          createFinding(
             'warning',
             'plan.drift',
             name,
@@ -248,7 +249,7 @@ export function findDrift({ services }: LiveRevisions): PlanFinding[] {
 export function findOrphanedServices(orphans: readonly string[], prune: boolean): PlanFinding[] {
   if (orphans.length === 0 || prune) return []
   return [
-    finding(
+    createFinding(
       'note',
       'plan.notInFile',
       null,
@@ -263,15 +264,15 @@ export function findOrphanedServices(orphans: readonly string[], prune: boolean)
  * part of this stack. Without the scheduler, the labels have no effect.
  */
 export function findCronjobLabels(
-  wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
+  desired: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
   { services }: Pick<ClusterState, 'services'>,
 ): PlanFinding[] {
-  const jobs = wanted.filter(({ spec }) =>
+  const jobs = desired.filter(({ spec }) =>
     isTrueLabel(textOf(getPath(spec, 'Labels', 'swarm.cronjob.enable'))),
   )
   const [first] = jobs
   if (first === undefined) return []
-  const added = wanted.map(({ spec }) => ({
+  const added = desired.map(({ spec }) => ({
     image: textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
     desired: 1,
   }))

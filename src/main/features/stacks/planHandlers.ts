@@ -15,16 +15,16 @@ import {
   withInheritedVariables,
   markInheritedVariables,
 } from './inheritedVariables.ts'
-import { getRevision, planRevision, getRevisionSource } from './planRevision.ts'
-import { invalidFilesError, planSource, type PlanContext } from './planSource.ts'
+import { getRevision, planRevision, getRevisionSource } from './planRollback.ts'
+import { invalidFilesError, planSource, type PlanContext } from './planFromFiles.ts'
 import type { BranchChanges } from './branchChanges.ts'
 import {
-  followedLocation,
+  getTrackedLocation,
   getLastGitRevision,
   readNewestSource,
   renameChangedObjects,
 } from './planLatestCommit.ts'
-import { versionObjects } from './versionObjects.ts'
+import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
 import type { StackTools } from './stackTools.ts'
 import { findLiveRevisions } from './liveRevisions.ts'
 import { isNewer, upgradeTemplate } from './templates/upgradeTemplate.ts'
@@ -62,7 +62,7 @@ export function stackPlanHandlers({
   branches,
   library,
 }: PlanHandlerDeps): StackPlanHandlers {
-  const swarmOf = async (connectionId: string, signal: AbortSignal): Promise<string> =>
+  const getSwarmId = async (connectionId: string, signal: AbortSignal): Promise<string> =>
     (await clusters.get(connectionId).feed.synced(signal)).info?.swarmId ?? ''
   const getPlanContext = async (connectionId: string, signal: AbortSignal): Promise<PlanContext> => ({
     engine: await clusters.engine(connectionId, signal),
@@ -70,12 +70,12 @@ export function stackPlanHandlers({
     logins,
     stacks,
   })
-  const lastDeployed = async (
+  const getLastDeployedSource = async (
     connectionId: string,
     stack: string,
     signal: AbortSignal,
   ): Promise<StackSource | null> => {
-    const [newest] = stacks.revisions.list(await swarmOf(connectionId, signal), stack)
+    const [newest] = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
     if (newest === undefined) return null
     const { document, revision } = newest
     return { ...document.source, kept: [...document.secretFiles], variablesOf: revision.id }
@@ -90,7 +90,7 @@ export function stackPlanHandlers({
       const resolved = withInheritedVariables(request.source, stacks)
       const context = await getPlanContext(request.connectionId, signal)
       const versioned = request.versionObjects
-        ? await versionObjects(
+        ? await versionConfigsAndSecrets(
             context.engine,
             clusters.connection(request.connectionId),
             request.stack,
@@ -104,7 +104,7 @@ export function stackPlanHandlers({
       (await planRevision(await getPlanContext(request.connectionId, signal), request, signal)).pendingPlan
         .plan,
     compare: async ({ stack, left, right }) => {
-      const both = [left, right].map((id) => {
+      const sides = [left, right].map((id) => {
         const stored = getRevision(stacks, id, stack)
         const source = getRevisionSource(stored, stacks)
         return {
@@ -113,20 +113,25 @@ export function stackPlanHandlers({
           requests: source === null ? null : loadStackRequests(source, stack),
         }
       })
-      const [a, b] = both
-      const unread = both.flatMap(({ number, requests }) => (requests === null ? [number] : []))
-      const values = findSecretValues(both.flatMap(({ source }) => source ?? []))
+      const [a, b] = sides
+      const unread = sides.flatMap(({ number, requests }) => (requests === null ? [number] : []))
+      const secretValues = findSecretValues(sides.flatMap(({ source }) => source ?? []))
       const items = a?.requests && b?.requests ? compareRequests(a.requests, b.requests) : []
-      return { items: maskItems(values, items), unread }
+      return { items: maskItems(secretValues, items), unread }
     },
     drift: async ({ connectionId, stack }, { signal }) => {
-      const history = stacks.revisions.list(await swarmOf(connectionId, signal), stack)
+      const history = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
       if (history.length === 0) return { revision: null, services: [] }
       const live = await readLiveSwarm(await clusters.engine(connectionId, signal), signal)
       const liveRevisions = findLiveRevisions(history, live, stack, stacks.scaledByLoad(connectionId))
       return {
         revision: liveRevisions.newest?.revision.number ?? null,
-        services: findStackDrift(liveRevisions, (by) => getRevisionSource(by, stacks), live, stack),
+        services: findStackDrift(
+          liveRevisions,
+          (revision) => getRevisionSource(revision, stacks),
+          live,
+          stack,
+        ),
       }
     },
     written: async ({ connectionId, stack, source }, { signal }) => {
@@ -135,16 +140,16 @@ export function stackPlanHandlers({
       if (file === null) throw invalidFilesError(problems, stack)
       const engine = await clusters.engine(connectionId, signal)
       const live = await readLiveStack(engine, { stack }, signal)
-      const both = renderForDiff(live, stackRequests(file, stack, engine.apiVersion))
+      const sides = renderForDiff(live, stackRequests(file, stack, engine.apiVersion))
       // Mask secret values before returning the text, except for values that the renderer sent itself.
       const userEnteredValues = new Set(Object.values(source.env))
-      const values = findSecretValues([resolved]).filter((value) => !userEnteredValues.has(value))
-      return { live: maskText(values, both.live), files: maskText(values, both.files) }
+      const secretValues = findSecretValues([resolved]).filter((value) => !userEnteredValues.has(value))
+      return { live: maskText(secretValues, sides.live), files: maskText(secretValues, sides.files) }
     },
     newCommits: async ({ connectionId, stack }, { signal }) => {
-      const history = stacks.revisions.list(await swarmOf(connectionId, signal), stack)
+      const history = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
       if (history[0]?.document.source.git === undefined) return null
-      const place = followedLocation(history, { stack })
+      const place = getTrackedLocation(history, { stack })
       const { commits } = await branches.compare(
         { ...getLastGitRevision(history, stack).git, ...place },
         signal,
@@ -152,7 +157,7 @@ export function stackPlanHandlers({
       return { place, commits: [...commits] }
     },
     newTemplate: async ({ connectionId, stack }, { signal }) => {
-      const origin = (await lastDeployed(connectionId, stack, signal))?.template
+      const origin = (await getLastDeployedSource(connectionId, stack, signal))?.template
       // The template's catalog may have been removed.
       const template = origin === undefined ? null : await library.find(origin).catch(() => null)
       if (origin === undefined || template === null || !isNewer(template, origin)) return null
@@ -160,7 +165,7 @@ export function stackPlanHandlers({
     },
     newestFiles: async (request, { signal }) => {
       const context = await getPlanContext(request.connectionId, signal)
-      const deployedSource = await lastDeployed(request.connectionId, request.stack, signal)
+      const deployedSource = await getLastDeployedSource(request.connectionId, request.stack, signal)
       if (deployedSource?.template === undefined)
         return { source: await readNewestSource(context, request, signal) }
       const { template } = deployedSource
@@ -189,7 +194,7 @@ export function stackPlanHandlers({
         .toSorted((a, b) => b.at.localeCompare(a.at))
     },
     revisions: async ({ connectionId, stack }, { signal }) =>
-      stacks.revisions.list(await swarmOf(connectionId, signal), stack).map(({ revision }) => revision),
+      stacks.revisions.list(await getSwarmId(connectionId, signal), stack).map(({ revision }) => revision),
     revision: async ({ stack, revision: id }) => {
       const { revision, document } = getRevision(stacks, id, stack)
       const source = { ...document.source, kept: document.secretFiles, variablesOf: revision.id }

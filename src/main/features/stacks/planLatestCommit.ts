@@ -13,11 +13,11 @@ import type { GitDeps } from '../../core/git/runGit.ts'
 import { fetchNewestFiles, type NewestFiles } from './files/fetchNewestFiles.ts'
 import { readRepository } from './files/readRepository.ts'
 import type { PendingPlan } from './pendingPlans.ts'
-import { planSource, type PlanRequest, type PlanContext } from './planSource.ts'
+import { planSource, type PlanRequest, type PlanContext } from './planFromFiles.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 /** True if the stack has any services. Automatic deploys check this to avoid recreating a removed stack. */
-export const isRunning = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
+export const hasStackServices = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
   [...services.values()].some((service) => service.stack === stack)
 
 export interface GitRevision extends StoredRevision {
@@ -46,13 +46,13 @@ interface NewestRequest {
  * Returns the repository URL, branch and path that the stack tracks, with any overrides in `from` applied.
  * Throws `stack.revisionNotFound` if no repository URL is known.
  */
-export function followedLocation(
+export function getTrackedLocation(
   history: readonly StoredRevision[],
   { stack, from }: Pick<NewestRequest, 'stack' | 'from'>,
 ): GitLocation {
-  const followed = lastReadFromGit(history.map(({ document }) => document.source))
-  const url = from?.url ?? followed?.url ?? getLastGitRevision(history, stack).git.url
-  return { url, ref: from?.ref ?? followed?.ref ?? '', path: from?.path ?? followed?.path ?? '' }
+  const tracked = lastReadFromGit(history.map(({ document }) => document.source))
+  const url = from?.url ?? tracked?.url ?? getLastGitRevision(history, stack).git.url
+  return { url, ref: from?.ref ?? tracked?.ref ?? '', path: from?.path ?? tracked?.path ?? '' }
 }
 
 /**
@@ -66,7 +66,7 @@ export async function readNewestFiles(
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<NewestFiles> {
-  const location = followedLocation(history, request)
+  const location = getTrackedLocation(history, request)
   const { revision, document } = history[0] ?? getLastGitRevision(history, request.stack)
   const { git } = document.source
   if (git === undefined) {
@@ -74,8 +74,8 @@ export async function readNewestFiles(
     const { source } = await readRepository(location, deps, signal)
     return { source: { ...source, variablesOf: revision.id }, dropsEdits: false }
   }
-  const before = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
-  return fetchNewestFiles(before, location, deps, signal)
+  const deployedSource = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
+  return fetchNewestFiles(deployedSource, location, deps, signal)
 }
 
 export async function readNewestSource(
@@ -121,7 +121,7 @@ export async function planNewest(
   signal: AbortSignal,
 ): Promise<PendingPlan> {
   const { stacks, state } = context
-  const [last] = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const [lastRevision] = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
   const resolved = withInheritedVariables(
     await renameChangedObjects(context, request, request.source, signal),
     stacks,
@@ -129,11 +129,12 @@ export async function planNewest(
   const createPlan = (prune: boolean): Promise<PendingPlan> =>
     planSource(
       context,
-      { ...request, ...resolved, prune, resolveImage: last?.document.plan?.resolveImage ?? 'always' },
+      { ...request, ...resolved, prune, resolveImage: lastRevision?.document.plan?.resolveImage ?? 'always' },
       signal,
     )
   const pending = await createPlan(true)
-  if (pending.removed.some(({ name }) => Object.hasOwn(last?.document.digests ?? {}, name))) return pending
+  if (pending.removed.some(({ name }) => Object.hasOwn(lastRevision?.document.digests ?? {}, name)))
+    return pending
   if (pending.removed.length === 0) return pending
   stacks.plans.drop(pending.plan.id)
   return createPlan(false)

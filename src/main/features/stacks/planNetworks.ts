@@ -1,10 +1,10 @@
 // Plans a stack's networks. Like the Docker CLI, a deploy never updates an existing network.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
-import { findNodeSubnetConflict, validateSubnets } from '../../../shared/network/networkCheck.ts'
+import { findNodeSubnetConflict, validateSubnets } from '../../../shared/network/networkValidation.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
 import { getPath, listOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
 import type { LiveNetwork } from './liveStack.ts'
-import type { Planned } from './planObjects.ts'
+import type { Planned } from './planSecretsAndConfigs.ts'
 
 const noRestart = { restarts: false, tasks: 0 } as const
 
@@ -22,10 +22,10 @@ export function planNetworks(
   { manager, nodes }: ClusterInfo,
 ): Planned<StackRequests['networks'][number]> {
   const planned = requests.map((request) => {
-    const found = live.find(({ name, stack: owner }) => name === request.name && owner === stack)
+    const existing = live.find(({ name, stack: owner }) => name === request.name && owner === stack)
     const fields = networkFields(request.body)
     const base = { kind: 'network', name: request.name, fieldCount: fields.length, ...noRestart } as const
-    if (found === undefined) {
+    if (existing === undefined) {
       const added = fields.map(([name, after]) => ({ name, now: null, after, drift: false }))
       return {
         item: { ...base, id: null, verb: 'create' as const, fields: added, note: '' },
@@ -33,11 +33,11 @@ export function planNetworks(
         request,
       }
     }
-    const differences = networkDifferences(request.body, found)
+    const differences = networkDifferences(request.body, existing)
     return {
       item: {
         ...base,
-        id: found.id,
+        id: existing.id,
         verb: 'leave' as const,
         fields: [],
         note: differences.length === 0 ? '' : 'Will not be changed',
@@ -114,7 +114,7 @@ export function networkFields(body: Json): Array<readonly [string, string]> {
 function networkDifferences(body: Json, live: LiveNetwork): string[] {
   const subnets = subnetsOf(body)
   // Compare only the options that the file sets, because Docker adds others, such as the VXLAN ID.
-  const options = Object.entries(recordOf(body['Options'])).some(
+  const haveOptionsChanged = Object.entries(recordOf(body['Options'])).some(
     ([key, value]) => live.options[key] !== value,
   )
   return [
@@ -122,7 +122,7 @@ function networkDifferences(body: Json, live: LiveNetwork): string[] {
     ...((body['Internal'] === true) === live.internal ? [] : ['internal']),
     ...((body['Attachable'] === true) === live.attachable ? [] : ['attachable']),
     ...(subnets.length === 0 || stableStringify(subnets) === stableStringify(live.subnets) ? [] : ['subnet']),
-    ...(options ? ['options'] : []),
+    ...(haveOptionsChanged ? ['options'] : []),
   ]
 }
 
@@ -131,18 +131,18 @@ function findNameConflict(
   live: readonly LiveNetwork[],
   manager: string,
 ): PlanFinding[] {
-  const holders = live.filter((each) => each.name === name)
-  const taken = {
+  const sameNameNetworks = live.filter((each) => each.name === name)
+  const baseFinding = {
     severity: 'error',
     code: 'plan.nameTaken',
     item: name,
     kind: 'network',
     place: null,
   } as const
-  if (holders.some(({ scope }) => scope === 'swarm')) {
+  if (sameNameNetworks.some(({ scope }) => scope === 'swarm')) {
     return [
       {
-        ...taken,
+        ...baseFinding,
         message: `A network named ${name} already exists outside this stack.`,
         hint: 'Rename the network, or mark it as external to use the existing one.',
       },
@@ -150,10 +150,10 @@ function findNameConflict(
   }
   // If CheckDuplicate is off, older Docker versions allow a swarm network and a local network to have the
   // same name.
-  if (holders.length === 0 || body['CheckDuplicate'] === false) return []
+  if (sameNameNetworks.length === 0 || body['CheckDuplicate'] === false) return []
   return [
     {
-      ...taken,
+      ...baseFinding,
       message: `A local network named ${name} already exists on ${manager}, possibly from Docker Compose.`,
       hint: `Take down the Compose project on that node, remove the network (docker network rm ${name}), or rename the stack or the network.`,
     },

@@ -15,7 +15,7 @@ import {
   type FieldDigests,
   type NetworkNames,
 } from '../services/index.ts'
-import type { SpecChange } from '../../core/actions/tools.ts'
+import type { SpecChange } from '../../core/actions/actionTools.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { getPath, numberOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
 import { hasNewerCredentials, keepsCredentials } from './serviceCredentials.ts'
@@ -31,11 +31,11 @@ import { getRedeployEffect } from './redeployEffect.ts'
 export function planServices(
   requests: StackRequests,
   live: LiveSwarm,
-  lookedUp: ReadonlyMap<string, LookedUpImage>,
+  imageLookups: ReadonlyMap<string, LookedUpImage>,
   deployed: FieldDigests,
   resolveModeFor: (service: string) => StackPlan['resolveImage'],
   state: ClusterState,
-  hasLogin: (id: string, login: string) => boolean | null,
+  hasCredentials: (id: string, credentials: string) => boolean | null,
   isUnattended = false,
   imagesToRenew: ReadonlySet<string> = new Set(),
 ): { readonly items: PlanItem[]; readonly wanted: DesiredService[]; readonly digests: FieldDigests } {
@@ -54,18 +54,18 @@ export function planServices(
     const resolveImage = resolveModeFor(name)
     // Lookups are shared between services with the same image. Use the result only if this service's image
     // should be resolved.
-    const found = shouldResolveImage(toDockerService(existing), requested, resolveImage)
-      ? (lookedUp.get(image) ?? null)
+    const imageLookup = shouldResolveImage(toDockerService(existing), requested, resolveImage)
+      ? (imageLookups.get(image) ?? null)
       : null
-    const { body: spec } = serviceRequest(toDockerService(existing), requested, resolveImage, found)
+    const { body: spec } = serviceRequest(toDockerService(existing), requested, resolveImage, imageLookup)
     const context = {
       networks: networkNames(live.networks),
       tasks,
       nodes: findEligibleNodes(name, spec, nodes).length,
     }
     const mustRenew = imagesToRenew.has(image)
-    const renewsCredentials = mustRenew || hasNewerCredentials(existing, image, found, hasLogin)
-    const resends = !isUnattended || (existing !== null && isFailedJob(existing, state))
+    const renewsCredentials = mustRenew || hasNewerCredentials(existing, image, imageLookup, hasCredentials)
+    const redeploysUnchanged = !isUnattended || (existing !== null && isFailedJob(existing, state))
     const change = planService(
       name,
       withObjectIds(spec, ids),
@@ -73,10 +73,10 @@ export function planServices(
       deployed[name],
       context,
       renewsCredentials,
-      resends,
+      redeploysUnchanged,
     )
     const { changes } = change
-    const wanted = {
+    const desired = {
       key,
       name,
       spec,
@@ -85,15 +85,15 @@ export function planServices(
       image,
       // Use the image from the final spec, not from the stack file. If the registry lookup is skipped, the spec
       // may keep an image that was set manually.
-      keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), found),
-      ...(found?.failure !== undefined && { lookupError: found.failure.reason }),
+      keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
+      ...(imageLookup?.failure !== undefined && { lookupError: imageLookup.failure.reason }),
     }
-    return { change, wanted }
+    return { change, wanted: desired }
   })
   return {
     items: planned.map(({ change }) => change.item),
-    wanted: planned.map(({ wanted }) => wanted),
-    digests: Object.fromEntries(planned.map(({ change, wanted }) => [wanted.name, change.digests])),
+    wanted: planned.map(({ wanted: desired }) => desired),
+    digests: Object.fromEntries(planned.map(({ change, wanted: desired }) => [desired.name, change.digests])),
   }
 }
 
@@ -110,9 +110,9 @@ function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterSt
 }
 
 /** Converts a plan's service updates into input for the data loss check. */
-export function specChanges(wanted: readonly DesiredService[], items: readonly PlanItem[]): SpecChange[] {
+export function specChanges(desired: readonly DesiredService[], items: readonly PlanItem[]): SpecChange[] {
   const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
-  return wanted.flatMap(({ name, spec, live, changes }) =>
+  return desired.flatMap(({ name, spec, live, changes }) =>
     live === null || !changes
       ? []
       : [{ id: live.id, name, before: live.spec, after: spec, restarts: restarting.has(name) }],
@@ -167,14 +167,14 @@ export interface PlannedService {
  */
 export function planService(
   name: string,
-  wanted: Json,
+  desired: Json,
   live: LiveService | null,
   deployed: FieldDigests[string] | undefined,
   context: ServicePlanContext,
-  renewsLogin = false,
-  resends = true,
+  renewsCredentials = false,
+  redeploysUnchanged = true,
 ): PlannedService {
-  const after = canonicalizeSpec(wanted, context.networks)
+  const after = canonicalizeSpec(desired, context.networks)
   const fieldsAfter = serviceFields(after)
   const digests = digestsOf(fieldsAfter)
   const count = countTasks(after, context)
@@ -203,11 +203,11 @@ export function planService(
   const base = { kind: 'service', name, id: live.id, fields, fieldCount } as const
   if (!changes) {
     const effect = getRedeployEffect(live.status, count)
-    if (effect !== null && resends)
+    if (effect !== null && redeploysUnchanged)
       return { item: { ...base, verb: 'update', restarts: true, ...effect }, digests, changes: true }
     const noRestart = { restarts: false, tasks: 0 } as const
-    return renewsLogin && effect === null
-      ? { item: { ...base, ...noRestart, verb: 'update', note: loginNote }, digests, changes: true }
+    return renewsCredentials && effect === null
+      ? { item: { ...base, ...noRestart, verb: 'update', note: credentialsNote }, digests, changes: true }
       : { item: { ...base, ...noRestart, verb: 'leave', note: '' }, digests, changes }
   }
   const running = context.tasks.get(live.id) ?? countTasks(before, context)
@@ -227,7 +227,7 @@ export function planService(
 }
 
 /** Changing only the registry credentials does not restart tasks that have already pulled their image. */
-const loginNote = 'Updates only its registry credentials; no tasks restart'
+const credentialsNote = 'Updates only its registry credentials; no tasks restart'
 
 function countTasks(spec: Json, { nodes }: ServicePlanContext): number {
   const mode = recordOf(spec['Mode'])

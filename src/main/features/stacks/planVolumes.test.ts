@@ -4,7 +4,7 @@ import { passwordFingerprint } from '../storage/passwordFingerprint.ts'
 import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './liveStack.ts'
-import type { VolumesByNode } from '../../core/actions/tools.ts'
+import type { VolumesByNode } from '../../core/actions/actionTools.ts'
 import { planVolumes, type VolumePlanContext } from './planVolumes.ts'
 
 const node = (hostname: string): SwarmNode => ({

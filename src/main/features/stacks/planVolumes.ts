@@ -6,12 +6,12 @@ import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding, PlanItem, PlanVolume } from '../../../shared/model/stack.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { findEligibleNodes } from '../services/index.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './liveStack.ts'
-import type { FoundVolume, VolumesByNode } from '../../core/actions/tools.ts'
+import type { FoundVolume, VolumesByNode } from '../../core/actions/actionTools.ts'
 import { findDesiredVolumes, type DesiredVolume } from './desiredVolumes.ts'
 
 export interface VolumePlanContext {
@@ -71,17 +71,18 @@ function findUnpinnedData(service: DesiredService, { nodeVolumes, nodes }: Volum
   const replicas = mode === 'Replicated' ? Number(getPath(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : 0
   const eligible = replicas === 0 ? [] : findEligibleNodes(name, spec, nodes)
   if (eligible.length < 2) return []
-  const holders = (volume: string): readonly SwarmNode[] =>
+  const findNodesWithVolume = (volume: string): readonly SwarmNode[] =>
     eligible.filter(({ id }) => nodeVolumes.get(id)?.some((each) => each.name === volume) === true)
   const local = findDesiredVolumes([service]).filter(({ name: volume, asked }) => {
-    const [holder] = holders(volume)
-    const options = asked ?? nodeVolumes.get(holder?.id ?? '')?.find((each) => each.name === volume)?.options
+    const [firstNode] = findNodesWithVolume(volume)
+    const options =
+      asked ?? nodeVolumes.get(firstNode?.id ?? '')?.find((each) => each.name === volume)?.options
     return options !== undefined && volumeKind(options['driver'] ?? 'local', options) === 'local'
   })
   const [first] = local
   if (first === undefined) return []
   const volumes = formatList(local.map((each) => each.name))
-  const location = holders(first.name)[0]?.hostname ?? eligible[0]?.hostname ?? ''
+  const location = findNodesWithVolume(first.name)[0]?.hostname ?? eligible[0]?.hostname ?? ''
   return [
     {
       severity: 'warning',
@@ -113,11 +114,14 @@ function planVolume(volume: DesiredVolume, { wanted, nodeVolumes, nodes }: Volum
   const uncheckedNodes = locations.filter(({ state }) => state === 'unread')
   const startsTasks = users.some(({ changes }) => changes)
   // If a running service mounts the volume, assume that it exists even if no node could be checked.
-  const ranBefore = users.some(
+  const isAlreadyMounted = users.some(
     ({ live }) => live !== null && findDesiredVolumes([live]).some((each) => each.name === name),
   )
   const isCreated =
-    asked !== null && startsTasks && existing.length === 0 && (uncheckedNodes.length === 0 || !ranBefore)
+    asked !== null &&
+    startsTasks &&
+    existing.length === 0 &&
+    (uncheckedNodes.length === 0 || !isAlreadyMounted)
   const kind = asked === null ? null : volumeKind(asked['driver'] ?? 'local', asked)
   const share = asked === null ? existing.find(isShare) : undefined
   const fields = isCreated
@@ -135,7 +139,7 @@ function planVolume(volume: DesiredVolume, { wanted, nodeVolumes, nodes }: Volum
       verb: isCreated ? 'create' : 'leave',
       fields,
       fieldCount: asked === null ? 0 : Object.keys(asked).length,
-      note: share === undefined ? noteOf(locations, isCreated, kind) : shareNote(locations),
+      note: share === undefined ? describeLocations(locations, isCreated, kind) : shareNote(locations),
       volume: { asked: asked === null ? null : { ...asked }, nodes: locations },
     },
     findings: [
@@ -161,19 +165,19 @@ type VolumeLocation = PlanVolume['nodes'][number]
 function findLocations(
   volume: DesiredVolume,
   nodes: readonly SwarmNode[],
-  seen: VolumesByNode,
+  volumesByNode: VolumesByNode,
   eligible: ReadonlySet<string>,
 ): VolumeLocation[] {
   return nodes
     .flatMap(({ id, hostname }): VolumeLocation[] => {
-      const read = seen.get(id)
-      const found = read?.find((each) => each.name === volume.name)
-      if (found !== undefined) {
-        const differs = differences(volume, found)
+      const nodeVolumes = volumesByNode.get(id)
+      const existingVolume = nodeVolumes?.find((each) => each.name === volume.name)
+      if (existingVolume !== undefined) {
+        const differs = findOptionDifferences(volume, existingVolume)
         const state = differs.length > 0 ? 'differs' : 'there'
-        return [{ hostname, state, options: { ...found.options }, differs }]
+        return [{ hostname, state, options: { ...existingVolume.options }, differs }]
       }
-      const state = read === undefined ? 'unread' : 'absent'
+      const state = nodeVolumes === undefined ? 'unread' : 'absent'
       return eligible.has(id) ? [{ hostname, state, options: {}, differs: [] }] : []
     })
     .toSorted((a, b) => byName(a.hostname, b.hostname))
@@ -183,19 +187,28 @@ function findLocations(
  * Returns the names of the options that differ, including `password` if the passwords differ. An external
  * volume has no requested options, so its result is empty.
  */
-function differences({ asked, passwordMark }: DesiredVolume, found: FoundVolume): string[] {
+function findOptionDifferences(
+  { asked, passwordMark }: DesiredVolume,
+  existingVolume: FoundVolume,
+): string[] {
   if (asked === null) return []
-  const keys = Object.keys({ ...asked, ...found.options }).filter((key) => asked[key] !== found.options[key])
-  return passwordMark === found.passwordMark ? keys : [...keys, 'password']
+  const keys = Object.keys({ ...asked, ...existingVolume.options }).filter(
+    (key) => asked[key] !== existingVolume.options[key],
+  )
+  return passwordMark === existingVolume.passwordMark ? keys : [...keys, 'password']
 }
 
-function noteOf(locations: readonly VolumeLocation[], isCreated: boolean, kind: string | null): string {
+function describeLocations(
+  locations: readonly VolumeLocation[],
+  isCreated: boolean,
+  kind: string | null,
+): string {
   const hostnamesWithState = (...states: readonly VolumeLocation['state'][]): string[] =>
     locations.filter(({ state }) => states.includes(state)).map(({ hostname }) => hostname)
   const existing = hostnamesWithState('there', 'differs')
-  const others = hostnamesWithState('absent')
+  const absentNodes = hostnamesWithState('absent')
   const uncheckedNodes = hostnamesWithState('unread')
-  const candidates = [...others, ...uncheckedNodes]
+  const candidates = [...absentNodes, ...uncheckedNodes]
   const locationText = isCreated
     ? candidates.length === 0
       ? 'No node can run its tasks yet'
@@ -203,10 +216,10 @@ function noteOf(locations: readonly VolumeLocation[], isCreated: boolean, kind: 
         ? `Created on ${formatList(candidates)} when its task starts`
         : `Created on each of ${formatList(candidates)} when a task first runs there`
     : existing.length === 0
-      ? others.length === 0 && uncheckedNodes.length > 0
+      ? absentNodes.length === 0 && uncheckedNodes.length > 0
         ? `Unchanged; ${formatList(uncheckedNodes)} could not be checked`
         : 'Not created yet, because no task has mounted it'
-      : `Stays on ${formatList(existing)}${others.length === 0 ? '' : `; created on ${formatList(others)} when a task moves there`}`
+      : `Stays on ${formatList(existing)}${absentNodes.length === 0 ? '' : `; created on ${formatList(absentNodes)} when a task moves there`}`
   // Users need to know that local data does not follow a task to another node.
   const localNote =
     kind === 'local' && existing.length + candidates.length > 1
@@ -237,7 +250,8 @@ const isShare = ({ options }: VolumeLocation): boolean =>
   ['nfs', 'cifs'].includes(volumeKind(options['driver'] ?? 'local', options))
 
 function shareNote(locations: readonly VolumeLocation[]): string {
-  const names = (some: readonly VolumeLocation[]): string => formatList(some.map(({ hostname }) => hostname))
+  const names = (subset: readonly VolumeLocation[]): string =>
+    formatList(subset.map(({ hostname }) => hostname))
   const absent = locations.filter(({ state }) => state === 'absent')
   const rest = absent.length === 0 ? '' : `; a task on ${names(absent)} gets an empty local volume`
   return `A share on ${names(locations.filter(isShare))}${rest}`
@@ -266,7 +280,7 @@ function findMissingShare(
   ]
   const nodesWithoutShare = [...absent, ...local]
   if (nodesWithoutShare.length + uncheckedNodes.length === 0) return []
-  const names = (some: readonly SwarmNode[]): string => formatList(some.map(({ hostname }) => hostname))
+  const names = (subset: readonly SwarmNode[]): string => formatList(subset.map(({ hostname }) => hostname))
   const { driver = 'local', ...options } = share.options
   // Do not offer to create a volume that needs a password, because only the masked password is available.
   const canCreate = absent.length > 0 && extractPasswords(options).length === 0

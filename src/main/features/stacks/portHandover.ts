@@ -2,7 +2,7 @@
 // so the service that gives up the port must be updated first.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { getDockerMessage } from '../../core/docker/engineRequest.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { portsConflict, publishedPorts } from '../services/index.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { retry } from '../../core/jobs/waitUntil.ts'
@@ -16,11 +16,11 @@ export function findPortOwners(services: readonly ServiceUpdate[]): ReadonlyMap<
   )
   return new Map(
     services.map(({ name, spec }) => {
-      const wanted = publishedPorts(name, spec)
-      const taken = published.filter(
-        (port) => port.service !== name && wanted.some((each) => portsConflict(each, port)),
+      const desiredPorts = publishedPorts(name, spec)
+      const claimedPorts = published.filter(
+        (port) => port.service !== name && desiredPorts.some((each) => portsConflict(each, port)),
       )
-      return [name, new Set(taken.map(({ service }) => service))]
+      return [name, new Set(claimedPorts.map(({ service }) => service))]
     }),
   )
 }
@@ -31,12 +31,12 @@ export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]
   const groups: T[][] = []
   let remaining = [...services]
   while (remaining.length > 0) {
-    const free = remaining.filter(
+    const unblocked = remaining.filter(
       (each) => !remaining.some(({ name }) => owners.get(each.name)?.has(name) === true),
     )
     // If the remaining services all wait for each other, put them in one batch to end the loop.
     // `findPortCycles` reports this case as an error.
-    const group = free.length === 0 ? remaining : free
+    const group = unblocked.length === 0 ? remaining : unblocked
     groups.push(group)
     remaining = remaining.filter((each) => !group.includes(each))
   }
@@ -66,10 +66,11 @@ function findDependencies(
   name: string,
   owners: ReadonlyMap<string, ReadonlySet<string>>,
 ): ReadonlySet<string> {
-  const found = new Set(owners.get(name))
+  const dependencies = new Set(owners.get(name))
   // Iterating a Set also visits the items that are added during the loop.
-  for (const each of found) for (const before of owners.get(each) ?? []) found.add(before)
-  return found
+  for (const each of dependencies)
+    for (const dependency of owners.get(each) ?? []) dependencies.add(dependency)
+  return dependencies
 }
 
 /** How long to wait for a port. Docker releases it shortly after accepting the previous owner's update. */
@@ -83,8 +84,10 @@ export async function retryUntilPortFree<T>(
   signal: AbortSignal,
 ): Promise<T> {
   const isRetryable = (error: unknown): boolean => {
-    const holder = /port '?\d+'? is already in use by service '?([^' ]+)/i.exec(getDockerMessage(error))?.[1]
-    return holder !== undefined && owners?.has(holder) === true
+    const currentOwner = /port '?\d+'? is already in use by service '?([^' ]+)/i.exec(
+      getDockerMessage(error),
+    )?.[1]
+    return currentOwner !== undefined && owners?.has(currentOwner) === true
   }
   return retry(send, {
     isRetryable,

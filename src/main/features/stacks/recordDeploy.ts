@@ -28,7 +28,7 @@ export interface DeployRecorder {
    * Call with a service's new registry credentials. Pass an empty string if the service has no credentials
    * or was rolled back.
    */
-  readonly onCredentialsChange: (id: string, login: string) => void
+  readonly onCredentialsChange: (id: string, credentials: string) => void
 }
 
 export async function recordDeploy(
@@ -65,8 +65,8 @@ export async function recordDeploy(
     const data = textOf(body['Data'])
     if (kind === 'secret' && data !== '') fingerprints[id] = createFingerprint(data)
   }
-  const onCredentialsChange: DeployRecorder['onCredentialsChange'] = (id, login) => {
-    fingerprints[id] = createFingerprint(login)
+  const onCredentialsChange: DeployRecorder['onCredentialsChange'] = (id, credentials) => {
+    fingerprints[id] = createFingerprint(credentials)
   }
   const saveFingerprints = (revisionId: string) => (): Promise<void> =>
     stacks.marks.save(revisionId, fingerprints)

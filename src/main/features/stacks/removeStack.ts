@@ -17,20 +17,20 @@ import {
   type RemovalReport,
 } from './removeSteps.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>
 
 /** Throws `engine.notFound` if no service, network, secret or config has the stack's label. */
-export async function readRemoval(
+export async function loadRemovalPlan(
   engine: Engine,
   { stack, volumes }: RemoveStackAction,
   signal: AbortSignal,
 ): Promise<StackRemoval> {
-  const chosen = volumes.map(({ name }) => name)
-  const removal = planStackRemoval(await readLiveSwarm(engine, signal), stack, chosen)
+  const volumeNames = volumes.map(({ name }) => name)
+  const removal = planStackRemoval(await readLiveSwarm(engine, signal), stack, volumeNames)
   const { services, secrets, configs, networks } = removal
   if (services.length + secrets.length + configs.length + networks.length === 0) {
     throw new AppError('engine.notFound', `There is no stack ${stack}.`)
@@ -49,7 +49,7 @@ export async function removeStack(
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const { stack } = action
-  const removal = await readRemoval(engine, action, signal)
+  const removal = await loadRemovalPlan(engine, action, signal)
   const { services, secrets, configs, networks, usedByOthers } = removal
   const { nodes } = await tools.clusterState(signal)
   const volumes = action.volumes.map(({ node, name }) => ({

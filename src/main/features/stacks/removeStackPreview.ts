@@ -4,9 +4,9 @@ import { isInSwarmRegistry, registryStack } from '../../../shared/apps/swarmRegi
 import type { Engine } from '../../core/docker/engine.ts'
 import { publishedPorts } from '../services/index.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
-import { readRemoval } from './removeStack.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import { loadRemovalPlan } from './removeStack.ts'
 
 /** Throws `engine.notFound` if the stack does not exist. */
 export async function removeStackPreview(
@@ -17,7 +17,7 @@ export async function removeStackPreview(
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { stack } = action
-  const [removal, state] = await Promise.all([readRemoval(engine, action, signal), getState()])
+  const [removal, state] = await Promise.all([loadRemovalPlan(engine, action, signal), getState()])
   const { services, usedByOthers } = removal
   const keptIds = new Set(usedByOthers.map(({ id }) => id))
   const isRemoved = ({ id }: { readonly id: string }): boolean => !keptIds.has(id)
@@ -28,9 +28,9 @@ export async function removeStackPreview(
     ({ serviceId, phase }) => ids.has(serviceId) && phase === 'running',
   )
   const ports = services.flatMap(({ name, spec }) => publishedPorts(name, spec)).map(({ port }) => port)
-  const names = (of: ReadonlyArray<{ readonly name: string }>): string =>
+  const formatNames = (objects: ReadonlyArray<{ readonly name: string }>): string =>
     formatList(
-      of.map(({ name }) => name),
+      objects.map(({ name }) => name),
       8,
     )
   const registryUsers =
@@ -38,7 +38,7 @@ export async function removeStackPreview(
       ? [...state.services.values()].filter(({ image }) => isInSwarmRegistry(image))
       : []
   const removedVolumes = action.volumes.filter(({ name }) => !keptIds.has(name))
-  const others = [
+  const objectCounts = [
     ...(secrets.length === 0 ? [] : [pluralize(secrets.length, 'secret')]),
     ...(configs.length === 0 ? [] : [pluralize(configs.length, 'config')]),
     ...(networks.length === 0 ? [] : [pluralize(networks.length, 'network')]),
@@ -53,7 +53,7 @@ export async function removeStackPreview(
             consequence(
               'bad',
               `${pluralize(services.length, 'service')} with ${pluralize(tasks.length, 'running task')} ${services.length === 1 ? 'is' : 'are'} removed.`,
-              names(services),
+              formatNames(services),
             ),
           ]),
       ...(ports.length === 0
@@ -65,13 +65,13 @@ export async function removeStackPreview(
               '',
             ),
           ]),
-      ...(others.length === 0
+      ...(objectCounts.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${formatList(others)} of the stack ${secrets.length + configs.length + networks.length === 1 ? 'is' : 'are'} removed too.`,
-              names([...secrets, ...configs, ...networks]),
+              `${formatList(objectCounts)} of the stack ${secrets.length + configs.length + networks.length === 1 ? 'is' : 'are'} removed too.`,
+              formatNames([...secrets, ...configs, ...networks]),
             ),
           ]),
       ...(secrets.length === 0
@@ -102,7 +102,7 @@ export async function removeStackPreview(
         : [
             consequence(
               'warn',
-              `${names(registryUsers)} cannot start on a node that does not have the image yet.`,
+              `${formatNames(registryUsers)} cannot start on a node that does not have the image yet.`,
               'Running tasks are not affected. Deploy these apps again to copy their images to the nodes.',
             ),
           ]),

@@ -2,12 +2,12 @@ import { AppError } from '../../../shared/errors.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import { getRemovalStatus } from '../../core/actions/watchRemoval.ts'
 import { onNodes } from '../../core/actions/taskProblems.ts'
-import type { FollowStatus } from '../../core/actions/follower.ts'
+import type { PollStatus } from '../../core/actions/progressPoller.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { assertNotMounted } from '../storage/index.ts'
 import { runBatch } from '../../core/actions/runBatch.ts'
@@ -98,7 +98,7 @@ export function waitForTasksStep(stack: string, services: readonly LiveService[]
       let total = 0
       const result = yield* watch(tools, signal, {
         resume: () => {},
-        poll: async (engine, nodes, each): Promise<FollowStatus> => {
+        poll: async (engine, nodes, each): Promise<PollStatus> => {
           const tasks = await readTasks(
             engine,
             { label: [`com.docker.stack.namespace=${stack}`] },
@@ -174,11 +174,11 @@ export function removeNetworksStep(
       const releaseSchedule = { intervalMs: RETRY_INTERVAL_MS / 4, signal, attemptAfterAbort: true }
       for await (const attempt of pollAttempts(releaseSchedule)) {
         if (removed.length === 0 || attempt.elapsedMs() >= NETWORK_RELEASE_TIMEOUT_MS) break
-        const seen = yield* retryRequest(tools, signal, (engine, requestSignal) =>
-          stillListed(engine, removed, requestSignal),
+        const listResult = yield* retryRequest(tools, signal, (engine, requestSignal) =>
+          isAnyNetworkListed(engine, removed, requestSignal),
         )
-        if (seen === null) return { state: 'stopped' }
-        if (!seen.value) break
+        if (listResult === null) return { state: 'stopped' }
+        if (!listResult.value) break
         yield { detail: 'Waiting for Docker to release the networks' }
       }
       return outcomeOf(removed, remaining, report)
@@ -192,7 +192,7 @@ export function removeNetworksStep(
  */
 const NETWORK_RELEASE_TIMEOUT_MS = 20_000
 
-async function stillListed(
+async function isAnyNetworkListed(
   engine: Engine,
   networks: readonly Removable[],
   signal: AbortSignal,

@@ -3,7 +3,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { PendingPlan } from './pendingPlans.ts'
-import { planRevision } from './planRevision.ts'
+import { planRevision } from './planRollback.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'

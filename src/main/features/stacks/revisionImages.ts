@@ -3,7 +3,7 @@ import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { withPath } from '../../../shared/util/json.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
-import type { ImageUse } from '../../core/store/imageUses.ts'
+import type { ImageUse } from '../../core/store/imageUsageStore.ts'
 import { digestsOf, serviceFields, type FieldDigests } from '../services/index.ts'
 import type { LiveSwarm } from './liveStack.ts'
 import type { StoredRevision } from './revisionTable.ts'
@@ -21,20 +21,22 @@ const fingerprintOf = (image: string): string | undefined =>
 export function findRevisionImages(
   { document }: StoredRevision,
   live: Pick<LiveSwarm, 'services'>,
-  uses: readonly Pick<ImageUse, 'service' | 'image'>[],
+  imageHistory: readonly Pick<ImageUse, 'service' | 'image'>[],
 ): ReadonlyMap<string, string> {
-  const used = [
+  const knownImages = [
     ...Object.entries(document.images).map(([service, image]) => ({ service, image })),
     ...live.services.flatMap(({ name: service, spec, imageBefore = '' }) => [
       { service, image: imageOf(spec) },
       { service, image: imageBefore },
     ]),
-    ...uses,
+    ...imageHistory,
   ]
   return new Map(
     Object.entries(document.digests).flatMap(([service, { image: fingerprint }]) => {
-      const found = used.find((each) => each.service === service && fingerprintOf(each.image) === fingerprint)
-      return found?.image.includes('@') === true ? [[service, found.image]] : []
+      const match = knownImages.find(
+        (each) => each.service === service && fingerprintOf(each.image) === fingerprint,
+      )
+      return match?.image.includes('@') === true ? [[service, match.image]] : []
     }),
   )
 }

@@ -11,8 +11,8 @@ import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { assertUnchanged } from './applyService.ts'
 import { PendingPlans, type PendingPlan } from './pendingPlans.ts'
 import { parseLiveService, readLiveSwarm } from './liveStack.ts'
-import { planRevision } from './planRevision.ts'
-import { planSource, type PlanContext } from './planSource.ts'
+import { planRevision } from './planRollback.ts'
+import { planSource, type PlanContext } from './planFromFiles.ts'
 import { recordDeploy } from './recordDeploy.ts'
 import { revisionTable } from './revisionTable.ts'
 import { matchesFingerprint } from './secretFingerprints.ts'
@@ -162,7 +162,7 @@ describe('rolling back after a tag has moved', () => {
   const [old, newer] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`]
   const files = source({ 'stack.yml': web() })
   /** Deploys two revisions with the same tag. The tag points to the digest `old` first, and then to `newer`. */
-  const moved = async () => {
+  const deployWithMovedTag = async () => {
     const swarm: Live = { digest: old }
     const stack = await setUpStack(swarm)
     const { id } = await stack.deploy(files)
@@ -177,12 +177,12 @@ describe('rolling back after a tag has moved', () => {
   })
 
   it('uses the revision’s original image', async () => {
-    const { back, id } = await moved()
+    const { back, id } = await deployWithMovedTag()
     expect(await back(id)).toMatchObject(running(`web:1@${old}`))
   })
 
   it('finds an unrecorded image in the history, or warns that the tag may have moved', async () => {
-    const { back, id, swarm, loseImages } = await moved()
+    const { back, id, swarm, loseImages } = await deployWithMovedTag()
     loseImages()
     expect((await back(id)).plan.findings).toMatchObject([{ code: 'plan.tagMoved', item: 'shop_web' }])
     swarm.used = [`web:1@${newer}`, `web:1@${old}`]
@@ -190,7 +190,7 @@ describe('rolling back after a tag has moved', () => {
   })
 
   it('does not warn if the tag points to the original image', async () => {
-    const { back, id, swarm, loseImages } = await moved()
+    const { back, id, swarm, loseImages } = await deployWithMovedTag()
     loseImages()
     swarm.digest = old
     expect((await back(id)).plan.findings).toEqual([])

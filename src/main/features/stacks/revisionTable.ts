@@ -77,7 +77,7 @@ const interrupted = { outcome: 'detached', detail: 'Swarmdeck exited during the 
  */
 export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) => boolean): RevisionTable {
   const currentProcess = createInstanceId()
-  const read = (input: unknown): StoredRevision => {
+  const parseRow = (input: unknown): StoredRevision => {
     const { document: text, ...rest } = row.parse(input)
     const { program, ...stored } = storedDocument.parse(JSON.parse(text))
     const { created, updated, removed, source } = stored
@@ -111,7 +111,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
             `SELECT ${columns} FROM stack_revisions WHERE swarm_id = ? AND stack = ? ORDER BY number DESC`,
           )
           .all(swarmId, stack)
-          .map(read),
+          .map(parseRow),
       ),
     newest: (swarmId) =>
       withStoreErrors('read the revisions', () =>
@@ -126,7 +126,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
     get: (id) =>
       withStoreErrors('read the revision', () => {
         const found = database.prepare(`SELECT ${columns} FROM stack_revisions WHERE id = ?`).get(id)
-        return found === undefined ? null : read(found)
+        return found === undefined ? null : parseRow(found)
       }),
     add: (swarmId, { stack, who, via, document: stored }) =>
       withStoreErrors('save the revision', () => {
@@ -140,7 +140,8 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
           )
           .run(id, swarmId, stack, new Date().toISOString(), who, via, text, swarmId, stack)
         dropOldest(swarmId, stack)
-        return read(database.prepare(`SELECT ${columns} FROM stack_revisions WHERE id = ?`).get(id)).revision
+        return parseRow(database.prepare(`SELECT ${columns} FROM stack_revisions WHERE id = ?`).get(id))
+          .revision
       }),
     adopt: (swarmId, { revision: { id, stack, number, at, who, via, outcome, detail }, document }) =>
       withStoreErrors('save the revision', () => {

@@ -19,11 +19,11 @@ import type { LookedUpImage } from './lookUpImages.ts'
 export function keepsCredentials(
   live: LiveService | null,
   image: string,
-  found: ResolvedImage | null,
+  lookup: ResolvedImage | null,
 ): boolean {
-  if (found?.isLoginRefused === true) return true
+  if (lookup?.isLoginRefused === true) return true
   if (live === null) return false
-  const wasAccepted = found !== null && found.warning === null
+  const wasAccepted = lookup !== null && lookup.warning === null
   const current = parseImage(imageOf(live.spec))
   const desired = parseImage(image)
   return !wasAccepted && current.registry === desired.registry && current.path === desired.path
@@ -45,10 +45,10 @@ export const getCredentialSource = (
 export function hasNewerCredentials(
   live: LiveService | null,
   image: string,
-  found: LookedUpImage | null,
-  hasLogin: (id: string, login: string) => boolean | null,
+  lookup: LookedUpImage | null,
+  hasCredentials: (id: string, credentials: string) => boolean | null,
 ): boolean {
-  const login = found?.login ?? null
-  if (live === null || login === null || keepsCredentials(live, image, found)) return false
-  return hasLogin(live.id, login) === false
+  const credentials = lookup?.login ?? null
+  if (live === null || credentials === null || keepsCredentials(live, image, lookup)) return false
+  return hasCredentials(live.id, credentials) === false
 }

@@ -22,19 +22,19 @@ export function findStackDrift(
       return [revision, source === null ? null : { source, requests: loadStackRequests(source, stack) }]
     }),
   )
-  const values = findSecretValues([...sources.values()].flatMap((each) => each?.source ?? []))
+  const secretValues = findSecretValues([...sources.values()].flatMap((each) => each?.source ?? []))
   return live.services.flatMap((service) => {
-    const found = liveRevisions.services.get(service.name)
-    if (found === undefined || found.drift.length === 0) return []
-    const deployed = found.deployedBy.document.digests[service.name] ?? {}
+    const serviceRevision = liveRevisions.services.get(service.name)
+    if (serviceRevision === undefined || serviceRevision.drift.length === 0) return []
+    const deployed = serviceRevision.deployedBy.document.digests[service.name] ?? {}
     const liveFields = serviceFields(canonicalizeSpec(service.spec, names))
     const spec = sources
-      .get(found.deployedBy)
+      .get(serviceRevision.deployedBy)
       ?.requests?.services.find(({ name }) => name === service.name)?.spec
     const deployedFields: Fields =
       spec === undefined ? new Map() : serviceFields(canonicalizeSpec(spec, names))
     const digests = digestsOf(deployedFields)
-    const fields = found.drift.map((name) => ({
+    const fields = serviceRevision.drift.map((name) => ({
       name,
       now: liveFields.get(name)?.shown ?? null,
       // The deployed value is rebuilt from the revision's files. If its hash does not match, the deploy had
@@ -42,6 +42,6 @@ export function findStackDrift(
       after: digests[name] === deployed[name] ? (deployedFields.get(name)?.shown ?? null) : null,
       drift: true,
     }))
-    return [{ service: service.name, fields: maskFields(values, fields) }]
+    return [{ service: service.name, fields: maskFields(secretValues, fields) }]
   })
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { serviceChange } from '../../../shared/model/serviceChange.ts'
 import { withSetting } from '../../../shared/services/serviceSettings.ts'
-import { liveNetwork, liveService } from '../../core/compose/export/liveSchemas.ts'
+import { liveNetwork, liveService } from '../../core/compose/export/deployedObjectSchemas.ts'
 import { stackRequests } from '../../core/compose/stackRequests.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'

@@ -9,7 +9,7 @@ import { readSpecPairs } from '../../../shared/services/serviceSettings.ts'
 import { passwordVariable } from '../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { YamlFile } from '../../core/compose/adapt/yamlFile.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
@@ -26,14 +26,14 @@ import {
   ensureMap,
 } from '../../core/compose/adapt/yamlNodes.ts'
 import { exportStack } from '../../core/compose/export/exportStack.ts'
-import { liveService, type LiveStack } from '../../core/compose/export/liveSchemas.ts'
-import { stripStackPrefix } from '../../core/compose/export/names.ts'
+import { liveService, type LiveStack } from '../../core/compose/export/deployedObjectSchemas.ts'
+import { stripStackPrefix } from '../../core/compose/export/keyAllocator.ts'
 import { readLiveStack } from '../../core/compose/export/readLiveStack.ts'
 import { labelMap, stackOf } from '../../core/docker/fieldSchemas.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { canonicalizeSpec, digestsOf, diffFields, serviceFields, type Fields } from '../services/index.ts'
 import { loadStackRequests } from './compareRevisions.ts'
-import { getRevisionSource } from './planRevision.ts'
+import { getRevisionSource } from './planRollback.ts'
 import { addRevision, outcomeOf } from './recordDeploy.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { StackActionTools } from './stackActionTools.ts'
@@ -102,7 +102,11 @@ async function prepareChange(
  * An edit that adds a network share refers to the share's password through a variable. Returns the values of
  * these new variables. Throws `stack.fileUnchanged` if a password is missing or its variable is already in use.
  */
-function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange): Record<string, string> {
+function getSharePasswordVariables(
+  stack: string,
+  spec: RawSpec,
+  { now, after }: FileChange,
+): Record<string, string> {
   return Object.fromEntries(
     listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
       const volume = stringOf(getPath(mount, 'Source'))
@@ -182,11 +186,11 @@ export function applyChangeToFile(
       `${secret[0]} may be a password, so it is not written to the file.`,
       variableHint,
     )
-  const written = [before, after].map((Spec) => {
+  const rendered = [before, after].map((Spec) => {
     const services = [liveService.parse({ ID: before.Name, Spec })]
     return new YamlFile('', exportStack({ ...live, services }).source.files[0]?.text ?? '').root
   })
-  const [previous, next] = written.map((root) => root ?? new YAMLMap())
+  const [previous, next] = rendered.map((root) => root ?? new YAMLMap())
   // Edit the last Compose file that defines the service, because later files override earlier files.
   for (const { path, text } of source.compose
     .toReversed()
@@ -209,7 +213,7 @@ export function applyChangeToFile(
       now: text,
       after: restoreSpacing(text, new YamlFile(path, text).text(), file.text()),
     }
-    const env = { ...source.env, ...sharePasswords(live.stack ?? '', after, change) }
+    const env = { ...source.env, ...getSharePasswordVariables(live.stack ?? '', after, change) }
     assertExactChange({ ...source, env }, change, live, [before, after])
     return { ...change, env }
   }
@@ -225,8 +229,8 @@ function restoreSpacing(text: string, reformatted: string, after: string): strin
   const indent = (line: string): number => line.length - line.trimStart().length
   const lines = new Map<string, string>()
   for (const [index, line] of previous.entries()) {
-    const written = next[index] ?? ''
-    if (previous.length === next.length && indent(line) === indent(written)) lines.set(written, line)
+    const rendered = next[index] ?? ''
+    if (previous.length === next.length && indent(line) === indent(rendered)) lines.set(rendered, line)
   }
   return after
     .split('\n')
@@ -262,11 +266,11 @@ function inlineValue(file: YamlFile, map: YAMLMap, key: string): unknown {
 }
 
 /** Applies the difference between `previous` and `next` to a mapping in the file. */
-function applyMapDiff(file: YamlFile, own: YAMLMap, previous: YAMLMap, next: YAMLMap): void {
+function applyMapDiff(file: YamlFile, target: YAMLMap, previous: YAMLMap, next: YAMLMap): void {
   for (const key of new Set([...previous.items, ...next.items].map((pair) => keyOf(pair.key)))) {
     const [before, after] = [valueOf(previous, key), valueOf(next, key)]
     if (isSame(before, after)) continue
-    const existing = inlineValue(file, own, key)
+    const existing = inlineValue(file, target, key)
     const areMaps = (isMap(before) || before === undefined) && (isMap(after) || after === undefined)
     if (areMaps && isMap(existing)) {
       applyMapDiff(
@@ -275,7 +279,7 @@ function applyMapDiff(file: YamlFile, own: YAMLMap, previous: YAMLMap, next: YAM
         isMap(before) ? before : new YAMLMap(),
         isMap(after) ? after : new YAMLMap(),
       )
-      if (existing.items.length === 0) dropKey(own, key)
+      if (existing.items.length === 0) dropKey(target, key)
     } else if (areMaps && isSeq(existing)) {
       applyPairDiff(
         existing.items,
@@ -286,12 +290,12 @@ function applyMapDiff(file: YamlFile, own: YAMLMap, previous: YAMLMap, next: YAM
       applyListDiff(existing.items, before.items, after.items, key === 'volumes' ? isSameTarget : isSame)
     } else {
       assertNoVariable(key, existing)
-      if (!isNode(after)) dropKey(own, key)
+      if (!isNode(after)) dropKey(target, key)
       else if (isScalar(existing) && isScalar(after)) {
         // Change the YAML node in place to preserve its comment and quotes.
         existing.value = after.value
         if (existing.type?.startsWith('QUOTE') !== true) existing.type = after.type
-      } else setKey(own, key, after)
+      } else setKey(target, key, after)
     }
   }
 }
@@ -382,21 +386,22 @@ function assertExactChange(
   })
   const [before, after] = specs.map(fieldsOf)
   const { Name: name } = specs[0]
-  const wanted = diffFields(before ?? new Map(), after ?? new Map(), undefined).fields.map(
+  const requestedFields = diffFields(before ?? new Map(), after ?? new Map(), undefined).fields.map(
     (each) => each.name,
   )
-  const missing = wanted.filter(
+  const missing = requestedFields.filter(
     (each) => updated?.get(name)?.get(each)?.compare !== after?.get(each)?.compare,
   )
-  const others = [...(now ?? [])].flatMap(([service, fields]) =>
+  const unintendedFields = [...(now ?? [])].flatMap(([service, fields]) =>
     diffFields(fields, updated?.get(service) ?? new Map(), undefined)
-      .fields.filter((each) => service !== name || !wanted.includes(each.name))
+      .fields.filter((each) => service !== name || !requestedFields.includes(each.name))
       .map((each) => each.name),
   )
   if (missing.length > 0)
     throw fileUnchangedError(`${formatList(missing)} cannot be changed in the file automatically.`)
-  if (others.length > 0) throw fileUnchangedError(`The change would also alter ${formatList(others)}.`)
+  if (unintendedFields.length > 0)
+    throw fileUnchangedError(`The change would also alter ${formatList(unintendedFields)}.`)
 }
 
-const fileUnchangedError = (why: string, hint?: string): AppError =>
-  new AppError('stack.fileUnchanged', why, hint === undefined ? {} : { hint })
+const fileUnchangedError = (reason: string, hint?: string): AppError =>
+  new AppError('stack.fileUnchanged', reason, hint === undefined ? {} : { hint })

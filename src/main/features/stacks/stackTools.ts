@@ -1,7 +1,7 @@
 // The stores and lookups that stack actions depend on.
 import { z } from 'zod'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
-import type { ImageUses } from '../../core/store/imageUses.ts'
+import type { ImageUses } from '../../core/store/imageUsageStore.ts'
 import type { LastLocation } from '../services/index.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import type { PendingPlans } from './pendingPlans.ts'

@@ -2,7 +2,7 @@
 // deploy of the stack would revert the change.
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import { consequence } from '../../core/actions/consequence.ts'
+import { consequence } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { labelMap, stackOf } from '../../core/docker/fieldSchemas.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
@@ -13,7 +13,7 @@ import type {
   StackFileRequest,
   StackFileTools,
   StaleFileWarning,
-} from '../../core/actions/tools.ts'
+} from '../../core/actions/actionTools.ts'
 import { prepareStackFileChange, saveChangedFile, type FileChange } from './stackFileChange.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 import type { StackTools } from './stackTools.ts'
@@ -29,13 +29,13 @@ async function preview(
   request: StackFileRequest,
   specs: SpecPair,
   body: PreviewBody,
-  stale?: StaleFileWarning,
+  describeStaleFile?: StaleFileWarning,
 ): Promise<PreviewBody> {
   const stack = findAffectedStack(specs)
   if (stack === null) return body
   const file = await prepareStackFileChange(context, specs)
   const isUpToDate = !(file instanceof AppError) && file.now === file.after
-  return isUpToDate ? body : withFileChange(body, request, stack, file, stale)
+  return isUpToDate ? body : withFileChange(body, request, stack, file, describeStaleFile)
 }
 
 /** Returns the stack whose next deploy would revert the change, or null. */
@@ -51,9 +51,9 @@ export function withFileChange(
   { stackFile }: Pick<StackFileRequest, 'stackFile'>,
   stack: string,
   file: FileChange | AppError,
-  stale = defaultStaleWarning,
+  describeStaleFile = defaultStaleWarning,
 ): PreviewBody {
-  const [text, detail] = stale(stack)
+  const [text, detail] = describeStaleFile(stack)
   const isPossible = !(file instanceof AppError)
   const next =
     isPossible && stackFile === true
@@ -79,12 +79,12 @@ async function prepareSave(
   request: StackFileRequest,
   change: (spec: RawSpec) => RawSpec,
 ): Promise<(specs: SpecPair) => Promise<StackFileResult>> {
-  const none = async (): Promise<StackFileResult> => ({ warnings: [] })
-  if (request.stackFile !== true) return none
+  const skipSave = async (): Promise<StackFileResult> => ({ warnings: [] })
+  if (request.stackFile !== true) return skipSave
   const before = request.before ?? (await readService(context.engine, request.service, context.signal)).Spec
-  const wanted = [before, change(before)] as const
-  if (findAffectedStack(wanted) === null) return none
-  const file = await prepareStackFileChange(context, wanted)
+  const plannedSpecs = [before, change(before)] as const
+  if (findAffectedStack(plannedSpecs) === null) return skipSave
+  const file = await prepareStackFileChange(context, plannedSpecs)
   return async (specs) => {
     try {
       if (file instanceof AppError) throw file

@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
@@ -10,7 +10,7 @@ import { checkFloatingDatabase, checkMajorVersion, type FieldDigests } from '../
 import type { PendingPlan, DesiredService } from './pendingPlans.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
-type HoldReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBack'
+type BlockReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBack'
 
 const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
 const LOOKUP_HINT =
@@ -19,7 +19,7 @@ const LOOKUP_HINT =
 /** Creates a `stack.blocked` error with the reason in `details.reason`. */
 export const deployBlockedError = (
   stack: string,
-  reason: HoldReason,
+  reason: BlockReason,
   explanation: string,
   hint = REVIEW_HINT,
 ): AppError =>
@@ -70,8 +70,9 @@ export function checkUnattendedPlan(
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
     // Wait for a running job only if the commit does not change that job. A commit that changes it may be the
     // fix for a hanging job.
-    const isUnrelated = settingsOf(pending.digests[name]) === settingsOf(lastRevision.document.digests[name])
-    if (service.changes && isJobRunning && isUnrelated)
+    const hasSameSettings =
+      settingsOf(pending.digests[name]) === settingsOf(lastRevision.document.digests[name])
+    if (service.changes && isJobRunning && hasSameSettings)
       throw new AppError(
         'stack.jobRunning',
         `The newest commit of ${plan.stack} is held back until the job ${name} has finished, because deploying would stop it.`,

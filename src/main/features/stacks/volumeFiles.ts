@@ -2,12 +2,12 @@
 import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding, PlanItem, StackFile, StackSource } from '../../../shared/model/stack.ts'
-import { formatList } from '../../core/actions/consequence.ts'
-import { folderLabel } from '../../core/compose/adapt/names.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import { folderLabel } from '../../core/compose/adapt/generatedNames.ts'
 import type { FillVolumeOptions } from '../storage/index.ts'
 import { findEligibleNodes } from '../services/index.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import type { VolumesByNode } from '../../core/actions/tools.ts'
+import type { VolumesByNode } from '../../core/actions/actionTools.ts'
 
 export interface VolumeFill extends FillVolumeOptions {
   readonly node: Pick<SwarmNode, 'id' | 'hostname'>
@@ -25,23 +25,23 @@ interface VolumeFilesPlan {
  */
 export function planVolumeFiles(
   items: readonly PlanItem[],
-  wanted: readonly DesiredService[],
+  services: readonly DesiredService[],
   source: Pick<StackSource, 'files' | 'compose'>,
   nodes: readonly SwarmNode[],
   nodeVolumes: VolumesByNode,
 ): VolumeFilesPlan {
   const planned = items.map((item) => {
-    const users =
-      item.verb === 'create' ? wanted.flatMap((service) => findFolderMount(service, item.name) ?? []) : []
-    const [use] = users
-    if (use === undefined) return { item, findings: [], fills: [] }
-    const { folder, fitting: _, ...filling } = use
+    const mounts =
+      item.verb === 'create' ? services.flatMap((service) => findFolderMount(service, item.name) ?? []) : []
+    const [firstMount] = mounts
+    if (firstMount === undefined) return { item, findings: [], fills: [] }
+    const { folder, fitting: _, ...fillOptions } = firstMount
     const folderFiles = filesIn(folder, source)
-    const eligible = nodes.filter(({ id }) =>
-      users.every(({ fitting }) => fitting(nodes).some((each) => each.id === id)),
+    const eligibleNodes = nodes.filter(({ id }) =>
+      mounts.every(({ fitting }) => fitting(nodes).some((each) => each.id === id)),
     )
-    const unreachable = eligible.filter(({ id }) => !nodeVolumes.has(id)).map(({ hostname }) => hostname)
-    const fills = folderFiles.length === 0 ? [] : eligible.filter(({ id }) => nodeVolumes.has(id))
+    const unreachable = eligibleNodes.filter(({ id }) => !nodeVolumes.has(id)).map(({ hostname }) => hostname)
+    const fills = folderFiles.length === 0 ? [] : eligibleNodes.filter(({ id }) => nodeVolumes.has(id))
     const reason =
       folderFiles.length === 0
         ? `${folder} is not among the stack’s files`
@@ -51,8 +51,8 @@ export function planVolumeFiles(
     const count = folderFiles.length === 1 ? '1 file' : `${folderFiles.length} files`
     return {
       item: fills.length === 0 ? item : { ...item, note: `${item.note}. Gets ${count} from ${folder}` },
-      findings: reason === null ? [] : [startsEmpty(item.name, folder, reason)],
-      fills: fills.map((node) => ({ ...filling, files: folderFiles, node })),
+      findings: reason === null ? [] : [emptyVolumeWarning(item.name, folder, reason)],
+      fills: fills.map((node) => ({ ...fillOptions, files: folderFiles, node })),
     }
   })
   return {
@@ -70,7 +70,7 @@ function filesIn(folder: string, { files, compose }: Pick<StackSource, 'files' |
   )
 }
 
-const startsEmpty = (volume: string, folder: string, reason: string): PlanFinding => ({
+const emptyVolumeWarning = (volume: string, folder: string, reason: string): PlanFinding => ({
   severity: 'warning',
   code: 'plan.volumeEmpty',
   message: `The volume ${volume} starts empty: ${reason}.`,

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { memoryFile, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
+import { createFileEntry, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import {
   describeFileChanges,
@@ -45,7 +45,10 @@ describe('uploading a project', () => {
     change = (script: string) => script,
   ): Promise<string[]> => {
     const given = Object.entries({ 'compose.yaml': 'services: {}', ...files })
-    const entries = [...extraEntries, ...given.map(([path, text]) => memoryFile(path, Buffer.from(text)))]
+    const entries = [
+      ...extraEntries,
+      ...given.map(([path, text]) => createFileEntry(path, Buffer.from(text))),
+    ]
     const chunks: Uint8Array[] = []
     for await (const chunk of createTarStream(entries)) chunks.push(chunk)
     const input = Buffer.concat(chunks)
@@ -91,7 +94,7 @@ describe('uploading a project', () => {
 
   it('keeps needed files that were not sent again, and lists removed files', async () => {
     const stays = (...paths: string[]): TarEntry =>
-      memoryFile(keepListFile, Buffer.from(paths.join('\n') + '\n'))
+      createFileEntry(keepListFile, Buffer.from(paths.join('\n') + '\n'))
     await send({ '.env': 'PASSWORD=x', 'redis.conf': '1', 'conf/a': '1', confidential: '1', 'old/b': '1' })
     expect(await send({}, [stays('./.env', './redis.conf', './conf')])).toEqual([])
     expect(removed).toEqual(['confidential', 'old/b'])
@@ -115,7 +118,7 @@ describe('uploading a project', () => {
 
   describe('to a folder that services write to', () => {
     const mounts = (...paths: string[]): TarEntry =>
-      memoryFile(mountsFile, Buffer.from(paths.map((path) => `./${path}\n`).join('')))
+      createFileEntry(mountsFile, Buffer.from(paths.map((path) => `./${path}\n`).join('')))
 
     it('keeps a changed database folder intact and reports it once', async () => {
       const db = [mounts('my data', 'my data/sub')]
@@ -203,7 +206,7 @@ describe('uploading a project', () => {
   })
 
   it('updates only the permissions of identical files, because they may be open', async () => {
-    const script = memoryFile('run.sh', Buffer.from('#!/bin/sh'), 0o755)
+    const script = createFileEntry('run.sh', Buffer.from('#!/bin/sh'), 0o755)
     await send({ data: '1', 'run.sh': '#!/bin/sh', key: 'k' }, [folder('conf')])
     const before = onHost('chmod 600 key; chmod 700 conf; stat -c %i data run.sh key')
     expect(await send({ data: '1', key: 'k' }, [folder('conf'), script])).toEqual([])
@@ -250,11 +253,11 @@ describe('uploading a project', () => {
 
   it.skipIf(!existsSync(busybox))('behaves the same with BusyBox', async () => {
     shell = [busybox, 'sh']
-    const html = memoryFile(mountsFile, Buffer.from('./html\n'))
+    const html = createFileEntry(mountsFile, Buffer.from('./html\n'))
     const before = { 'a  b/-rf': '1', db: '1', 'html/a': '1', 'old/a': '1', key: 'k', 'run.sh': '#!/bin/sh' }
     await send(before, [html, link('now', 'db')])
     onHost('echo rows > db-wal; echo w > html/written; chmod 600 key')
-    const run = memoryFile('run.sh', Buffer.from('#!/bin/sh'), 0o755)
+    const run = createFileEntry('run.sh', Buffer.from('#!/bin/sh'), 0o755)
     const next = { 'a  b/-rf': '2', db: '2', 'html/a': '2', key: 'k' }
     expect(await send(next, [html, link('now', 'key'), run])).toEqual(['db', 'html'])
     expect(removed).toEqual(['old/a'])

@@ -44,30 +44,30 @@ export async function findCompose(
     return parseDetection(stdout)
   }
   let asRoot = false
-  let found = await detect(false)
-  if (found.command !== null && found.id === '' && found.isDenied) {
-    found = await detect(true)
+  let detection = await detect(false)
+  if (detection.command !== null && detection.id === '' && detection.isDenied) {
+    detection = await detect(true)
     asRoot = true
   }
-  if (found.command === null)
+  if (detection.command === null)
     throw new AppError(
       'standalone.noCompose',
       `Neither “docker compose” nor “docker-compose” is installed on ${host.address}.`,
     )
-  if (found.id === '')
+  if (detection.id === '')
     throw new AppError(
-      found.isDenied ? 'docker.permission' : 'docker.notRunning',
-      `Compose on ${host.address} cannot reach Docker at ${socket}${found.errorOutput === '' ? '' : `: ${found.errorOutput}`}.`,
+      detection.isDenied ? 'docker.permission' : 'docker.notRunning',
+      `Compose on ${host.address} cannot reach Docker at ${socket}${detection.errorOutput === '' ? '' : `: ${detection.errorOutput}`}.`,
     )
   const info = z
     .looseObject({ ID: z.string() })
     .parse(await requestJson(engine, { path: '/info', about: 'the engine' }, signal))
-  if (info.ID !== found.id)
+  if (info.ID !== detection.id)
     throw new AppError(
       'nodeLink.otherMachine',
       `Compose on ${host.address} uses a different Docker daemon than this connection.`,
     )
-  return { shell, command: found.command, version: found.version, asRoot, preamble }
+  return { shell, command: detection.command, version: detection.version, asRoot, preamble }
 }
 
 /**

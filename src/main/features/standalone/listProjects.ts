@@ -25,7 +25,7 @@ const containerRecord = z.looseObject({
 })
 type ContainerRecord = z.infer<typeof containerRecord>
 
-const label = (name: string): string => `com.docker.compose.${name}`
+const composeLabel = (name: string): string => `com.docker.compose.${name}`
 
 /**
  * Returns the projects, sorted by name. Each project includes its stopped containers, but not one-off
@@ -36,7 +36,8 @@ export async function listProjects(
   signal: AbortSignal,
   projectName?: string,
 ): Promise<ComposeProject[]> {
-  const labelFilter = projectName === undefined ? label('project') : `${label('project')}=${projectName}`
+  const labelFilter =
+    projectName === undefined ? composeLabel('project') : `${composeLabel('project')}=${projectName}`
   const query = { all: true, filters: { label: [labelFilter] } }
   const response = await requestJson(
     engine,
@@ -45,8 +46,8 @@ export async function listProjects(
   )
   const byProject = new Map<string, ContainerRecord[]>()
   for (const each of z.array(containerRecord).parse(response)) {
-    const project = each.Labels?.[label('project')]
-    if (project === undefined || each.Labels?.[label('oneoff')]?.toLowerCase() === 'true') continue
+    const project = each.Labels?.[composeLabel('project')]
+    if (project === undefined || each.Labels?.[composeLabel('oneoff')]?.toLowerCase() === 'true') continue
     byProject.set(project, [...(byProject.get(project) ?? []), each])
   }
   return [...byProject]
@@ -54,10 +55,10 @@ export async function listProjects(
     .map(([name, records]) => {
       const containers = records.map(normalizeContainer).sort(byName)
       const labels = records[0]?.Labels ?? {}
-      const files = labels[label('project.config_files')] ?? ''
+      const files = labels[composeLabel('project.config_files')] ?? ''
       return {
         name,
-        folder: labels[label('project.working_dir')] ?? '',
+        folder: labels[composeLabel('project.working_dir')] ?? '',
         files: files === '' ? [] : files.split(','),
         running: containers.filter(({ state }) => state === 'running').length,
         containers,
@@ -74,7 +75,7 @@ function normalizeContainer(record: ContainerRecord): ProjectContainer {
   return {
     id: record.Id,
     name: (record.Names?.[0] ?? record.Id.slice(0, 12)).replace(/^\//, ''),
-    service: record.Labels?.[label('service')] ?? '',
+    service: record.Labels?.[composeLabel('service')] ?? '',
     image: record.Image ?? '',
     state: stateOf(record.State ?? ''),
     status,
@@ -86,8 +87,8 @@ function normalizeContainer(record: ContainerRecord): ProjectContainer {
 }
 
 const stateOf = (state: string): ProjectContainer['state'] => {
-  const known = ['created', 'running', 'paused', 'restarting', 'removing', 'exited', 'dead'] as const
-  return known.find((each) => each === state.toLowerCase()) ?? 'created'
+  const knownStates = ['created', 'running', 'paused', 'restarting', 'removing', 'exited', 'dead'] as const
+  return knownStates.find((each) => each === state.toLowerCase()) ?? 'created'
 }
 
 /** GET /containers/json reports health only as part of the status text. */

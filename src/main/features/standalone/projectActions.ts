@@ -18,7 +18,7 @@ import { findSavedCredentials, buildTemporaryConfig } from './temporaryCredentia
 import { listProjects } from './listProjects.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { createLineSplitter, streamOutput } from '../../core/actions/streamOutput.ts'
 import type { ProjectTools } from './projectTools.ts'
@@ -37,7 +37,7 @@ export async function projectUp(
   const host = await tools.connectedHost(signal)
   const cli = await findCompose(engine, host, tools.socket, signal)
   let folder = ''
-  const send: Step = {
+  const uploadStep: Step = {
     title: `Send the files to ${host.address}`,
     async *run(_, stopSignal) {
       const chunks: Uint8Array[] = []
@@ -77,12 +77,18 @@ export async function projectUp(
   const up: Step = {
     title: `${cli.command} up`,
     run: (stepTools, stopSignal) => {
-      const prepare: Prepare = async (report) => {
-        const logins = findSavedCredentials(project.images, (server) => tools.savedCredentials(server))
+      const prepare: PrepareScript = async (report) => {
+        const credentials = findSavedCredentials(project.images, (server) => tools.savedCredentials(server))
         const config =
-          logins.size === 0
+          credentials.size === 0
             ? null
-            : await buildTemporaryConfig(await stepTools.engine(stopSignal), cli, logins, report, stopSignal)
+            : await buildTemporaryConfig(
+                await stepTools.engine(stopSignal),
+                cli,
+                credentials,
+                report,
+                stopSignal,
+              )
         return {
           script: upScript(cli, action.project, project, config !== null),
           ...(config === null ? {} : { input: config }),
@@ -91,7 +97,7 @@ export async function projectUp(
       return runCompose(cli, prepare, 'up', stopSignal)
     },
   }
-  return toAcceptedAction(action, [send, up], {
+  return toAcceptedAction(action, [uploadStep, up], {
     done: () => `${action.project} is up (${cli.command} ${cli.version})`,
     describeState: () =>
       folder === ''
@@ -150,13 +156,13 @@ const checkLeftoversStep = (project: string): Step => ({
   },
 })
 
-type Prepare = (
+type PrepareScript = (
   report: (line: string) => void,
 ) => Promise<{ readonly script: string; readonly input?: string }>
 
 async function* runCompose(
   cli: ComposeCli,
-  prepare: Prepare,
+  prepare: PrepareScript,
   verb: 'up' | 'down',
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {

@@ -8,7 +8,7 @@ import { parseMount } from '../../core/compose/load/mountSpec.ts'
 import { substitute } from '../../core/compose/load/substituteVariables.ts'
 import type { Lookup } from '../../core/compose/load/variables.ts'
 import { contextFromFolder, readDockerfile, findBaseImages } from '../images/index.ts'
-import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
+import { createFileEntry, type TarEntry } from '../../core/docker/tar.ts'
 import { modeForContent } from '../../core/platform/fileModes.ts'
 import { parseComposeRoot, findReferencedFiles } from '../stacks/index.ts'
 import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
@@ -70,9 +70,12 @@ export async function createProjectBundle(
   let ignored = 0
   let ignoredFiles = new Set<string>()
   if (folder !== undefined) {
-    const folders = written.filter((path) => !isFile(join(folder, path)))
-    const kept = [...needed, ...written].filter((path) => !folders.includes(path))
-    const context = await contextFromFolder(folder, signal, { alwaysInclude: kept, except: folders })
+    const writableFolders = written.filter((path) => !isFile(join(folder, path)))
+    const alwaysIncluded = [...needed, ...written].filter((path) => !writableFolders.includes(path))
+    const context = await contextFromFolder(folder, signal, {
+      alwaysInclude: alwaysIncluded,
+      except: writableFolders,
+    })
     ignored = context.ignored
     for (const { dockerfile, args } of builds)
       images.push(...findBaseImages(await readDockerfile(context, dockerfile).catch(() => ''), args))
@@ -80,7 +83,9 @@ export async function createProjectBundle(
     // `source.files` includes small bind-mounted files even if .dockerignore excludes them. Remove those here.
     const isIgnored = (path: string): boolean =>
       !entries.has(path) &&
-      folders.some((each) => path.startsWith(`${each}/`) && entries.get(each)?.content.kind !== 'link') &&
+      writableFolders.some(
+        (each) => path.startsWith(`${each}/`) && entries.get(each)?.content.kind !== 'link',
+      ) &&
       isFile(join(folder, path))
     ignoredFiles = new Set(source.files.map(({ path }) => toProjectPath(path)).filter(isIgnored))
   }
@@ -88,7 +93,7 @@ export async function createProjectBundle(
     const normalized = toProjectPath(path)
     if (ignoredFiles.has(normalized)) continue
     const content = Buffer.from(text, encoding)
-    entries.set(normalized, memoryFile(normalized, content, modeForContent(content)))
+    entries.set(normalized, createFileEntry(normalized, content, modeForContent(content)))
   }
   const compose = source.compose.map(toProjectPath)
   const missing = compose.find((path) => !entries.has(path))
@@ -100,13 +105,13 @@ export async function createProjectBundle(
   const sizes = all.map(({ content }) => (content.kind === 'file' ? content.size : 0))
   const isComposeOnly = folder === undefined && all.length === compose.length
   const dotEnvs = ['.env', normalizePath(join(dirname(compose[0] ?? ''), '.env'))]
-  const isSent = (named: string): boolean =>
-    all.some(({ path }) => path === named || path.startsWith(`${named}/`))
+  const isSent = (referencedPath: string): boolean =>
+    all.some(({ path }) => path === referencedPath || path.startsWith(`${referencedPath}/`))
   const keptPaths = isComposeOnly
     ? ['.']
     : [...new Set([...needed, ...written, ...dotEnvs])].filter((path) => !isSent(path))
   return {
-    entries: [...all, listFile(mountsFile, written), listFile(keepListFile, keptPaths)],
+    entries: [...all, createPathListEntry(mountsFile, written), createPathListEntry(keepListFile, keptPaths)],
     keptPaths,
     unset: loadFiles(source).variables.list.flatMap(({ name, from }) => (from === 'missing' ? [name] : [])),
     compose,
@@ -161,8 +166,8 @@ function findReferences(source: StackSource): {
   return { needed: [...needed].filter(isInside), written: [...written].filter(isInside), images, builds }
 }
 
-const listFile = (name: string, paths: readonly string[]): TarEntry =>
-  memoryFile(name, Buffer.from(paths.map((path) => (path === '.' ? '.\n' : `./${path}\n`)).join('')))
+const createPathListEntry = (name: string, paths: readonly string[]): TarEntry =>
+  createFileEntry(name, Buffer.from(paths.map((path) => (path === '.' ? '.\n' : `./${path}\n`)).join('')))
 
 function isFile(path: string): boolean {
   try {
@@ -222,13 +227,13 @@ function mountsOf(text: string, lookup: Lookup): Mount[] {
           source: interpolate(volume['source']),
           isReadOnly: /^true$/i.test(interpolate(volume['read_only'])),
         }
-      : shortMount(interpolate(volume))
+      : parseShortMount(interpolate(volume))
     const isRelativeBind = type === 'bind' && source !== '' && !/^[/~]|^[A-Za-z]:|[\0\n]/.test(source)
     return isRelativeBind ? [{ source, isWritable: !isReadOnly }] : []
   })
 }
 
-function shortMount(text: string): { type: string; source: string; isReadOnly: boolean } {
+function parseShortMount(text: string): { type: string; source: string; isReadOnly: boolean } {
   const mount = parseMount(text)
   if ('fault' in mount) return { type: '', source: '', isReadOnly: false }
   return { type: mount.type, source: mount.source ?? '', isReadOnly: mount.read_only === true }

@@ -99,18 +99,21 @@ export async function projectPreview(
 }
 
 function describeRemoteState({ kept, removed, unset }: RemoteProjectState): Consequence[] {
-  const [file, value] = [removed.length === 1 ? 'file is' : 'files are', unset.length === 1 ? 'has' : 'have']
+  const [fileIsOrAre, hasOrHave] = [
+    removed.length === 1 ? 'file is' : 'files are',
+    unset.length === 1 ? 'has' : 'have',
+  ]
   return [
     {
       tone: 'bad' as const,
       names: unset,
-      text: `${unset.join(', ')} ${value} no value`,
+      text: `${unset.join(', ')} ${hasOrHave} no value`,
       detail: 'Compose substitutes an empty string, even for a password.',
     },
     {
       tone: 'warn' as const,
       names: removed,
-      text: `${removed.length} ${file} removed from the host: ${formatFileList(removed)}`,
+      text: `${removed.length} ${fileIsOrAre} removed from the host: ${formatFileList(removed)}`,
       detail:
         'These files are from an earlier upload and are no longer used. Files that were changed on the host are kept.',
     },

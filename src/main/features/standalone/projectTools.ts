@@ -1,4 +1,4 @@
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ProjectBundle } from './projectBundle.ts'
 
 export interface ProjectTools extends ActionTools {

@@ -21,8 +21,8 @@ export function findSavedCredentials(
   const servers = new Set(images.map((image) => normalizeRegistry(parseImage(image).registry)))
   return new Map(
     [...servers].flatMap((server) => {
-      const login = getSaved(server)
-      return login === null ? [] : [[server, login] as const]
+      const authConfig = getSaved(server)
+      return authConfig === null ? [] : [[server, authConfig] as const]
     }),
   )
 }
@@ -37,22 +37,22 @@ export function findSavedCredentials(
 export async function buildTemporaryConfig(
   engine: Engine,
   { shell, asRoot }: Pick<ComposeCli, 'shell' | 'asRoot'>,
-  logins: ReadonlyMap<string, RegistryAuthConfig>,
+  credentials: ReadonlyMap<string, RegistryAuthConfig>,
   log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string | null> {
   const accepted: RegistryAuthConfig[] = []
   await Promise.all(
-    [...logins].map(async ([server, login]) => {
-      const isRefused = await isRejected(engine, server, login, signal)
-      if (!isRefused) accepted.push(login)
+    [...credentials].map(async ([server, authConfig]) => {
+      const wasRejected = await isRejected(engine, server, authConfig, signal)
+      if (!wasRejected) accepted.push(authConfig)
       log(
-        `The saved credentials for ${server} ${isRefused ? 'were rejected and are not used' : 'are passed to Compose'}`,
+        `The saved credentials for ${server} ${wasRejected ? 'were rejected and are not used' : 'are passed to Compose'}`,
       )
     }),
   )
   if (accepted.length === 0) return null
-  const hostConfig = await shell.runOrThrow(`cat "${folder}/config.json" 2>/dev/null || :`, {
+  const hostConfig = await shell.runOrThrow(`cat "${DOCKER_CONFIG_DIR}/config.json" 2>/dev/null || :`, {
     signal,
     asRoot,
   })
@@ -63,14 +63,14 @@ export async function buildTemporaryConfig(
 async function isRejected(
   engine: Engine,
   server: string,
-  login: RegistryAuthConfig,
+  authConfig: RegistryAuthConfig,
   signal: AbortSignal,
 ): Promise<boolean> {
   try {
     await checkCredentials(
       engine,
       server,
-      login,
+      authConfig,
       AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)]),
     )
     return false
@@ -85,11 +85,11 @@ const configFile = z.looseObject({
   credHelpers: z.record(z.string(), z.unknown()).nullish(),
 })
 
-function mergeCredentials(hostConfig: string, logins: readonly RegistryAuthConfig[]): string {
+function mergeCredentials(hostConfig: string, credentials: readonly RegistryAuthConfig[]): string {
   const config = readConfig(hostConfig)
   const auths = { ...config.auths }
   const credHelpers = { ...config.credHelpers }
-  for (const { serveraddress, username = '', password = '', identitytoken } of logins) {
+  for (const { serveraddress, username = '', password = '', identitytoken } of credentials) {
     const auth = Buffer.from(`${username}:${password}`).toString('base64')
     auths[serveraddress] = identitytoken === undefined ? { auth } : { auth, identitytoken }
     // Docker ignores `auths` if a credential helper is configured. An empty helper name disables the helper
@@ -108,7 +108,7 @@ function readConfig(text: string): z.infer<typeof configFile> {
   }
 }
 
-const folder = '${DOCKER_CONFIG:-$HOME/.docker}'
+const DOCKER_CONFIG_DIR = '${DOCKER_CONFIG:-$HOME/.docker}'
 
 /**
  * Script lines that read a Docker config from stdin and save it in a temporary folder. Everything else in the
@@ -119,7 +119,7 @@ export const temporaryConfigLines: readonly string[] = [
   'swarmdeck_config=$(mktemp -d) || exit 1',
   // Stopping the script signals its whole process group. The cleanup ignores signals so that `rm` can finish.
   `trap 'trap "" HUP INT TERM; rm -rf "$swarmdeck_config"' EXIT; trap 'exit 1' HUP INT TERM`,
-  `for f in "${folder}"/*; do [ "\${f##*/}" = config.json ] || [ ! -e "$f" ] || ln -s "$f" "$swarmdeck_config"; done`,
+  `for f in "${DOCKER_CONFIG_DIR}"/*; do [ "\${f##*/}" = config.json ] || [ ! -e "$f" ] || ln -s "$f" "$swarmdeck_config"; done`,
   '(umask 077; cat > "$swarmdeck_config/config.json") || exit 1',
   'DOCKER_CONFIG=$swarmdeck_config; export DOCKER_CONFIG',
 ]

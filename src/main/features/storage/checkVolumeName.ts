@@ -1,8 +1,8 @@
 // Checks that no volume already has the name that a migration will use. Otherwise, Docker would mount the
 // existing volume and ignore the requested options.
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { isSameVolume, inspectVolume, type VolumeSpec } from './volumeApi.ts'
 
 export interface NodeRef {
@@ -45,20 +45,22 @@ export async function checkVolumeName(
       }
     }),
   )
-  const taken = found.flat()
-  const [first] = taken
+  const existingVolumes = found.flat()
+  const [first] = existingVolumes
   const canReuse = copiedOn.length === 0 && Object.keys(requested.options).length === 0
-  const effective =
+  const targetSpec =
     first === undefined || !canReuse
       ? requested
       : { ...requested, driver: first.there.Driver, options: first.there.Options }
-  const conflictingHostnames = taken
-    .filter(({ there: existing }) => !isSameVolume(existing, effective))
+  const conflictingHostnames = existingVolumes
+    .filter(({ there: existing }) => !isSameVolume(existing, targetSpec))
     .map(({ hostname }) => hostname)
   if (conflictingHostnames.length > 0) throw optionsConflictError(requested.name, conflictingHostnames)
-  const existingCopyTargets = taken.filter(({ isCopied }) => isCopied).map(({ hostname }) => hostname)
+  const existingCopyTargets = existingVolumes
+    .filter(({ isCopied }) => isCopied)
+    .map(({ hostname }) => hostname)
   if (existingCopyTargets.length > 0) throw volumeExistsError(requested.name, existingCopyTargets)
-  return effective
+  return targetSpec
 }
 
 const formatSubject = (hostnames: readonly string[]): string =>

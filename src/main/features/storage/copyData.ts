@@ -31,7 +31,7 @@ export async function* copyData(
 ): AsyncGenerator<StepProgress, void> {
   const { from, image, mode } = request
   const { name: to, driver, options } = request.to
-  const about = `the copy of ${from}`
+  const subject = `the copy of ${from}`
   const mount = (Source: string, Target: string, ReadOnly: boolean): object => ({
     Type: 'volume',
     Source,
@@ -40,7 +40,7 @@ export async function* copyData(
     VolumeOptions: { NoCopy: true },
   })
   // A dry run uses an anonymous volume, which is removed with its container and so leaves nothing on the node.
-  const anonymous = {
+  const anonymousMount = {
     Type: 'volume',
     Target: '/to',
     VolumeOptions: { NoCopy: true, DriverConfig: { Name: driver, Options: options } },
@@ -55,19 +55,19 @@ export async function* copyData(
     HostConfig: {
       NetworkMode: 'none',
       LogConfig: { Type: 'json-file' },
-      Mounts: [mount(from, '/from', true), mode === 'check' ? anonymous : mount(to, '/to', false)],
+      Mounts: [mount(from, '/from', true), mode === 'check' ? anonymousMount : mount(to, '/to', false)],
     },
   }
-  const job = { about, description: `Copying ${from} to ${to}`, logins: request.logins }
+  const job = { about: subject, description: `Copying ${from} to ${to}`, logins: request.logins }
   try {
     const { status, output } = yield* runContainer(host, body, job, signal)
     if (status !== 0) throw toCopyError(status, output, { from, to })
   } catch (error) {
-    throw mountError(error, from, to)
+    throw toMountError(error, from, to)
   }
 }
 
-function mountError(error: unknown, from: string, to: string): unknown {
+function toMountError(error: unknown, from: string, to: string): unknown {
   if (!(error instanceof AppError)) return error
   const failure = parseMountFailure(error.message)
   if (failure === null) return error

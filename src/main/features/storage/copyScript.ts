@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 
 /** The script's exit codes. They must not collide with the exit codes of cp or the shell. */
-const exitCodes = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
+const EXIT_CODES = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
 
 /**
  * `check` is a dry run.
@@ -34,8 +34,8 @@ const script = [
   '  chown "$lost" "$to/$probe" && [ "$(owner "$to/$probe")" = "$lost" ] && lost=',
   'fi',
   'rm -f "$to/$probe"',
-  `[ -z "$shows" ] || exit ${exitCodes.samePlace}`,
-  `[ -z "$lost" ] || { echo "owner $lost"; exit ${exitCodes.ownersLost}; }`,
+  `[ -z "$shows" ] || exit ${EXIT_CODES.samePlace}`,
+  `[ -z "$lost" ] || { echo "owner $lost"; exit ${EXIT_CODES.ownersLost}; }`,
   'for each in "$from"/* "$from"/.[!.]* "$from"/..?*; do',
   '  name=${each##*/}',
   '  [ -e "$to/$name" ] || [ -L "$to/$name" ] || continue',
@@ -45,7 +45,7 @@ const script = [
   // source.
   '  [ "$name" != lost+found ] || [ -n "$(ls -A "$each")" ] || continue',
   '  echo "taken $name"',
-  `  exit ${exitCodes.taken}`,
+  `  exit ${EXIT_CODES.taken}`,
   'done',
   '[ "$mode" != check ] || exit 0',
   'cd "$from" || exit 1',
@@ -56,8 +56,8 @@ const script = [
   '[ "$mode" = verify ] || exit 0',
   `sums='old=$(md5sum "$@") && cd "$0" && new=$(md5sum "$@") && [ "$old" = "$new" ]'`,
   `exists='cd "$0" && ls -dln "$@" >/dev/null'`,
-  `find . -type f -exec sh -c "$sums" "$to" {} + || exit ${exitCodes.differs}`,
-  `find . "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${exitCodes.differs}`,
+  `find . -type f -exec sh -c "$sums" "$to" {} + || exit ${EXIT_CODES.differs}`,
+  `find . "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${EXIT_CODES.differs}`,
 ].join('\n')
 
 /**
@@ -81,7 +81,7 @@ export function toCopyError(
   output: string,
   { from, to }: { readonly from: string; readonly to: string },
 ): AppError {
-  if (status === exitCodes.samePlace) {
+  if (status === EXIT_CODES.samePlace) {
     return new AppError(
       'input.invalid',
       `Nothing was copied: ${from} and ${to} point to the same location, or ${to} is inside ${from}.`,
@@ -91,7 +91,7 @@ export function toCopyError(
       },
     )
   }
-  if (status === exitCodes.taken) {
+  if (status === EXIT_CODES.taken) {
     const name = /(?:^|; )taken (.+)$/.exec(output)?.[1] ?? 'a file with the same name'
     return new AppError(
       'input.invalid',
@@ -102,7 +102,7 @@ export function toCopyError(
       },
     )
   }
-  if (status === exitCodes.ownersLost) {
+  if (status === EXIT_CODES.ownersLost) {
     const [, user = '?', group = '?'] = /(?:^|; )owner ([0-9]+):([0-9]+)/.exec(output) ?? []
     return new AppError(
       'input.invalid',
@@ -113,7 +113,7 @@ export function toCopyError(
       },
     )
   }
-  if (status === exitCodes.differs) {
+  if (status === EXIT_CODES.differs) {
     return new AppError('host.commandFailed', `The copy in ${to} does not match ${from}.`, {
       hint: `${from} is unchanged. Check that nothing else writes to it and that the target has free space. If the target is a network share, remove the copied files before you try again.`,
     })

@@ -4,9 +4,9 @@ import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { checkReachability } from '../nodes/index.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { unmaskOptions } from './unmaskOptions.ts'
 import { resolveNodes } from './volumeUsage.ts'
 import { runBatch } from '../../core/actions/runBatch.ts'
@@ -55,10 +55,11 @@ export async function previewCreate(
   const { name, driver, labels } = action
   const nodes = resolveNodes(state, action.nodes)
   const volumeSpec = { name, driver, labels, options: unmaskOptions(action, tools) }
-  const found = await Promise.all(
+  const nodeResults = await Promise.all(
     nodes.map(async ({ id, hostname }) => {
-      const reach = await checkReachability(tools, id, signal)
-      if (reach.kind === 'failed') return { hostname, is: 'unreached', why: reach.error.message } as const
+      const reachability = await checkReachability(tools, id, signal)
+      if (reachability.kind === 'failed')
+        return { hostname, is: 'unreached', why: reachability.error.message } as const
       const existing = await inspectVolume(
         await (await tools.nodeHost(id, signal)).engine(signal),
         name,
@@ -68,9 +69,13 @@ export async function previewCreate(
       return { hostname, is: isSameVolume(existing, volumeSpec) ? 'same' : 'other', why: '' } as const
     }),
   )
-  const hostnamesWith = (is: (typeof found)[number]['is']): string[] =>
-    found.filter((each) => each.is === is).map(({ hostname }) => hostname)
-  const [free, same, other] = [hostnamesWith('free'), hostnamesWith('same'), hostnamesWith('other')]
+  const hostnamesWith = (is: (typeof nodeResults)[number]['is']): string[] =>
+    nodeResults.filter((each) => each.is === is).map(({ hostname }) => hostname)
+  const [nodesWithoutVolume, nodesWithSameVolume, nodesWithConflict] = [
+    hostnamesWith('free'),
+    hostnamesWith('same'),
+    hostnamesWith('other'),
+  ]
   const address = shareAddress(volumeSpec.options)
   const kind = volumeKind(driver, volumeSpec.options)
   return {
@@ -81,33 +86,33 @@ export async function previewCreate(
         ? `Each node mounts ${address ?? 'the share'} when a container first uses the volume; nothing is mounted now.`
         : 'Each node gets a separate volume. Data is not shared between nodes.',
     consequences: [
-      ...(free.length === 0
+      ...(nodesWithoutVolume.length === 0
         ? []
         : [
             consequence(
               'ok',
-              `${pluralize(free.length, 'node')} ${free.length === 1 ? 'gets' : 'get'} the volume.`,
-              formatList(free, 6),
+              `${pluralize(nodesWithoutVolume.length, 'node')} ${nodesWithoutVolume.length === 1 ? 'gets' : 'get'} the volume.`,
+              formatList(nodesWithoutVolume, 6),
             ),
           ]),
-      ...(same.length === 0
+      ...(nodesWithSameVolume.length === 0
         ? []
         : [
             consequence(
               'idle',
-              `${formatList(same, 4)} ${same.length === 1 ? 'has' : 'have'} this volume already, with the same options.`,
+              `${formatList(nodesWithSameVolume, 4)} ${nodesWithSameVolume.length === 1 ? 'has' : 'have'} this volume already, with the same options.`,
             ),
           ]),
-      ...(other.length === 0
+      ...(nodesWithConflict.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${formatList(other, 4)} ${other.length === 1 ? 'has' : 'have'} a volume with this name but different options.`,
+              `${formatList(nodesWithConflict, 4)} ${nodesWithConflict.length === 1 ? 'has' : 'have'} a volume with this name but different options.`,
               'The volume cannot be created there. Other nodes are not affected.',
             ),
           ]),
-      ...found.flatMap((each) =>
+      ...nodeResults.flatMap((each) =>
         each.is === 'unreached' ? [consequence('warn', `${each.hostname} cannot be reached.`, each.why)] : [],
       ),
     ],

@@ -4,7 +4,7 @@ import type { StackFile } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'
-import { memoryFile, createTarStream } from '../../core/docker/tar.ts'
+import { createFileEntry, createTarStream } from '../../core/docker/tar.ts'
 import { modeForContent } from '../../core/platform/fileModes.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { copyLabel } from './copyData.ts'
@@ -30,10 +30,10 @@ const CLEANUP_TIMEOUT_MS = 20_000
 export async function fillVolume(
   engine: Engine,
   { volume, image, target, owner, files }: FillVolumeOptions,
-  logins: RegistryAuthProvider,
+  registryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
-  const about = `volume ${volume.name}`
+  const subject = `volume ${volume.name}`
   await createVolume(engine, volume, signal)
   const body = {
     Image: image,
@@ -41,16 +41,16 @@ export async function fillVolume(
     Labels: { [copyLabel]: volume.name },
     HostConfig: { NetworkMode: 'none', Mounts: [{ Type: 'volume', Source: volume.name, Target: target }] },
   }
-  const id = await createContainer(engine, body, { about, logins }, signal)
+  const id = await createContainer(engine, body, { about: subject, logins: registryAuth }, signal)
   try {
     const entries = files.map(({ path, text, encoding }) => {
       const bytes = Buffer.from(text, encoding)
-      return { ...memoryFile(path, bytes, modeForContent(bytes)), owner }
+      return { ...createFileEntry(path, bytes, modeForContent(bytes)), owner }
     })
     const archive = Readable.from(createTarStream(entries))
     await engine.docker.getContainer(id).putArchive(archive, { path: target, abortSignal: signal })
   } catch (error) {
-    throw toAppError(error, about)
+    throw toAppError(error, subject)
   } finally {
     await removeContainer(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {
       // Ignore a failed cleanup. The leftover container is reported if someone later tries to remove the volume.

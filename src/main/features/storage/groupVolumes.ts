@@ -16,7 +16,7 @@ export function groupVolumes(
   mounts: ServiceMounts,
   state: Pick<ClusterState, 'tasks' | 'services' | 'nodes' | 'shares'>,
 ): Volume[] {
-  const on = Map.groupBy(found.filter(isFirstOccurrence), ({ name }) => name)
+  const instances = Map.groupBy(found.filter(isFirstOccurrence), ({ name }) => name)
   const failures = findMountFailures(mounts, state)
   const spaces = new Map(
     (state.shares ?? []).flatMap(({ volumes, totalBytes, freeBytes }) =>
@@ -28,8 +28,10 @@ export function groupVolumes(
       problem === null ? [] : volumes.map((name) => [name, { shareProblem: problem }] as const),
     ),
   )
-  return [...new Set([...on.keys(), ...mounts.keys()])]
-    .map((name) => group(name, on.get(name) ?? [], mounts.get(name) ?? [], failures.get(name) ?? []))
+  return [...new Set([...instances.keys(), ...mounts.keys()])]
+    .map((name) =>
+      toVolume(name, instances.get(name) ?? [], mounts.get(name) ?? [], failures.get(name) ?? []),
+    )
     .map((volume) => ({ ...volume, ...spaces.get(volume.name), ...problems.get(volume.name) }))
     .sort((a, b) => Number(a.anonymous) - Number(b.anonymous) || a.name.localeCompare(b.name))
 }
@@ -41,30 +43,30 @@ const isFirstOccurrence = (
   all: readonly VolumeOnNode[],
 ): boolean => clusterId === null || all.findIndex((each) => each.clusterId === clusterId) === index
 
-function group(
+function toVolume(
   name: string,
-  on: readonly VolumeOnNode[],
+  instances: readonly VolumeOnNode[],
   services: readonly MountingService[],
   failures: VolumeFailure[],
 ): Volume {
-  const [first] = on
+  const [first] = instances
   const driver = first?.driver ?? 'local'
   const options = first?.options ?? services[0]?.options ?? {}
-  const stacks = new Set(on.map(({ labels }) => stackOf(labels)).filter((stack) => stack !== null))
+  const stacks = new Set(instances.map(({ labels }) => stackOf(labels)).filter((stack) => stack !== null))
   return {
     name,
     anonymous: /^[0-9a-f]{64}$/.test(name),
-    stack: [...stacks][0] ?? onlyStack(services),
+    stack: [...stacks][0] ?? findCommonStack(services),
     kind: volumeKind(driver, options),
-    on: on.toSorted((a, b) => a.hostname.localeCompare(b.hostname)),
+    on: instances.toSorted((a, b) => a.hostname.localeCompare(b.hostname)),
     services: [...services],
-    differs: findDifferences(on),
+    differs: findDifferences(instances),
     drifted: [
       ...new Set(
         services
           .filter(({ options: requested }) => Object.keys(requested).length > 0)
           .flatMap((service) =>
-            on.flatMap((volume) => findDifferences([volume, { ...service, driver: volume.driver }])),
+            instances.flatMap((volume) => findDifferences([volume, { ...service, driver: volume.driver }])),
           ),
       ),
     ],
@@ -73,7 +75,7 @@ function group(
 }
 
 /** An unlabeled volume belongs to a stack if only that stack's services mount it. */
-function onlyStack([first, ...others]: readonly MountingService[]): string | null {
+function findCommonStack([first, ...others]: readonly MountingService[]): string | null {
   return first !== undefined && others.every(({ stack }) => stack === first.stack) ? first.stack : null
 }
 

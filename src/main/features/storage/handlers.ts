@@ -9,7 +9,7 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { listNfsExports } from './nfsExports.ts'
 import { failedMountsOf } from './groupVolumes.ts'
 import { readVolumes } from './readVolumes.ts'
@@ -34,8 +34,8 @@ const fallbackImage = 'busybox:stable'
  * BusyBox from Docker Hub.
  */
 async function findHelperImage(engine: Engine, state: ClusterState, signal: AbortSignal): Promise<string> {
-  const used = [...state.services.values()].map(({ image }) => image.replace(/@sha256:.*$/, ''))
-  const inUse = used.find((image) => smallImagePattern.test(image))
+  const serviceImages = [...state.services.values()].map(({ image }) => image.replace(/@sha256:.*$/, ''))
+  const inUse = serviceImages.find((image) => smallImagePattern.test(image))
   if (inUse !== undefined) return inUse
   const images = parseList(
     await requestJson(engine, { path: '/images/json', about: 'the images' }, signal),
@@ -60,20 +60,20 @@ export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
     caller: Caller,
     connectionId: string,
     share: Share,
-    last: ShareTest | null,
+    finalResult: ShareTest | null,
     createFolder = false,
   ): void => {
     const { name: connectionName } = clusters.connection(connectionId)
     const target = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`
     const entry = { connectionId, connectionName, who: caller.user, via: caller.via, target, command: null }
-    const failed = last?.error !== null && last?.error !== undefined
-    const outcome = last === null ? 'stopped' : failed ? 'failed' : 'done'
+    const failed = finalResult?.error !== null && finalResult?.error !== undefined
+    const outcome = finalResult === null ? 'stopped' : failed ? 'failed' : 'done'
     const description = {
       what: 'volume.test',
       text: createFolder
         ? 'created the folder and tested the share on the nodes'
         : 'tested the share on the nodes',
-      detail: last?.detail ?? '',
+      detail: finalResult?.detail ?? '',
     }
     deps.audit.add({ ...entry, ...description, outcome })
   }
@@ -113,14 +113,14 @@ export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
         nodes,
         createFolder,
       }
-      let last: ShareTest | null = null
+      let finalResult: ShareTest | null = null
       try {
         for await (const each of testShare(await getContext(connectionId, signal), input, signal)) {
-          if (each.ended) last = each
+          if (each.ended) finalResult = each
           yield each
         }
       } finally {
-        auditTest(caller, connectionId, share, last, createFolder)
+        auditTest(caller, connectionId, share, finalResult, createFolder)
       }
     },
     profiles: async () => profiles.list(),

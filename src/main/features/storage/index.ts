@@ -1,19 +1,19 @@
 // Volumes and network shares.
-import type { GetTools } from '../../core/actions/tools.ts'
+import type { GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import { volumesHandlers } from './handlers.ts'
 import { checkShareMounts } from '../../core/state/health/shareMounts.ts'
-import { shareProfiles } from './shareProfiles.ts'
-import { ShareWatch } from './shareWatch.ts'
+import { createShareProfileStore } from './shareProfiles.ts'
+import { ShareHealthMonitor } from './shareHealthMonitor.ts'
 import { storageActions } from './actions.ts'
 
 export { fillVolume, type FillVolumeOptions } from './fillVolume.ts'
 export { withStackFiles } from './migrationPreview.ts'
 export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'
 export { createMoveFeature } from './move/moveFeature.ts'
-export { holdsPin, MOVE_HELPER_PREFIX, type VolumeRelocation } from './move/moveRecord.ts'
+export { moveNeedsPin, MOVE_HELPER_PREFIX, type VolumeRelocation } from './move/moveRecord.ts'
 export { resolveVolume } from './resolveVolume.ts'
-export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './moveService.ts'
+export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './switchVolume.ts'
 export {
   checkPin,
   constraintsOf,
@@ -24,7 +24,7 @@ export {
 } from './nodePin.ts'
 export { listNodeContainers, listNodeVolumes, type EngineContainer } from './nodeVolumes.ts'
 export { passwordFingerprint } from './passwordFingerprint.ts'
-export { pinStore, type PinStore } from './pinStore.ts'
+export { createPinStore, type PinStore } from './pinStore.ts'
 export { readVolumes, type ReadVolumesDeps } from './readVolumes.ts'
 export { describeLeftoverVolume } from './leftoverVolume.ts'
 export { assertNotMounted } from './removeVolumes.ts'
@@ -57,8 +57,8 @@ export function createStorageFeature(
   { deps, store, clusters, nodeLinks, work }: Core,
   { tools }: StorageFeatureDeps,
 ) {
-  const profiles = shareProfiles(store.database, store.secrets)
-  const watch = new ShareWatch({
+  const profiles = createShareProfileStore(store.database, store.secrets)
+  const watch = new ShareHealthMonitor({
     clusters: () =>
       new Map(
         clusters.all().flatMap(({ id, demo }) => {

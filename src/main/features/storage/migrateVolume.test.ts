@@ -6,7 +6,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { migrateVolume as migrateAction } from '../../../shared/actions/storage.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import {
   fakeEngine,
   type FakeEngine,
@@ -54,7 +54,7 @@ let updateState: string
 /** The state of the copy container. */
 let copy: { Status: string; ExitCode: number }
 /** The output of the copy script. */
-let printed: string
+let copyOutput: string
 /** Containers that use the old volume. */
 let containers: object[]
 const journal = new Map<string, object>()
@@ -71,7 +71,7 @@ beforeEach(async () => {
   tasks = []
   updateState = 'paused'
   copy = { Status: 'running', ExitCode: 0 }
-  printed = ''
+  copyOutput = ''
   containers = []
   journal.clear()
   journalAtUpdates = []
@@ -130,7 +130,7 @@ function respond({ method, path, body }: FakeRequest): FakeResponse | undefined 
     case 'GET /containers/copy/json':
       return { body: { State: { ...copy, Error: '' } } }
     case 'GET /containers/copy/logs':
-      return { body: Buffer.from(printed) }
+      return { body: Buffer.from(copyOutput) }
     default:
   }
   if (path.startsWith('/volumes/') && volumes.has(name)) {
@@ -318,7 +318,7 @@ describe('a migration with a copy', () => {
 
   it('reports a file that would be overwritten, and restores everything', async () => {
     copy = { Status: 'exited', ExitCode: 82 }
-    printed = 'taken site\r\n'
+    copyOutput = 'taken site\r\n'
     expect(await runMigration(migration)).toMatchObject({
       code: 'input.invalid',
       message: expect.stringContaining('data-2 already contains site'),

@@ -7,8 +7,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import { lowerFirst } from '../../../shared/text/strings.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import { stallError, TASK_STOP_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
@@ -17,10 +17,10 @@ import { forEachConcurrent as forEachLimited } from '../../core/jobs/forEachConc
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { copyData } from './copyData.ts'
 import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
-import { movedSpec, moveServiceStep } from './moveService.ts'
+import { movedSpec, moveServiceStep } from './switchVolume.ts'
 import { removeOldVolumeStep } from './removeOldVolume.ts'
 import { getVolumeLocation } from './volumeLocation.ts'
-import { checkShareTarget } from './shareTarget.ts'
+import { checkShareTarget } from './checkShareTarget.ts'
 import { pinServiceStep, restartServicesStep, stopServiceStep, type StoppedService } from './stopServices.ts'
 import { volumeExistsError, type NodeRef } from './checkVolumeName.ts'
 import { describeLeftoverVolume } from './leftoverVolume.ts'
@@ -36,9 +36,9 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   const state = await tools.clusterState(context.signal)
   const plan = await planMigration(context.engine, state, action, tools, context.signal)
   if (action.copy === undefined) throw copyNotChosenError(action, plan)
-  const moved: string[] = []
+  const movedServices: string[] = []
   const warnings = new Set<string>()
-  const pinned = [...plan.stops, ...plan.holds]
+  const constrainedServices = [...plan.stops, ...plan.holds]
   const steps: Step[] = [
     ...(getVolumeLocation(plan.newVolume) === null ? [] : [testTargetStep(plan, action, tools)]),
     ...plan.stops.map((service) => stopServiceStep(service, tools.replicaJournal)),
@@ -49,7 +49,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
         { id, name: service },
         move,
         (fileWarnings) => {
-          moved.push(service)
+          movedServices.push(service)
           for (const warning of fileWarnings)
             warnings.add(
               `The next deploy would move ${service} back to ${volume}: ${lowerFirst(warning).replace(/\.$/, '')}`,
@@ -62,7 +62,9 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
         tools,
       ),
     ),
-    ...(pinned.length === 0 ? [] : [restartServicesStep(pinned, tools.replicaJournal)]),
+    ...(constrainedServices.length === 0
+      ? []
+      : [restartServicesStep(constrainedServices, tools.replicaJournal)]),
     ...plan.stops.map(checkMigratedServiceStep),
     ...(action.removeOld
       ? plan.usage.instances.map(({ node }) => removeOldVolumeStep(node, volume, tools))
@@ -75,16 +77,16 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
       total === 0
         ? `${name} is ready; no service mounted ${volume}`
         : withWarnings(
-            `${formatList(moved) || pluralize(0, 'service')} ${moved.length === 1 ? 'uses' : 'use'} ${name} now`,
+            `${formatList(movedServices) || pluralize(0, 'service')} ${movedServices.length === 1 ? 'uses' : 'use'} ${name} now`,
           ),
     describeState: () => {
-      if (moved.length === 0) return withWarnings(`No service was moved; ${volume} is still in use`)
+      if (movedServices.length === 0) return withWarnings(`No service was moved; ${volume} is still in use`)
       const rest =
-        moved.length < total
+        movedServices.length < total
           ? `the others still use ${volume}`
           : `to undo this, migrate ${name} to ${volume} without copying`
       return withWarnings(
-        `${moved.length} of ${pluralize(total, 'service')} moved (${formatList(moved)}); ${rest}`,
+        `${movedServices.length} of ${pluralize(total, 'service')} moved (${formatList(movedServices)}); ${rest}`,
       )
     },
   }

@@ -9,10 +9,10 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { rawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { withStackLabel } from './mountVolume.ts'
-import type { VolumeMove } from './moveService.ts'
+import type { VolumeMove } from './switchVolume.ts'
 import { unmaskOptions } from './unmaskOptions.ts'
 import { compareLocations, getVolumeLocation } from './volumeLocation.ts'
 import { readVolumeUsage, type VolumeInstance, type VolumeUsage } from './volumeUsage.ts'
@@ -89,64 +89,78 @@ export async function planMigration(
   if (ids.length === 0 && usage.instances.length === 0)
     throw new AppError('engine.notFound', `No service mounts ${action.volume} and no reachable node has it.`)
   if (action.copy === true) assertDataReachable(action, usage, state)
-  const copies = action.copy === true ? selectCopySources(action, usage.instances, requested) : []
-  if (copies.length > 0 && (action.image ?? '') === '')
+  const copySources = action.copy === true ? selectCopySources(action, usage.instances, requested) : []
+  if (copySources.length > 0 && (action.image ?? '') === '')
     throw new AppError('input.invalid', 'Copying needs an image with a shell.', { field: 'image' })
   const unreachable = new Set(usage.unreachable.map(({ node }) => node.id))
   const nodes = [...state.nodes.values()].filter(({ id }) => !unreachable.has(id))
   const target = await checkVolumeName(
     requested,
-    { nodes, copiedOn: copies.map(({ node }) => node) },
+    { nodes, copiedOn: copySources.map(({ node }) => node) },
     tools,
     signal,
   )
   const inPlace = usage.instances.filter((each) => compareLocations(each, target) === 'same')
   const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
-  const known = raw.map((each) => ({ ...normalizeService(each), spec: rawService.parse(each).Spec }))
+  const currentServices = raw.map((each) => ({
+    ...normalizeService(each),
+    spec: rawService.parse(each).Spec,
+  }))
   const isShare = ['nfs', 'cifs'].includes(volumeKind(target.driver, target.options))
   // Docker creates a share's volume only on the nodes that mount it. Record the nodes that run the copy, so
   // that backup rules can point to a node that has the volume.
-  const copiedTo = isShare && copies.length > 0 ? { nodeIds: copies.map(({ node }) => node.id) } : {}
-  const services = known.map(({ id, name: service, image, spec }) => {
+  const copiedTo =
+    isShare && copySources.length > 0 ? { nodeIds: copySources.map(({ node }) => node.id) } : {}
+  const services = currentServices.map(({ id, name: service, image, spec }) => {
     const to = withStackLabel(target, spec, action.volume)
     return { id, name: service, image, spec, move: { from: action.volume, to, ...copiedTo } }
   })
-  const owners = new Set(services.map(({ move }) => move.to.labels[stackLabel]))
-  const newVolume = owners.size === 1 ? (services[0]?.move.to ?? target) : target
-  const gainsLocalData = !isShare && copies.length > 0
-  const running = known.flatMap(({ id, name, mode, data }) =>
+  const stackNames = new Set(services.map(({ move }) => move.to.labels[stackLabel]))
+  const newVolume = stackNames.size === 1 ? (services[0]?.move.to ?? target) : target
+  const gainsLocalData = !isShare && copySources.length > 0
+  const running = currentServices.flatMap(({ id, name, mode, data }) =>
     mode.kind === 'replicated' && mode.replicas > 0
       ? [{ id, name, replicas: mode.replicas, gainsLocalData, data }]
       : [],
   )
-  const isStopping = copies.length > 0 && action.stopFirst
-  const stops = isStopping ? running : []
-  const holds = isStopping
+  const isStopping = copySources.length > 0 && action.stopFirst
+  const servicesToStop = isStopping ? running : []
+  const servicesToPin = isStopping
     ? []
     : running.filter(({ data }) => !isShare || data.localVolumes.some((volume) => volume !== action.volume))
   const keepRunning =
-    copies.length === 0
+    copySources.length === 0
       ? []
-      : known
-          .filter(({ id, desired }) => desired > 0 && !stops.some((stop) => stop.id === id))
+      : currentServices
+          .filter(({ id, desired }) => desired > 0 && !servicesToStop.some((stop) => stop.id === id))
           .map(({ name }) => name)
-  return { usage, newVolume, services, isShare, copies, inPlace, stops, holds, keepRunning }
+  return {
+    usage,
+    newVolume,
+    services,
+    isShare,
+    copies: copySources,
+    inPlace,
+    stops: servicesToStop,
+    holds: servicesToPin,
+    keepRunning,
+  }
 }
 
 /** Throws if the volume is in use on an unreachable node, because the service would end up with an empty volume. */
 function assertDataReachable(
   { volume, copyFrom }: MigrateAction,
-  { services, unreachable: unreached }: VolumeUsage,
+  { services, unreachable: unreachableNodes }: VolumeUsage,
   { tasks }: ClusterState,
 ): void {
   const local = new Set(services.flatMap(({ id, options }) => (shareAddress(options) === null ? id : [])))
-  if (unreached.length === 0 || copyFrom !== undefined) return
+  if (unreachableNodes.length === 0 || copyFrom !== undefined) return
   const usedNodes = new Set(
     [...tasks.values()].flatMap(({ serviceId, nodeId, desiredState }) =>
       local.has(serviceId) && desiredState === 'running' ? [nodeId] : [],
     ),
   )
-  const unreachable = unreached.find(({ node }) => usedNodes.has(node.id))
+  const unreachable = unreachableNodes.find(({ node }) => usedNodes.has(node.id))
   if (unreachable === undefined) return
   throw new AppError(
     unreachable.error.code,

@@ -2,10 +2,10 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
-import { movedSpec } from './moveService.ts'
+import { movedSpec } from './switchVolume.ts'
 import { getVolumeLocation } from './volumeLocation.ts'
 
 /** Throws the same errors as `planMigration`. */
@@ -14,15 +14,15 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
   const state = await tools.clusterState(signal)
   const { volume, name } = action
   const plan = await planMigration(engine, state, action, tools, signal)
-  const { usage: details, services, copies, stops, keepRunning } = plan
+  const { usage, services, copies, stops, keepRunning } = plan
   const names = services.map((service) => service.name)
   const tasks = [...state.services.values()]
     .filter(({ id }) => services.some((service) => service.id === id))
     .reduce((sum, { running }) => sum + running, 0)
-  const hostnames = details.instances.map(({ node }) => node.hostname)
+  const hostnames = usage.instances.map(({ node }) => node.hostname)
   const isRemoved = action.removeOld && hostnames.length > 0
   /** Removing a local volume deletes its files. The files of a network share stay on the file server. */
-  const local = details.instances.filter((each) => getVolumeLocation(each) === null)
+  const localInstances = usage.instances.filter((each) => getVolumeLocation(each) === null)
   const alreadyExists =
     Object.keys(action.options).length === 0 && Object.keys(plan.newVolume.options).length > 0
   const address = shareAddress(action.options)
@@ -73,14 +73,14 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
           ]),
       isRemoved
         ? consequence(
-            local.length === 0 ? 'warn' : 'bad',
+            localInstances.length === 0 ? 'warn' : 'bad',
             `${volume} is removed from ${formatList(hostnames)} at the end.`,
-            local.length === 0
+            localInstances.length === 0
               ? 'Stopped containers that use the volume are removed too. The files that the volume points to are not deleted.'
               : 'The volume’s data is deleted, along with any stopped containers that use the volume.',
           )
         : consequence('ok', `${volume} is kept, with its data.`, 'Remove it once the new volume works.'),
-      ...details.unreachable.map(({ node, error }) =>
+      ...usage.unreachable.map(({ node, error }) =>
         consequence(
           'warn',
           `${node.hostname} cannot be reached, so its data is neither copied nor removed.`,
@@ -99,8 +99,10 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
     confirm: `Migrate ${volume}`,
     destructive: isRemoved,
     typedName:
-      isRemoved && local.some((each) => !copies.includes(each) || keepRunning.length > 0) ? volume : null,
-    note: isRemoved && local.length > 0 ? 'Cannot be undone.' : describeUndo(plan, action),
+      isRemoved && localInstances.some((each) => !copies.includes(each) || keepRunning.length > 0)
+        ? volume
+        : null,
+    note: isRemoved && localInstances.length > 0 ? 'Cannot be undone.' : describeUndo(plan, action),
   }
   const changes = services.map(({ id, spec, move }) => ({
     id,
@@ -121,11 +123,11 @@ export async function withStackFiles(
   context: ActionContext,
   stackFile: boolean,
   changes: ReadonlyArray<{ readonly id: string; readonly specs: readonly [RawSpec, RawSpec] }>,
-  stale: (stack: string) => readonly [string, string],
+  getOutdatedWarning: (stack: string) => readonly [string, string],
 ): Promise<PreviewBody> {
   const previews = await Promise.all(
     changes.map(({ id, specs }) =>
-      context.tools.stackFile.preview(context, { service: id, stackFile }, specs, body, stale),
+      context.tools.stackFile.preview(context, { service: id, stackFile }, specs, body, getOutdatedWarning),
     ),
   )
   const consequences = [body, ...previews].flatMap((each) => each.consequences)

@@ -4,11 +4,11 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import {
   describeRollingUpdate,
   loadServiceContext,
-  specFacts,
+  summarizeSpec,
   type ServiceContext,
 } from '../services/index.ts'
 import { resolveVolume } from './resolveVolume.ts'
@@ -33,7 +33,7 @@ export async function previewMount(action: MountAction, context: ActionContext):
     intro: `The volume is mounted at ${target}${readOnly ? ', read-only' : ''}.`,
     consequences: [
       ...describeContents(volumeSpec, volume, serviceContext),
-      ...describeRollingUpdate(serviceContext, specFacts(serviceContext.raw.Spec).update),
+      ...describeRollingUpdate(serviceContext, summarizeSpec(serviceContext.raw.Spec).update),
     ],
     commands: commandLine({
       ...action,
@@ -59,7 +59,7 @@ function describeContents(
 ): Consequence[] {
   const { name, driver, options } = volumeSpec
   const isShared = ['nfs', 'cifs'].includes(volumeKind(driver, options))
-  const others = instances.filter(
+  const conflictingInstances = instances.filter(
     (each) => !isSameVolume({ Name: name, Driver: each.driver, Options: { ...each.options } }, volumeSpec),
   )
   const existing = instances.map(({ node }) => node.hostname)
@@ -73,12 +73,12 @@ function describeContents(
             ? 'No node has this volume yet, so it starts empty on each node.'
             : `The volume currently exists on ${formatList(existing)}.`,
         ),
-    ...(others.length === 0
+    ...(conflictingInstances.length === 0
       ? []
       : [
           consequence(
             'warn',
-            `${formatList(others.map(({ node }) => node.hostname))} ${others.length === 1 ? 'has' : 'have'} a volume named ${name} with different options.`,
+            `${formatList(conflictingInstances.map(({ node }) => node.hostname))} ${conflictingInstances.length === 1 ? 'has' : 'have'} a volume named ${name} with different options.`,
             'Tasks there will use the existing volume. Choose another name, or remove that volume first.',
           ),
         ]),
@@ -112,7 +112,7 @@ export async function previewUnmount(action: UnmountAction, context: ActionConte
         : isVolume
           ? [consequence('warn', 'This volume is anonymous, so future tasks cannot reuse it.')]
           : []),
-      ...describeRollingUpdate(serviceContext, specFacts(spec).update),
+      ...describeRollingUpdate(serviceContext, summarizeSpec(spec).update),
     ],
     commands: commandLine({ ...action, service }),
     confirm: 'Unmount',

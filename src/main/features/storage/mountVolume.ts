@@ -35,7 +35,7 @@ export const withMounts = (spec: RawSpec, mounts: readonly RawMount[]): RawSpec 
   },
 })
 
-const isPlain = ({ driver, options }: VolumeSpec): boolean =>
+const isDefaultLocalVolume = ({ driver, options }: VolumeSpec): boolean =>
   driver === 'local' && Object.keys(options).length === 0
 
 /**
@@ -49,7 +49,7 @@ export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: str
   const wasOwned = mountsOf(spec).some(
     (each) => each.Source === replaces && getPath(each, 'VolumeOptions', 'Labels', stackLabel) === stack,
   )
-  const isExternal = isPlain(volume) && Object.keys(volume.labels).length === 0 && !wasOwned
+  const isExternal = isDefaultLocalVolume(volume) && Object.keys(volume.labels).length === 0 && !wasOwned
   return stack === null || isExternal
     ? volume
     : { ...volume, labels: { ...volume.labels, [stackLabel]: stack } }
@@ -71,7 +71,9 @@ export function mountedSpec(
   }
   const { labels } = withStackLabel(volume, spec)
   const options = {
-    ...(isPlain(volume) ? {} : { DriverConfig: { Name: volume.driver, Options: volume.options } }),
+    ...(isDefaultLocalVolume(volume)
+      ? {}
+      : { DriverConfig: { Name: volume.driver, Options: volume.options } }),
     ...(Object.keys(labels).length === 0 ? {} : { Labels: labels }),
   }
   const added = {

@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ExportList } from '../../../shared/model/share.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 
 const NODE_TIMEOUT_MS = 10_000

@@ -8,14 +8,14 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { Pin, PinJournal } from '../../core/actions/tools.ts'
+import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
 import { changeService, readMountedTasks } from '../services/index.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
 export const constraintsOf = (spec: RawSpec): readonly string[] =>
   spec.TaskTemplate.Placement?.Constraints ?? []
-export const ownConstraints = (spec: RawSpec, pin: Pin | null): string[] =>
+export const constraintsWithoutPin = (spec: RawSpec, pin: Pin | null): string[] =>
   constraintsOf(spec).filter((each) => pin?.constraints.includes(each) !== true)
 export const withConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec => ({
   ...spec,
@@ -36,7 +36,7 @@ export function addPin(
   journal: PinJournal,
 ): RawSpec {
   const previousPin = journal.get(id)
-  const userConstraints = ownConstraints(spec, previousPin)
+  const userConstraints = constraintsWithoutPin(spec, previousPin)
   const allowedNodeIds = [...nodes.values()]
     .filter((node) => meetsConstraints(node, userConstraints))
     .map((node) => node.id)
@@ -79,7 +79,7 @@ export async function removePin(
 ): Promise<void> {
   if (journal.isHeld?.(pin.id) === true) return
   try {
-    const apply = ({ Spec }: RawService): RawSpec => withConstraints(Spec, ownConstraints(Spec, pin))
+    const apply = ({ Spec }: RawService): RawSpec => withConstraints(Spec, constraintsWithoutPin(Spec, pin))
     const current = pin.constraints.length === 0 ? null : (await readService(engine, pin.id, signal)).Spec
     if (current !== null && constraintsOf(current).some((each) => pin.constraints.includes(each)))
       await changeService(engine, pin.id, { apply }, signal)
@@ -130,14 +130,16 @@ export async function checkPin(
 
   // Ignore a pinned node if the service's constraints now exclude it. That means the service was moved on
   // purpose, for example by a restore.
-  const expected = pin.nodes.filter((id) => {
+  const expectedNodeIds = pin.nodes.filter((id) => {
     const node = nodes.get(id)
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))
   })
   const tasks = await readMountedTasks(engine, { service: [pin.id] }, signal)
   const desiredTasks = tasks.filter(({ isWanted }) => isWanted)
-  const misplacedTasks = desiredTasks.filter(({ nodeId }) => nodeId !== '' && !expected.includes(nodeId))
-  if (expected.length > 0 && misplacedTasks.length > 0)
+  const misplacedTasks = desiredTasks.filter(
+    ({ nodeId }) => nodeId !== '' && !expectedNodeIds.includes(nodeId),
+  )
+  if (expectedNodeIds.length > 0 && misplacedTasks.length > 0)
     return { state: 'elsewhere', nodes: [...new Set(misplacedTasks.map(({ nodeId }) => nodeId))] }
 
   // Prefer the update's start time, because UpdatedAt changes again when the update finishes.
@@ -150,14 +152,14 @@ export async function checkPin(
       ...recentTasks.filter(({ state }) => state === 'complete'),
     ]
     const count = new Set(started.map(({ nodeId }) => nodeId)).size
-    return isScheduled && count >= Math.max(1, Math.min(replicas, expected.length))
+    return isScheduled && count >= Math.max(1, Math.min(replicas, expectedNodeIds.length))
   }
   if (isOnAllNodes('running')) return { state: 'running' }
   const failed = recentTasks.filter(({ state }) => state === 'failed' || state === 'rejected')
   if (failed.length >= MAX_FAILED_TASKS || (failed.length > 0 && desiredTasks.length === 0))
     return { state: 'blocked', reason: 'its tasks are failing' }
   if (isOnAllNodes('running', 'starting')) return { state: 'starting' }
-  const [obstacle] = expected.flatMap((id) => describeObstacle(nodes.get(id)) ?? [])
+  const [obstacle] = expectedNodeIds.flatMap((id) => describeObstacle(nodes.get(id)) ?? [])
   if (obstacle !== undefined) return { state: 'blocked', reason: obstacle }
   return { state: 'waiting', reason: 'its tasks have not started' }
 }

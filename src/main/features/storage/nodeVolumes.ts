@@ -77,12 +77,12 @@ export interface EngineContainer {
 export async function listNodeContainers(
   engine: Engine,
   signal: AbortSignal,
-  sizes = false,
+  includeSizes = false,
 ): Promise<EngineContainer[]> {
-  const about = 'the containers'
-  const query = { all: true, ...(sizes ? { size: true } : {}) }
-  const response = await requestJson(engine, { path: '/containers/json', query, about }, signal)
-  return parseList(response, about).map((each) => {
+  const subject = 'the containers'
+  const query = { all: true, ...(includeSizes ? { size: true } : {}) }
+  const response = await requestJson(engine, { path: '/containers/json', query, about: subject }, signal)
+  return parseList(response, subject).map((each) => {
     const container = parseRecord(containerRecord, each, 'a container')
     const { Id, Names, State, Labels, Mounts, Ports, NetworkSettings } = container
     const anonymous = Mounts.filter(({ Name }) => /^[0-9a-f]{64}$/.test(Name))
@@ -115,15 +115,15 @@ export async function listNodeContainers(
  */
 export async function listNodeVolumes(
   engine: Engine,
-  sizes: boolean,
+  includeSizes: boolean,
   signal: AbortSignal,
   containers: Promise<readonly EngineContainer[]> = listNodeContainers(engine, signal),
 ): Promise<EngineVolume[]> {
-  const about = 'the volumes'
+  const subject = 'the volumes'
   const [volumes, allContainers, usage] = await Promise.all([
-    requestJson(engine, { path: '/volumes', about }, signal),
+    requestJson(engine, { path: '/volumes', about: subject }, signal),
     containers,
-    sizes ? readDiskUsage(engine, ['volume'], signal) : null,
+    includeSizes ? readDiskUsage(engine, ['volume'], signal) : null,
   ])
   const users = usersByVolume(allContainers)
   const sizeOf = new Map(
@@ -131,7 +131,7 @@ export async function listNodeVolumes(
       typeof UsageData?.Size === 'number' && UsageData.Size >= 0 ? [[Name, UsageData.Size] as const] : [],
     ),
   )
-  return parseVolumes(parseRecord(volumesRecord, volumes, about).Volumes).map((each) => ({
+  return parseVolumes(parseRecord(volumesRecord, volumes, subject).Volumes).map((each) => ({
     name: each.Name,
     driver: each.Driver === '' ? 'local' : each.Driver,
     options: maskOptions(each.Options),
@@ -156,10 +156,10 @@ function usersByVolume(containers: readonly EngineContainer[]): ReadonlyMap<stri
   const users = new Map<string, Array<NodeVolume['users'][number]>>()
   for (const { id, name, service, running, volumes, anonymousTargets } of containers) {
     for (const volume of volumes) {
-      const known = users.get(volume) ?? []
-      users.set(volume, known)
+      const volumeUsers = users.get(volume) ?? []
+      users.set(volume, volumeUsers)
       const target = anonymousTargets?.get(volume)
-      known.push({ container: id, name, service, running, ...(target === undefined ? {} : { target }) })
+      volumeUsers.push({ container: id, name, service, running, ...(target === undefined ? {} : { target }) })
     }
   }
   return users

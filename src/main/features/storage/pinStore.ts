@@ -3,7 +3,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { LastLocation } from '../services/index.ts'
-import type { Pin } from '../../core/actions/tools.ts'
+import type { Pin } from '../../core/actions/actionTools.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
 
@@ -19,13 +19,13 @@ const row = z.object({
   at: z.string(),
 })
 
-export type PinStore = ReturnType<typeof pinStore>
+export type PinStore = ReturnType<typeof createPinStore>
 
 /**
  * Every function throws `store.failed` if SQLite fails.
  * @param isAlive returns true if a process with this PID is running
  */
-export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => boolean) {
+export function createPinStore(database: DatabaseSync, isAlive?: (pid: number) => boolean) {
   const instanceId = createInstanceId()
   const read = (connectionId: string, serviceId: string) =>
     withStoreErrors('read the location of a service', () =>

@@ -1,6 +1,6 @@
 // Streams the volumes of all nodes, grouped by name, with an update after each node responds.
 import type { VolumeInventory } from '../../../shared/model/volume.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { queryNodes } from '../nodes/index.ts'
@@ -25,11 +25,11 @@ export interface ReadVolumesDeps {
  * request to the manager fails.
  */
 export async function* readVolumes(
-  { engine, state, tools, mounts: known }: ReadVolumesDeps,
+  { engine, state, tools, mounts: providedMounts }: ReadVolumesDeps,
   sized: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<VolumeInventory> {
-  const mounts = known ?? (await readServiceMounts(engine, signal))
+  const mounts = providedMounts ?? (await readServiceMounts(engine, signal))
   const query = {
     nodes: [...state.nodes.values()],
     tools,

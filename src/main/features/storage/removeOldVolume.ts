@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { retryRequest, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { assertNotMounted } from './removeVolumes.ts'
 import { removeVolume } from './volumeApi.ts'

@@ -7,9 +7,9 @@ import { readServiceMounts } from './serviceMounts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { checkReachability } from '../nodes/index.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { resolveNodes } from './volumeUsage.ts'
 import { runBatch } from '../../core/actions/runBatch.ts'
 import { listVolumeContainers, removeVolume, inspectVolume } from './volumeApi.ts'
@@ -65,13 +65,13 @@ export async function assertNotMounted(
 ): Promise<void> {
   const mounts = await readServiceMounts(engine, signal)
   for (const name of names) {
-    const users = [...new Set((mounts.get(name) ?? []).map((service) => service.name))]
-    if (users.length > 0)
+    const serviceNames = [...new Set((mounts.get(name) ?? []).map((service) => service.name))]
+    if (serviceNames.length > 0)
       throw new AppError(
         'volume.inUse',
-        `${name} cannot be removed: ${formatList(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
+        `${name} cannot be removed: ${formatList(serviceNames, 3)} ${serviceNames.length === 1 ? 'mounts' : 'mount'} it.`,
         {
-          details: { services: users },
+          details: { services: serviceNames },
         },
       )
   }
@@ -93,8 +93,9 @@ export async function previewRemove(
   const mounts = await readServiceMounts(engine, signal)
   const found = await Promise.all(
     targets.map(async ({ node, name }) => {
-      const reach = await checkReachability(tools, node.id, signal)
-      if (reach.kind === 'failed') return { kind: 'unreached', node, name, error: reach.error } as const
+      const reachability = await checkReachability(tools, node.id, signal)
+      if (reachability.kind === 'failed')
+        return { kind: 'unreached', node, name, error: reachability.error } as const
       const nodeEngine = await (await tools.nodeHost(node.id, signal)).engine(signal)
       const [volume, holders] = await Promise.all([
         inspectVolume(nodeEngine, name, signal),
@@ -105,14 +106,16 @@ export async function previewRemove(
   )
   const reached = found.filter((each) => each.kind === 'reached')
   const names = [...new Set(targets.map(({ name }) => name))]
-  const users = [...new Set(names.flatMap((name) => (mounts.get(name) ?? []).map((service) => service.name)))]
-  const busy = reached.filter(({ holders }) => holders.some(({ running, task }) => running || !task))
-  const stopped = reached.filter((each) => !busy.includes(each)).flatMap(({ holders }) => holders)
+  const serviceNames = [
+    ...new Set(names.flatMap((name) => (mounts.get(name) ?? []).map((service) => service.name))),
+  ]
+  const inUse = reached.filter(({ holders }) => holders.some(({ running, task }) => running || !task))
+  const stoppedContainers = reached.filter((each) => !inUse.includes(each)).flatMap(({ holders }) => holders)
   const existing = reached.filter(({ volume }) => volume !== null)
   const isShare = ({ volume }: (typeof reached)[number]): boolean =>
     volume !== null && ['nfs', 'cifs'].includes(volumeKind(volume.Driver, volume.Options))
   const shared = existing.filter(isShare)
-  const local = existing.filter((each) => !isShare(each) && !busy.includes(each))
+  const local = existing.filter((each) => !isShare(each) && !inUse.includes(each))
   const subject = names.length === 1 ? (names[0] ?? '') : pluralize(targets.length, 'volume')
   return {
     subject,
@@ -125,23 +128,23 @@ export async function previewRemove(
           )}.`
         : '',
     consequences: [
-      ...(users.length === 0
+      ...(serviceNames.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${formatList(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} the volume.`,
+              `${formatList(serviceNames, 3)} ${serviceNames.length === 1 ? 'mounts' : 'mount'} the volume.`,
               action.force
                 ? 'The service’s next task will start with a new, empty volume.'
                 : 'The volume will not be removed. Unmount it from the service first.',
             ),
           ]),
-      ...busy.map((each) =>
+      ...inUse.map((each) =>
         consequence(
           'bad',
           `${each.name} on ${each.node.hostname} is in use and will not be removed.`,
           formatList(
-            each.holders.map((holder) => holder.name),
+            each.holders.map((container) => container.name),
             3,
           ),
         ),
@@ -167,12 +170,12 @@ export async function previewRemove(
               'Only the volume that points to them is removed.',
             ),
           ]),
-      ...(stopped.length === 0
+      ...(stoppedContainers.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${pluralize(stopped.length, 'stopped task container')} still ${stopped.length === 1 ? 'uses' : 'use'} the volume.`,
+              `${pluralize(stoppedContainers.length, 'stopped task container')} still ${stoppedContainers.length === 1 ? 'uses' : 'use'} the volume.`,
               action.force
                 ? 'These containers and their logs are removed too.'
                 : 'The volume is removed only if you force the removal.',

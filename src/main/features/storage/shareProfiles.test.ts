@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { share } from '../../../shared/model/share.ts'
 import { migrate } from '../../core/store/migrations.ts'
 import { Secrets } from '../../core/store/secrets.ts'
-import { shareProfiles, type ShareProfiles } from './shareProfiles.ts'
+import { createShareProfileStore, type ShareProfiles } from './shareProfiles.ts'
 
 const cifs = share.parse({ kind: 'cifs', server: 'files', share: 'team', user: 'web' })
 const nfs = share.parse({ kind: 'nfs', server: '10.0.0.5', path: '/srv' })
@@ -20,7 +20,7 @@ describe('saved shares', () => {
       seal: async (secret: string) => Buffer.from(secret).toReversed(),
       open: async (sealed: Uint8Array) => Buffer.from(sealed).toReversed().toString(),
     }
-    profiles = shareProfiles(database, new Secrets(database, safe, () => {}))
+    profiles = createShareProfileStore(database, new Secrets(database, safe, () => {}))
   })
 
   it('store the password encrypted, and never list it', async () => {

@@ -29,32 +29,32 @@ export interface ShareProfiles {
 const row = z.object({ id: z.string(), name: z.string(), document: z.string() })
 const document = z.object({ share, hasPassword: z.boolean() })
 
-export function shareProfiles(database: DatabaseSync, secrets: Secrets): ShareProfiles {
-  const rows = (): Array<z.infer<typeof row>> =>
+export function createShareProfileStore(database: DatabaseSync, secrets: Secrets): ShareProfiles {
+  const readRows = (): Array<z.infer<typeof row>> =>
     withStoreErrors('read the shares', () =>
       database
         .prepare('SELECT id, name, document FROM share_profiles ORDER BY name COLLATE NOCASE')
         .all()
         .map((each) => row.parse(each)),
     )
-  const profile = ({ id, name, document: text }: z.infer<typeof row>): ShareProfile => {
+  const toProfile = ({ id, name, document: text }: z.infer<typeof row>): ShareProfile => {
     const { share: storedShare, hasPassword } = document.parse(JSON.parse(text))
     const isStored = secrets.get(owners.share(id)) !== null
     const password = !hasPassword ? 'none' : !isStored ? 'missing' : secrets.persistent ? 'saved' : 'session'
     return { id, name, share: storedShare, password }
   }
   return {
-    list: () => rows().map(profile),
-    save: async ({ id: given, name, share: newShare, password, passwordOf }) => {
-      const existing = rows()
-      const before = existing.find(({ id }) => id === given)
-      if (given !== undefined && before === undefined)
+    list: () => readRows().map(toProfile),
+    save: async ({ id: requestedId, name, share: newShare, password, passwordOf }) => {
+      const existing = readRows()
+      const before = existing.find(({ id }) => id === requestedId)
+      if (requestedId !== undefined && before === undefined)
         throw new AppError('engine.notFound', 'This share has been removed.')
-      if (existing.some((each) => each.id !== given && each.name.toLowerCase() === name.toLowerCase()))
+      if (existing.some((each) => each.id !== requestedId && each.name.toLowerCase() === name.toLowerCase()))
         throw new AppError('object.name', `A share named ${name} already exists.`, { field: 'name' })
-      const id = given ?? randomUUID()
+      const id = requestedId ?? randomUUID()
       const source = before ?? existing.find((each) => each.id === passwordOf)
-      const hadPassword = source !== undefined && profile(source).password !== 'none'
+      const hadPassword = source !== undefined && toProfile(source).password !== 'none'
       const usesPassword = newShare.kind === 'cifs' && newShare.user !== ''
       const hasPassword = usesPassword && (password === undefined ? hadPassword : password !== '')
       const text = JSON.stringify({ share: newShare, hasPassword })
@@ -69,7 +69,7 @@ export function shareProfiles(database: DatabaseSync, secrets: Secrets): SharePr
       else if (password !== undefined) await secrets.save(owners.share(id), 0, password)
       else if (source !== undefined && source.id !== id)
         secrets.copy(owners.share(source.id), owners.share(id))
-      return profile({ id, name, document: text })
+      return toProfile({ id, name, document: text })
     },
     remove: (id) => {
       withStoreErrors('remove the share', () =>

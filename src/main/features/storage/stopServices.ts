@@ -1,19 +1,19 @@
 // Steps that temporarily stop a service and restart it on the nodes that have its data.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import { formatList } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { ReplicaJournal, Pin, PinJournal } from '../../core/actions/tools.ts'
+import type { ReplicaJournal, Pin, PinJournal } from '../../core/actions/actionTools.ts'
 import {
   changeService,
   dataLeftBehindError,
   locateData,
   nodeNames,
   readMountedTasks,
-  specFacts,
+  summarizeSpec,
 } from '../services/index.ts'
 import { addPin, checkPin, pinService, removePin, removePinCommand } from './nodePin.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
@@ -79,15 +79,18 @@ export async function* requestStop(
 }
 
 /** Prevents crash recovery from restarting these services. Call the returned function to reenable recovery. */
-export function suspendRecovery(stops: readonly StoppedService[], journal: ReplicaJournal): () => void {
-  for (const { id, name } of stops) {
+export function suspendRecovery(
+  stoppedServices: readonly StoppedService[],
+  journal: ReplicaJournal,
+): () => void {
+  for (const { id, name } of stoppedServices) {
     // Deleting a journal entry normally means that the service was scaled up again. Record an original count
     // of 0 first, so that the cleanup at shutdown does not treat the service as restarted.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }
   return () => {
-    for (const { id, name, replicas } of stops) journal.note({ id, name, from: replicas, to: 0 })
+    for (const { id, name, replicas } of stoppedServices) journal.note({ id, name, from: replicas, to: 0 })
   }
 }
 
@@ -136,7 +139,7 @@ async function findDataNodes(
 ): Promise<readonly string[] | null> {
   if ((replicasOf(spec) ?? 0) === 0) return null
   const tasks = await readMountedTasks(engine, { service: [id] }, signal)
-  const { localVolumes, hostPaths } = specFacts(spec)
+  const { localVolumes, hostPaths } = summarizeSpec(spec)
   if (gainsLocalData || localVolumes.length + hostPaths.length > 0) return locateData(tasks)?.nodes ?? null
   return tasks.some(({ isWanted, state }) => isWanted && state === 'running') ? [] : null
 }
@@ -145,7 +148,10 @@ async function findDataNodes(
  * This step runs even if earlier steps failed. It tries to restart every service, then throws the first
  * error, if any.
  */
-export function restartServicesStep(stops: readonly StoppedService[], journal: ReplicaJournal): Step {
+export function restartServicesStep(
+  stoppedServices: readonly StoppedService[],
+  journal: ReplicaJournal,
+): Step {
   return {
     title: 'Restart stopped services',
     always: true,
@@ -153,7 +159,7 @@ export function restartServicesStep(stops: readonly StoppedService[], journal: R
       const restarted: string[] = []
       const errors: unknown[] = []
       try {
-        for (const { id, name, replicas } of stops) {
+        for (const { id, name, replicas } of stoppedServices) {
           const start = async (engine: Engine, requestSignal: AbortSignal): Promise<void> => {
             const { Spec } = await readService(engine, id, requestSignal)
             if (replicasOf(Spec) !== 0) return
@@ -176,7 +182,7 @@ export function restartServicesStep(stops: readonly StoppedService[], journal: R
           }
           journal.forget(id)
         }
-        for (const { id } of stops) {
+        for (const { id } of stoppedServices) {
           try {
             if (journal.pins) yield* returnToNode(id, journal.pins, tools, signal)
           } catch (error) {
@@ -184,7 +190,7 @@ export function restartServicesStep(stops: readonly StoppedService[], journal: R
           }
         }
       } finally {
-        for (const { id } of stops) journal.pins?.releaseLater(id)
+        for (const { id } of stoppedServices) journal.pins?.releaseLater(id)
       }
       if (errors.length > 0) throw errors[0]
       return restarted.length === 0

@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { passwordPlaceholder } from '../../../shared/storage/shareOptions.ts'
 import { passwordOption } from '../../../shared/storage/volumeOptions.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 
 /** Throws `input.invalid` if the options contain a masked password but the share has no saved password. */
 export function unmaskOptions(

@@ -34,12 +34,12 @@ export async function inspectVolume(
   name: string,
   signal: AbortSignal,
 ): Promise<z.infer<typeof volumeRecord> | null> {
-  const about = `volume ${name}`
+  const subject = `volume ${name}`
   try {
     return parseRecord(
       volumeRecord,
-      await engineRequest(engine, { method: 'GET', path: pathOf(name), about }, signal),
-      about,
+      await engineRequest(engine, { method: 'GET', path: pathOf(name), about: subject }, signal),
+      subject,
     )
   } catch (error) {
     if (error instanceof AppError && error.code === 'engine.notFound') return null
@@ -68,7 +68,7 @@ export async function createVolume(engine: Engine, spec: VolumeSpec, signal: Abo
   }
   const body = { Name: spec.name, Driver: spec.driver, DriverOpts: spec.options, Labels: spec.labels }
   const request = { method: 'POST', path: '/volumes/create', body, about: `volume ${spec.name}` } as const
-  await finishRequest(signal, (limit) => engineRequest(engine, request, limit))
+  await finishRequest(signal, (requestSignal) => engineRequest(engine, request, requestSignal))
   return true
 }
 
@@ -120,10 +120,10 @@ async function willNeverStart(
   isCopy: boolean,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const about = 'a created container'
-  const request = { method: 'GET', path: `/containers/${id}/json`, about } as const
+  const subject = 'a created container'
+  const request = { method: 'GET', path: `/containers/${id}/json`, about: subject } as const
   const readState = async (): Promise<z.infer<typeof containerState>['State']> =>
-    parseRecord(containerState, await engineRequest(engine, request, signal), about).State
+    parseRecord(containerState, await engineRequest(engine, request, signal), subject).State
   try {
     const { ExitCode, Error: startError } = await readState()
     if ((ExitCode ?? 0) !== 0 || startError !== '') return true
@@ -142,29 +142,29 @@ export async function listVolumeContainers(
   volume: string,
   signal: AbortSignal,
 ): Promise<VolumeContainer[]> {
-  const about = `the containers that use volume ${volume}`
+  const subject = `the containers that use volume ${volume}`
   const response = await engineRequest(
     engine,
     {
       method: 'GET',
       path: '/containers/json',
       query: { all: 'true', filters: JSON.stringify({ volume: [volume] }) },
-      about,
+      about: subject,
     },
     signal,
   )
   return Promise.all(
-    parseList(response, about).map(async (raw) => {
-      const { Id, Names, State, Labels } = parseRecord(container, raw, about)
+    parseList(response, subject).map(async (raw) => {
+      const { Id, Names, State, Labels } = parseRecord(container, raw, subject)
       const copy = Labels?.[copyLabel] !== undefined
-      const ended =
+      const hasExited =
         State === 'created'
           ? await willNeverStart(engine, Id, copy, signal)
           : ['exited', 'dead'].includes(State)
       return {
         id: Id,
         name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
-        running: !ended,
+        running: !hasExited,
         ...(State === 'removing' && { isRemoving: true }),
         task: ['com.docker.swarm.task.id', copyLabel].some((label) => Labels?.[label] !== undefined),
         copy,
@@ -185,10 +185,12 @@ export async function removeVolume(
   removeStopped: boolean,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const holders = await listVolumeContainers(engine, name, signal)
-  const removable = holders.filter(({ running, task }) => task && !running)
-  const others = removeStopped ? holders.filter((each) => !removable.includes(each)) : holders
-  if (others.length > 0) throw inUseError(name, others)
+  const containers = await listVolumeContainers(engine, name, signal)
+  const removable = containers.filter(({ running, task }) => task && !running)
+  const blockingContainers = removeStopped
+    ? containers.filter((each) => !removable.includes(each))
+    : containers
+  if (blockingContainers.length > 0) throw inUseError(name, blockingContainers)
   for (const { id } of removable) {
     await ignoreNotFound(
       engineRequest(
@@ -203,27 +205,29 @@ export async function removeVolume(
   )
 }
 
-function inUseError(name: string, holders: readonly VolumeContainer[]): AppError {
-  const names = holders
+function inUseError(name: string, containers: readonly VolumeContainer[]): AppError {
+  const names = containers
     .map((each) => each.name)
     .slice(0, 3)
     .join(', ')
-  const isEnded = holders.every(({ running, task }) => task && !running)
-  const isCopied = holders.every(({ running, copy }) => running && copy)
-  const reason = isCopied
+  const areAllStoppedTasks = containers.every(({ running, task }) => task && !running)
+  const isBeingCopied = containers.every(({ running, copy }) => running && copy)
+  const reason = isBeingCopied
     ? 'it is being copied'
-    : isEnded
+    : areAllStoppedTasks
       ? 'stopped task containers still use it'
       : 'containers use it'
   return new AppError(
     'volume.inUse',
-    `${name} cannot be removed: ${reason} (${names}${holders.length > 3 ? ', …' : ''}).`,
+    `${name} cannot be removed: ${reason} (${names}${containers.length > 3 ? ', …' : ''}).`,
     {
       // Suggest waiting. The container that copies the volume runs to completion even if the migration was
       // interrupted.
-      ...(isCopied ? { hint: 'Try again when the copy has finished.' } : {}),
-      ...(isEnded ? { hint: 'Force the removal to also delete the stopped containers and their logs.' } : {}),
-      details: { containers: holders.map((each) => each.name) },
+      ...(isBeingCopied ? { hint: 'Try again when the copy has finished.' } : {}),
+      ...(areAllStoppedTasks
+        ? { hint: 'Force the removal to also delete the stopped containers and their logs.' }
+        : {}),
+      details: { containers: containers.map((each) => each.name) },
     },
   )
 }

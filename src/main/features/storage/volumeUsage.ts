@@ -7,7 +7,7 @@ import type { VolumeService } from '../../../shared/model/volume.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readServiceMounts } from './serviceMounts.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { checkReachability } from '../nodes/index.ts'
 import { listVolumeContainers, inspectVolume, type VolumeContainer } from './volumeApi.ts'
 
@@ -47,8 +47,9 @@ export async function readVolumeUsage(
   const nodes = [...state.nodes.values()].sort((a, b) => a.hostname.localeCompare(b.hostname))
   const requests = Promise.all(
     nodes.map(async (node) => {
-      const reach = await checkReachability(tools, node.id, signal)
-      if (reach.kind === 'failed') return { kind: 'unreached', node, error: reach.error } as const
+      const reachability = await checkReachability(tools, node.id, signal)
+      if (reachability.kind === 'failed')
+        return { kind: 'unreached', node, error: reachability.error } as const
       try {
         const nodeEngine = await (await tools.nodeHost(node.id, deadline)).engine(deadline)
         const volume = await inspectVolume(nodeEngine, name, deadline)
@@ -63,10 +64,10 @@ export async function readVolumeUsage(
     }),
   )
   const [mounts, found] = await Promise.all([readServiceMounts(engine, signal), requests])
-  const known = found.filter((each) => each !== null)
+  const results = found.filter((each) => each !== null)
   return {
-    instances: known.filter((each) => each.kind === 'held'),
-    unreachable: known.filter((each) => each.kind === 'unreached'),
+    instances: results.filter((each) => each.kind === 'held'),
+    unreachable: results.filter((each) => each.kind === 'unreached'),
     services: mounts.get(name) ?? [],
   }
 }

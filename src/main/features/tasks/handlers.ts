@@ -9,7 +9,7 @@ import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { startAuditEntry, type AuditSubject } from '../../core/state/sessionRegistry.ts'
 import { maskSharePasswords } from '../../core/state/maskSharePasswords.ts'
-import { shuttingDown, type WorkTracker } from '../../core/jobs/runningWork.ts'
+import { createShutdownError, type WorkTracker } from '../../core/jobs/runningWork.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import { download } from './files/download.ts'
 import { listFolder } from './files/listFolder.ts'
@@ -63,10 +63,10 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
    * @returns a function to call when the transfer ends, which records the outcome
    */
   const startTransfer = (title: string, entry: AuditSubject, caller: Caller) => {
-    const settle = startAuditEntry(deps, entry, caller)
+    const completeAuditEntry = startAuditEntry(deps, entry, caller)
     const finish = work.start({ title, clusterName: clusters.connection(entry.connectionId).name })
     return (error: AppError | null): void => {
-      settle(error)
+      completeAuditEntry(error)
       finish()
     }
   }
@@ -82,18 +82,18 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
       throw await explainMissingContainer(error, container, signal)
     }
   }
-  const read = async ({ connectionId, task }: TaskRef, signal: AbortSignal): Promise<unknown> =>
+  const readTask = async ({ connectionId, task }: TaskRef, signal: AbortSignal): Promise<unknown> =>
     inspectTask(await clusters.engine(connectionId, signal), task, signal)
   return {
     inspect: async ({ of, ...taskRef }, { signal }) =>
       maskSharePasswords(
         of === 'task'
-          ? await read(taskRef, signal)
+          ? await readTask(taskRef, signal)
           : await withContainer(taskRef, signal, ({ engine, id, name }) =>
               requestJson(engine, { path: `/containers/${id}/json`, about: `container of ${name}` }, signal),
             ),
       ),
-    addresses: async (taskRef, { signal }) => taskAddresses(await read(taskRef, signal)),
+    addresses: async (taskRef, { signal }) => taskAddresses(await readTask(taskRef, signal)),
     processes: (taskRef, { signal }) =>
       withContainer(taskRef, signal, (container) => listProcesses(container, signal)),
     files: ({ path, ...taskRef }, { signal }) =>
@@ -103,19 +103,19 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
       }),
     download: async function* ({ path, ...taskRef }, { signal, caller }) {
       const container = await findTaskContainer(deps, taskRef.connectionId, taskRef.task, signal)
-      let end = (_error: AppError | null): void => {}
+      let endTransfer = (_error: AppError | null): void => {}
       let outcome: AppError | null = new AppError('cancelled', 'Cancelled')
       // End the transfer when Swarmdeck quits, so that a stalled client cannot delay the shutdown.
       const endAtShutdown = (): void => {
-        end(shuttingDown())
-        end = () => {}
+        endTransfer(createShutdownError())
+        endTransfer = () => {}
       }
       work.signal.addEventListener('abort', endAtShutdown)
       try {
         for await (const item of download(container, normalizePath(path), signal)) {
           work.signal.throwIfAborted()
           if (item.kind === 'begin')
-            end = startTransfer(
+            endTransfer = startTransfer(
               `Downloading ${normalizePath(path)} from ${container.name}`,
               {
                 connectionId: taskRef.connectionId,
@@ -134,7 +134,7 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
         throw failure
       } finally {
         work.signal.removeEventListener('abort', endAtShutdown)
-        end(outcome)
+        endTransfer(outcome)
       }
     },
     upload: async ({ folder, files, replace, ...taskRef }, { signal, caller }) => {
@@ -142,16 +142,16 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
       if (readOnly)
         throw new AppError('connection.readOnly', `Cannot upload files because ${name} is read-only.`)
       return withContainer(taskRef, signal, async (container) => {
-        let end = (_error: AppError | null): void => {}
+        let endTransfer = (_error: AppError | null): void => {}
         const options = { folder: normalizePath(folder), files, replace }
-        const started = await uploads.start(container, options, (error) => end(error), signal)
+        const started = await uploads.start(container, options, (error) => endTransfer(error), signal)
         if (started.id !== null) {
           const names = [...new Set(files.map((file) => firstSegmentOf(file.name)))]
           const more = names.length > MAX_AUDITED_NAMES ? ` and ${names.length - MAX_AUDITED_NAMES} more` : ''
           const text = `upload ${names.slice(0, MAX_AUDITED_NAMES).join(', ')}${more} to ${options.folder}`
           const { connectionId } = taskRef
           const entry = { connectionId, what: 'task.upload', target: container.name, text }
-          end = startTransfer(`Uploading files to ${container.name}`, entry, caller)
+          endTransfer = startTransfer(`Uploading files to ${container.name}`, entry, caller)
           if (work.signal.aborted) await uploads.cancel(started.id)
         }
         return started

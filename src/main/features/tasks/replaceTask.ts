@@ -8,14 +8,14 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, formatList } from '../../core/actions/consequence.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import type { Follower } from '../../core/actions/follower.ts'
+import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { liveTasks, loadServiceContext, specFacts, type ServiceContext } from '../services/index.ts'
+import { liveTasks, loadServiceContext, summarizeSpec, type ServiceContext } from '../services/index.ts'
 
 type ReplaceAction = ActionOf<'task.replace'>
 
@@ -73,22 +73,22 @@ function planReplacement({ service, raw, tasks, nodes }: ServiceContext, referen
   }
 }
 
-const commandsOf = ({ node, container, grace }: ReplacementPlan): string[] => [
+const commandsOf = ({ node, container, grace: graceSeconds }: ReplacementPlan): string[] => [
   `# on ${node}`,
-  shellLine(grace === null ? ['docker', 'kill', container] : ['docker', 'stop', container]),
+  shellLine(graceSeconds === null ? ['docker', 'kill', container] : ['docker', 'stop', container]),
 ]
 
 export function previewReplacement(context: ServiceContext, reference: string): PreviewBody {
   const plan = planReplacement(context, reference)
-  const { service, task, node, grace, delay, maxAttempts } = plan
-  const others = liveTasks(context.tasks).filter(({ id, phase }) => id !== task.id && phase === 'running')
+  const { service, task, node, grace: graceSeconds, delay: delaySeconds, maxAttempts } = plan
+  const otherTasks = liveTasks(context.tasks).filter(({ id, phase }) => id !== task.id && phase === 'running')
   const isGlobal = service.mode.kind === 'global' || service.mode.kind === 'global-job'
   const { localVolumes, hostPaths, written } = service.data
   const mayMove = !isGlobal && eligibleNodes(context.nodes.values(), service.constraints).length > 1
   // Swarmdeck's data loss protection keeps a task on its node if the task writes to a local volume.
   const staysOnNode = localVolumes.some((volume) => written.includes(volume))
   const nodeLocalData = mayMove && !staysOnNode ? [...localVolumes, ...hostPaths] : []
-  const startsFirst = specFacts(context.raw.Spec).update.order === 'start-first'
+  const startsFirst = summarizeSpec(context.raw.Spec).update.order === 'start-first'
   return {
     title: `Replace ${task.name}?`,
     intro: '',
@@ -96,20 +96,20 @@ export function previewReplacement(context: ServiceContext, reference: string): 
       consequence(
         'hold',
         `${task.name} stops on ${node}.`,
-        grace === null
+        graceSeconds === null
           ? `The container is killed immediately, because ${service.name} restarts only tasks that fail.`
-          : `The container has ${grace} s to stop gracefully before it is killed.`,
+          : `The container has ${graceSeconds} s to stop gracefully before it is killed.`,
       ),
       consequence(
         'busy',
-        `Swarm starts a new task ${delay === 0 ? 'immediately' : `after ${delay} s`}.`,
+        `Swarm starts a new task ${delaySeconds === 0 ? 'immediately' : `after ${delaySeconds} s`}.`,
         isGlobal
           ? `The new task also runs on ${node}.`
           : staysOnNode
             ? ''
             : 'The new task can run on any eligible node.',
       ),
-      others.length === 0
+      otherTasks.length === 0
         ? consequence(
             'warn',
             `${service.name} is down until the new task starts.`,
@@ -119,7 +119,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
           )
         : consequence(
             'ok',
-            `${others.length} ${others.length === 1 ? 'other task keeps' : 'other tasks keep'} running.`,
+            `${otherTasks.length} ${otherTasks.length === 1 ? 'other task keeps' : 'other tasks keep'} running.`,
           ),
       ...(nodeLocalData.length > 0
         ? [
@@ -164,12 +164,12 @@ function replace(
   const start: Step = {
     title: 'Start a new task',
     run: async function* (steps, signal) {
-      const end = yield* watch(steps, signal, followReplacement(plan, steps))
-      if (end === null) return { state: 'stopped' }
-      if (end.state === 'superseded') return { state: 'superseded', detail: end.detail }
-      if (end.state === 'failed') throw new AppError('engine.failed', end.detail)
-      summary = end.detail
-      return { state: 'done', detail: end.detail }
+      const result = yield* watch(steps, signal, watchReplacement(plan, steps))
+      if (result === null) return { state: 'stopped' }
+      if (result.state === 'superseded') return { state: 'superseded', detail: result.detail }
+      if (result.state === 'failed') throw new AppError('engine.failed', result.detail)
+      summary = result.detail
+      return { state: 'done', detail: result.detail }
     },
   }
   return {
@@ -188,15 +188,15 @@ function replace(
 
 const stopContainer = (
   engine: Parameters<typeof engineRequest>[0],
-  { task, grace }: ReplacementPlan,
+  { task, grace: graceSeconds }: ReplacementPlan,
   signal: AbortSignal,
 ): Promise<unknown> =>
   engineRequest(
     engine,
     {
       method: 'POST',
-      path: `/containers/${encodeURIComponent(task.containerId)}/${grace === null ? 'kill' : 'stop'}`,
-      ...(grace === null ? {} : { query: { t: grace } }),
+      path: `/containers/${encodeURIComponent(task.containerId)}/${graceSeconds === null ? 'kill' : 'stop'}`,
+      ...(graceSeconds === null ? {} : { query: { t: graceSeconds } }),
       about: `container of ${task.name}`,
     },
     signal,
@@ -205,7 +205,7 @@ const stopContainer = (
 /** The operation fails once this many replacement tasks have failed. */
 const MAX_FAILED_TASKS = 3
 
-function followReplacement({ service, task }: ReplacementPlan, tools: StepTools): Follower {
+function watchReplacement({ service, task }: ReplacementPlan, tools: StepTools): ProgressPoller {
   return {
     resume: () => {},
     poll: async (engine, nodes, signal) => {

@@ -82,9 +82,9 @@ export async function readContainerExit(...args: Parameters<typeof findTaskConta
   readonly endedAt: number
 }> {
   const { engine, id, name, serviceId } = await findTaskContainer(...args)
-  const about = `container of ${name}`
-  const raw = await requestJson(engine, { path: `/containers/${id}/json`, about }, args[3])
-  const { State: state } = parseRecord(exitedContainer, raw, about)
+  const subject = `container of ${name}`
+  const raw = await requestJson(engine, { path: `/containers/${id}/json`, about: subject }, args[3])
+  const { State: state } = parseRecord(exitedContainer, raw, subject)
   return {
     serviceId,
     outOfMemory: state.OOMKilled,

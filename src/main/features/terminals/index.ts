@@ -4,7 +4,7 @@ import type { Core } from '../../core/core.ts'
 import { terminalsHandlers } from './handlers.ts'
 import { Terminals } from './terminals.ts'
 
-export { runCommand, type CommandEnd } from './runCommand.ts'
+export { runCommand, type CommandOutcome } from './runCommand.ts'
 export type { Terminals } from './terminals.ts'
 
 export function createTerminalsFeature({ store, clusters, nodeLinks }: Core) {

@@ -31,7 +31,7 @@ export interface CommandOptions extends Pick<ExecAction, 'command' | 'user' | 'w
   readonly onDisconnect: () => void
 }
 
-export type CommandEnd =
+export type CommandOutcome =
   | { readonly kind: 'exited'; readonly exitCode: number }
   /**
    * The connection dropped, so the output is incomplete. `exitCode` is null if Docker no longer knows the
@@ -56,18 +56,18 @@ const argumentsOf = (command: ExecAction['command']): readonly string[] =>
  * Throws only if the command could not be started, for example with `engine.notFound`, `engine.conflict`,
  * `terminal.tooMany` or an `ssh.*` error. Later failures are reported in the result.
  */
-export async function runCommand(options: CommandOptions, signal: AbortSignal): Promise<CommandEnd> {
+export async function runCommand(options: CommandOptions, signal: AbortSignal): Promise<CommandOutcome> {
   const { getHost, container, command, user, workdir, timeoutMs } = options
   const setupSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
   const engine = await (await getHost(setupSignal)).engine(setupSignal)
   if (engine.hasCapacity?.() === false)
     throw new AppError('terminal.tooMany', 'The node’s SSH server has reached its session limit.')
-  const mark = randomBytes(12).toString('hex')
+  const marker = randomBytes(12).toString('hex')
   const body = {
     AttachStdout: true,
     AttachStderr: true,
     Cmd: argumentsOf(command),
-    Env: [`SWARMDECK_COMMAND=${mark}`],
+    Env: [`SWARMDECK_COMMAND=${marker}`],
     ...(user !== undefined && { User: user }),
     ...(workdir !== undefined && { WorkingDir: workdir }),
   }
@@ -75,14 +75,14 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
   const created = await engineRequest(engine, { method: 'POST', path, body, about: 'container' }, setupSignal)
   signal.throwIfAborted()
 
-  const started = { ...options, mark, execId: z.object({ Id: z.string() }).parse(created).Id }
+  const started = { ...options, mark: marker, execId: z.object({ Id: z.string() }).parse(created).Id }
   const timeout = new AbortController()
   const timer = setTimeout(() => timeout.abort(), timeoutMs)
   const detach = new AbortController()
   try {
     const interrupt = AbortSignal.any([signal, timeout.signal])
-    const end = await waitForEnd(engine, started, interrupt, detach.signal)
-    if (end !== null) return end
+    const result = await waitForOutcome(engine, started, interrupt, detach.signal)
+    if (result !== null) return result
     return { kind: signal.aborted ? 'canceled' : 'timedOut', isStopped: await stopCommand(started) }
   } finally {
     clearTimeout(timer)
@@ -94,12 +94,12 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
  * Returns null if the `interrupt` signal aborts before the command ends. Reading the output continues
  * until the `detach` signal aborts.
  */
-async function waitForEnd(
+async function waitForOutcome(
   engine: Engine,
   started: StartedCommand,
   interrupt: AbortSignal,
   detach: AbortSignal,
-): Promise<CommandEnd | null> {
+): Promise<CommandOutcome | null> {
   const interrupted = new Promise<false>((resolve) =>
     interrupt.addEventListener('abort', () => resolve(false), { once: true, signal: detach }),
   )
@@ -171,12 +171,12 @@ async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal)
  * @returns whether the command is confirmed to have ended
  */
 async function stopCommand(started: StartedCommand): Promise<boolean> {
-  const { getHost, container, user, mark } = started
+  const { getHost, container, user, mark: marker } = started
   const signal = AbortSignal.timeout(STOP_TIMEOUT_MS)
   try {
     const host = await getHost(signal)
     const inContainer = async (): Promise<string> => {
-      const script = ['sh', '-c', stopCommandScript(mark)]
+      const script = ['sh', '-c', stopCommandScript(marker)]
       const options = { signal, ...(user !== undefined && { user }) }
       return (await execInContainer(await host.engine(signal), container, script, options)).stdout
         .toString()
@@ -185,7 +185,7 @@ async function stopCommand(started: StartedCommand): Promise<boolean> {
     const onNode = async (pid: number): Promise<string> => {
       const shell = await host.shell(signal)
       return (
-        await shell.runOrThrow(stopCommandScript(mark, { pid, container }), { signal, asRoot: true })
+        await shell.runOrThrow(stopCommandScript(marker, { pid, container }), { signal, asRoot: true })
       ).trim()
     }
     // Retry, because a command that was just started may not have a process yet.

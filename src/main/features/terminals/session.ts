@@ -33,7 +33,7 @@ export interface SessionEvents {
   readonly lifetime: AbortSignal
 }
 
-interface Run {
+interface ShellRun {
   readonly backend: TerminalBackend
   readonly stop: AbortController
   pty: Pty | null
@@ -48,9 +48,9 @@ export class Session {
   readonly #name: string
   readonly #events: SessionEvents
   readonly #closed = new AbortController()
-  #run: Run | null = null
+  #run: ShellRun | null = null
   /** A random token. The shell prints it at startup, so that other output cannot be mistaken for the handshake. */
-  #mark = ''
+  #handshakeToken = ''
   /** True if the image has no shell, in which case the requested program is started directly. */
   #hasNoShell = false
   /** Input typed before the shell was ready. */
@@ -76,12 +76,12 @@ export class Session {
   async start(backend: TerminalBackend, shell: string): Promise<void> {
     const previousRun = this.#run
     if (previousRun !== null) {
-      void this.#end(previousRun)
+      void this.#terminate(previousRun)
       void this.#screen.write(RESET_SEQUENCE)
     }
-    const run: Run = { backend, stop: new AbortController(), pty: null, shell: null, onShell: () => {} }
+    const run: ShellRun = { backend, stop: new AbortController(), pty: null, shell: null, onShell: () => {} }
     this.#run = run
-    this.#mark = randomBytes(12).toString('hex')
+    this.#handshakeToken = randomBytes(12).toString('hex')
     this.#setState({ state: 'starting' })
     let output = ''
     try {
@@ -89,7 +89,7 @@ export class Session {
       const args = this.#hasNoShell || /\s/.test(shell) ? parseCommandLine(shell) : []
       const pty =
         backend.startProgram === undefined || args.length === 0
-          ? await backend.start(this.#mark, shell, size, run.stop.signal)
+          ? await backend.start(this.#handshakeToken, shell, size, run.stop.signal)
           : await backend.startProgram(args, size, run.stop.signal)
       if (run.stop.signal.aborted) return pty.close()
       run.pty = pty
@@ -148,7 +148,7 @@ export class Session {
   async hangUp(): Promise<void> {
     const run = this.#run
     if (run === null || (this.state.state !== 'running' && this.state.state !== 'starting')) return
-    const ended = this.#end(run)
+    const ended = this.#terminate(run)
     this.#setState({ state: 'ended', code: null })
     this.#events.ended(null)
     await ended
@@ -161,7 +161,7 @@ export class Session {
     this.#screen.dispose()
   }
 
-  async #end(run: Run): Promise<void> {
+  async #terminate(run: ShellRun): Promise<void> {
     const { backend, stop, pty } = run
     stop.abort(new AppError('cancelled', 'The terminal was closed.'))
     const hasEnded = this.state.state === 'ended' || this.state.state === 'failed'
@@ -206,7 +206,7 @@ export class Session {
     }
   }
 
-  #setUnresponsive(run: Run, isSilent: boolean): void {
+  #setUnresponsive(run: ShellRun, isSilent: boolean): void {
     if (this.#run !== run || this.state.state !== 'running') return
     this.#setState({ state: 'running', ...(isSilent && { silentSince: new Date().toISOString() }) })
   }
@@ -231,11 +231,11 @@ export class Session {
   }
 
   #onHandshake(text: string): void {
-    const shell = parseHandshake(text, this.#mark)
+    const shell = parseHandshake(text, this.#handshakeToken)
     if (shell !== null && this.#run !== null && this.#run.shell === null) this.#onStarted(this.#run, shell)
   }
 
-  #onStarted(run: Run, shell: ShellInfo): void {
+  #onStarted(run: ShellRun, shell: ShellInfo): void {
     run.shell = shell
     run.onShell()
     if (run.stop.signal.aborted) return
@@ -256,7 +256,7 @@ function parseCommandLine(line: string): readonly string[] {
 }
 
 /** A terminal cannot reattach after a disconnect, so the error explains what happened to the shell. */
-function withDisconnectHint(error: AppError, { shell, backend }: Run): AppError {
+function withDisconnectHint(error: AppError, { shell, backend }: ShellRun): AppError {
   if (error.code !== 'link.lost') return error
   const hint = shell === null ? 'No shell had started yet.' : backend.disconnectHint
   return new AppError('link.lost', error.message, { hint, cause: error })

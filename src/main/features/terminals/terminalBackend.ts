@@ -39,7 +39,7 @@ export interface TerminalBackend {
    * @param handshakeToken a random token that the shell prints at startup, along with its PID
    * @param shell if empty, the best available shell is used
    */
-  start(mark: string, shell: string, size: TerminalSize, signal: AbortSignal): Promise<Pty>
+  start(handshakeToken: string, shell: string, size: TerminalSize, signal: AbortSignal): Promise<Pty>
   /** Starts a program directly, which works in images without a shell. Not supported on nodes. */
   startProgram?(args: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<Pty>
   /** The foreground program, or null if the shell is at its prompt. */
@@ -114,7 +114,8 @@ export function createContainerBackend(
     await (await host.shell(signal)).runOrThrow(`kill -HUP ${execState.Pid}`, { signal, asRoot: true })
   }
   return {
-    start: (mark, shell, size, signal) => open(['sh', ...getStartArgs(mark, shell, size)], size, signal),
+    start: (handshakeToken, shell, size, signal) =>
+      open(['sh', ...getStartArgs(handshakeToken, shell, size)], size, signal),
     startProgram: async (args, size, signal) => {
       const { id, ...pty } = await open(args, size, signal)
       const [shell = ''] = args
@@ -144,7 +145,7 @@ async function waitForExit(stream: Duplex, engine: Engine, id: string): Promise<
     for (const event of ['end', 'close', 'error']) stream.once(event, () => resolve())
   })
   stream.destroy()
-  const lost = (cause?: unknown): AppError =>
+  const connectionLostError = (cause?: unknown): AppError =>
     new AppError('link.lost', 'The connection to the node was lost.', { cause })
   try {
     const { Running: isRunning, ExitCode: code } = await inspectExec(
@@ -156,9 +157,9 @@ async function waitForExit(stream: Duplex, engine: Engine, id: string): Promise<
   } catch (error) {
     // The exec instance no longer exists if its container was removed, so the exit code is unknown.
     if (error instanceof AppError && error.code === 'engine.notFound') return null
-    throw lost(error)
+    throw connectionLostError(error)
   }
-  throw lost()
+  throw connectionLostError()
 }
 
 const execRecord = z.object({
@@ -192,14 +193,14 @@ export function createNodeBackend(getHost: HostProvider): TerminalBackend {
   const run = async (script: string, signal: AbortSignal): Promise<string> =>
     (await (await getHost(signal)).shell(signal)).run(script, { signal }).then(({ stdout }) => stdout)
   return {
-    start: async (mark, _shell, size, signal) => {
+    start: async (handshakeToken, _shell, size, signal) => {
       const host = await getHost(signal)
       if (host.terminal === undefined)
         throw new AppError(
           'host.noShell',
           `The connection to ${host.address} does not support shell commands.`,
         )
-      const args = getStartArgs(mark, 'login', size)
+      const args = getStartArgs(handshakeToken, 'login', size)
       const { stream, setSize, ended, close } = await host.terminal(args, size, signal)
       const resize: Pty['resize'] = async (next, shell) => {
         if (setSize !== null) setSize(next)

@@ -55,17 +55,17 @@ const MAX_RETRY_MS = 3_000
 
 export class Terminals {
   readonly #deps: TerminalsDeps
-  readonly #open: SessionRegistry<OpenTerminal>
+  readonly #registry: SessionRegistry<OpenTerminal>
   readonly #lifetime = new AbortController()
 
   constructor(deps: TerminalsDeps) {
     this.#deps = deps
     const readOnlyReason = 'a terminal could change anything in the cluster'
-    this.#open = new SessionRegistry(deps, readOnlyReason, (id) => void this.close(id))
+    this.#registry = new SessionRegistry(deps, readOnlyReason, (id) => void this.close(id))
   }
 
   watch(signal: AbortSignal): AsyncGenerator<Terminal[]> {
-    return this.#open.watch(toTerminal, signal)
+    return this.#registry.watch(toTerminal, signal)
   }
 
   /**
@@ -78,17 +78,17 @@ export class Terminals {
     caller: Caller,
     signal: AbortSignal,
   ): Promise<Terminal> {
-    this.#open.assertWritable(options.connectionId)
+    this.#registry.assertWritable(options.connectionId)
     // Imported on first use, so that loading xterm does not slow down Swarmdeck's startup.
     const { Session } = await import('./session.ts')
-    const resolved = await this.#find(options, null, signal)
+    const resolved = await this.#resolveTarget(options, null, signal)
     const id = randomUUID()
     const session = new Session(resolved.name, size, {
-      changed: () => this.#open.notify(),
+      changed: () => this.#registry.notify(),
       started: ({ user }) => {
         const { target, text } = describeOpened(terminal.resolved, user)
         const auditEntry = { connectionId: terminal.connectionId, what: 'terminal.open', target, text }
-        terminal.auditEnd = this.#open.audit(auditEntry, caller)
+        terminal.auditEnd = this.#registry.audit(auditEntry, caller)
       },
       ended: (error) => {
         terminal.auditEnd(error)
@@ -98,13 +98,13 @@ export class Terminals {
     })
     const { connectionId } = options
     const terminal: OpenTerminal = { connectionId, options, resolved, session, auditEnd: () => {} }
-    this.#open.all.set(id, terminal)
+    this.#registry.all.set(id, terminal)
     void session.start(resolved.backend, options.shell)
     return toTerminal(terminal, id)
   }
 
   find(id: string): Pick<Terminal, 'connectionId' | 'target' | 'name'> | null {
-    const terminal = this.#open.all.get(id)
+    const terminal = this.#registry.all.get(id)
     return terminal === undefined
       ? null
       : {
@@ -137,9 +137,9 @@ export class Terminals {
     signal: AbortSignal,
   ): Promise<void> {
     const terminal = this.#get(id)
-    this.#open.assertWritable(terminal.connectionId)
+    this.#registry.assertWritable(terminal.connectionId)
     const nextOptions = { ...terminal.options, ...options }
-    const resolved = await this.#find(
+    const resolved = await this.#resolveTarget(
       { ...nextOptions, target: terminal.resolved.target },
       terminal.resolved.task,
       signal,
@@ -152,8 +152,8 @@ export class Terminals {
 
   async close(id: string): Promise<void> {
     const closed = this.#get(id).session.close()
-    this.#open.all.delete(id)
-    this.#open.notify()
+    this.#registry.all.delete(id)
+    this.#registry.notify()
     await closed
   }
 
@@ -162,23 +162,23 @@ export class Terminals {
    * the shells are still reachable.
    */
   async hangUpAll(connectionId: string): Promise<void> {
-    const matching = [...this.#open.all.values()].filter((each) => each.connectionId === connectionId)
+    const matching = [...this.#registry.all.values()].filter((each) => each.connectionId === connectionId)
     await Promise.all(matching.map(({ session }) => session.hangUp()))
   }
 
   async end(): Promise<void> {
-    this.#open.dispose()
-    await Promise.all([...this.#open.all.keys()].map((id) => this.close(id)))
+    this.#registry.dispose()
+    await Promise.all([...this.#registry.all.keys()].map((id) => this.close(id)))
     this.#lifetime.abort()
   }
 
   #get(id: string): OpenTerminal {
-    const terminal = this.#open.all.get(id)
+    const terminal = this.#registry.all.get(id)
     if (terminal === undefined) throw new AppError('terminal.notFound', 'This terminal was closed.')
     return terminal
   }
 
-  async #find(
+  async #resolveTarget(
     options: TerminalOptions,
     previousTask: Task | null,
     signal: AbortSignal,
@@ -189,7 +189,7 @@ export class Terminals {
     for (let waited = 0; ; waited += RETRY_INTERVAL_MS) {
       const state = await feed.synced(deadline)
       try {
-        return this.#findIn(state, options, previousTask)
+        return this.#resolveTargetInState(state, options, previousTask)
       } catch (error) {
         if (waited >= MAX_RETRY_MS) throw error
         await pause(RETRY_INTERVAL_MS, deadline)
@@ -197,7 +197,7 @@ export class Terminals {
     }
   }
 
-  #findIn(
+  #resolveTargetInState(
     state: ClusterState,
     { connectionId, target, user }: TerminalOptions,
     previousTask: Task | null,

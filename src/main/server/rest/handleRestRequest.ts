@@ -65,17 +65,17 @@ function findRoute(
   path: string,
 ): { readonly route: Route; readonly params: Readonly<Record<string, string>> } {
   const segments = splitPath(path)
-  const found = routes.flatMap((route) => {
+  const pathMatches = routes.flatMap((route) => {
     const params = match(route.path.split('/').slice(1), segments)
     return params === null ? [] : [{ route, params }]
   })
-  const chosen = found.find(({ route }) => route.method === method)
-  if (chosen !== undefined) return chosen
-  if (found.length > 0) {
+  const methodMatch = pathMatches.find(({ route }) => route.method === method)
+  if (methodMatch !== undefined) return methodMatch
+  if (pathMatches.length > 0) {
     throw new MethodNotAllowed(
       method,
       path,
-      found.map(({ route }) => route.method),
+      pathMatches.map(({ route }) => route.method),
     )
   }
   throw new AppError('rest.unknownRoute', `The route ${path} does not exist in this version of Swarmdeck.`)

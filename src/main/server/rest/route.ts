@@ -32,9 +32,14 @@ export interface Route extends Handler {
 }
 
 /** Builds a handler from the names of the route's path parameters. */
-export type Mapping = (params: readonly string[]) => Handler
+export type HandlerFactory = (params: readonly string[]) => Handler
 
-export function route(method: HttpMethod, path: string, summary: string, handler: Handler | Mapping): Route {
+export function route(
+  method: HttpMethod,
+  path: string,
+  summary: string,
+  handler: Handler | HandlerFactory,
+): Route {
   const params = path.match(/(?<=:)\w+/g) ?? []
   return { method, path, summary, ...(typeof handler === 'function' ? handler(params) : handler) }
 }

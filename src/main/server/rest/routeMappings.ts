@@ -9,7 +9,7 @@ import { firstOf } from '../../../shared/util/streams.ts'
 import { operationQuery, operationResult, runAction } from './operation.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from './request.ts'
 import { data } from './response.ts'
-import type { Handler, Mapping } from './route.ts'
+import type { Handler, HandlerFactory } from './route.ts'
 
 type ResultField<M> = M extends Method ? keyof OutputOf<M> & string : never
 
@@ -35,7 +35,7 @@ export function call<D extends keyof AppContract, N extends keyof AppContract[D]
   domain: D,
   name: N,
   { fixed, pick, cancelable, ...options }: CallOptions<AppContract[D][N]> = {},
-): Mapping {
+): HandlerFactory {
   const { kind, input: schema, output } = getMethod(contract, domain, name)
   const needsConnection = schema instanceof z.ZodObject && 'connectionId' in schema.shape
   return (params) => {
@@ -76,7 +76,7 @@ interface ActOptions extends Pick<Handler, 'status'> {
 export function act(
   kind: ActionKind,
   { waitSeconds, ignoreBody, precondition, ...options }: ActOptions = {},
-): Mapping {
+): HandlerFactory {
   return (params) => {
     const fields = actionFields(kind, ...params)
     return {

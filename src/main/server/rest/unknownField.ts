@@ -2,7 +2,7 @@
 // would appear to succeed.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { findClosest } from '../../core/compose/validate/suggest.ts'
+import { findClosest } from '../../core/compose/validate/typoSuggestions.ts'
 
 /** Maps Docker's field names to Swarmdeck's, for "Did you mean" hints. Keys contain only lowercase letters. */
 const dockerAliases: Readonly<Record<string, string>> = {
@@ -45,15 +45,16 @@ export function rejectUnknownFields(
 function unknownFieldError(
   path: readonly (string | number)[],
   name: string,
-  known: readonly string[],
+  validFields: readonly string[],
 ): AppError {
   const alias = dockerAliases[name.toLowerCase().replaceAll(/[^a-z]/g, '')]
-  const suggestion = alias !== undefined && known.includes(alias) ? alias : findClosest(name, known)
+  const suggestion =
+    alias !== undefined && validFields.includes(alias) ? alias : findClosest(name, validFields)
   return new AppError('input.invalid', `Unknown field ${name}.`, {
     field: path.join('.'),
     hint:
       suggestion === null
-        ? `The valid fields are ${known.filter((each) => each !== 'kind').join(', ')}.`
+        ? `The valid fields are ${validFields.filter((each) => each !== 'kind').join(', ')}.`
         : `Did you mean ${suggestion}?`,
   })
 }

@@ -76,13 +76,13 @@ export function ActionForm(props: ActionFormProps) {
   const {
     connectionId,
     actions,
-    keptAs = actions,
+    keptAs: redactedActions = actions,
     onTitle,
     onClose,
     onAccepted = onClose,
     isReady = true,
-    held = false,
-    settling = false,
+    held: isConsentMissing = false,
+    settling: isDebouncing = false,
     onRecheck,
     children,
     afterError,
@@ -94,19 +94,19 @@ export function ActionForm(props: ActionFormProps) {
     !isEditing || ('stackFile' in actions[0] && actions[0].stackFile === true),
   )
   const [previewActions, cacheKeyActions] = useMemo(
-    () => [withStackFile(actions, changesFile), withStackFile(keptAs, changesFile)],
-    [actions, keptAs, changesFile],
+    () => [withStackFile(actions, changesFile), withStackFile(redactedActions, changesFile)],
+    [actions, redactedActions, changesFile],
   )
   const { kind } = ruleSaver.trigger.values
   const mayRepeatAll = actions.every(mayRepeat)
-  const prepared = typeof isReady === 'boolean' ? isReady : isReady(mayRepeatAll && kind !== 'now')
+  const isInputReady = typeof isReady === 'boolean' ? isReady : isReady(mayRepeatAll && kind !== 'now')
   const {
     preview: latestPreview,
     isCurrent,
     error,
     retry,
-  } = usePreview(connectionId, previewActions, prepared && !settling, cacheKeyActions)
-  const preview = prepared ? latestPreview : null
+  } = usePreview(connectionId, previewActions, isInputReady && !isDebouncing, cacheKeyActions)
+  const preview = isInputReady ? latestPreview : null
   const run = useRunActions(connectionId, onAccepted)
   const blocked = useDialogBlock(connectionId, actions)
   // An action cannot be scheduled if the user has to confirm it by typing a name.
@@ -128,7 +128,7 @@ export function ActionForm(props: ActionFormProps) {
     // oxlint-disable-next-line react/exhaustive-deps
   }, [title])
 
-  const isPreviewPending = settling || !isCurrent
+  const isPreviewPending = isDebouncing || !isCurrent
   const consent = useDataConsent(preview?.dataRisks, run.error)
   const refusal = omitDataRiskError(run.error) ?? ruleSaver.error ?? error
   const recheck = () => {
@@ -170,14 +170,18 @@ export function ActionForm(props: ActionFormProps) {
         // Do not wait for the preview when editing an automation rule. Rules must stay editable while the cluster
         // is unreachable.
         isEditing
-          ? held || settling || !prepared
-          : held ||
+          ? isConsentMissing || isDebouncing || !isInputReady
+          : isConsentMissing ||
             isPreviewPending ||
             preview === null ||
             error !== null ||
             (isLater ? ruleSaver.trigger.when === null : consent.isMissing)
       }
-      pending={prepared && !held && (isEditing ? settling : isPreviewPending && (settling || error === null))}
+      pending={
+        isInputReady &&
+        !isConsentMissing &&
+        (isEditing ? isDebouncing : isPreviewPending && (isDebouncing || error === null))
+      }
       error={refusal}
       {...(run.errorTitle === undefined ? {} : { errorTitle: run.errorTitle })}
       errorAction={
@@ -198,7 +202,7 @@ export function ActionForm(props: ActionFormProps) {
         consentLabel={props.consentLabel}
         isRule={isLater}
       />
-      {canSchedule && !isEditing && (preview !== null || !prepared) && (
+      {canSchedule && !isEditing && (preview !== null || !isInputReady) && (
         <TriggerPicker
           trigger={ruleSaver.trigger}
           scaleTarget={
@@ -212,7 +216,7 @@ export function ActionForm(props: ActionFormProps) {
       {preview?.stackFile && (
         <StackFileChoice file={preview.stackFile} isWanted={changesFile} onChange={setChangesFile} />
       )}
-      {preview === null && error === null && prepared && <LoadingRows label="Loading preview" rows={2} />}
+      {preview === null && error === null && isInputReady && <LoadingRows label="Loading preview" rows={2} />}
     </ConfirmForm>
   )
 }
@@ -317,12 +321,12 @@ export function usePreview(
   connectionId: string,
   actions: readonly [ActionInput, ...ActionInput[]],
   enabled = true,
-  keptAs: readonly [ActionInput, ...ActionInput[]] = actions,
+  redactedActions: readonly [ActionInput, ...ActionInput[]] = actions,
 ): Preview {
   const client = useClient()
   const results = useQueries({
     queries: actions.map((action, index) => ({
-      queryKey: ['preview', connectionId, keptAs[index] ?? action],
+      queryKey: ['preview', connectionId, redactedActions[index] ?? action],
       queryFn: ({ signal }: { readonly signal: AbortSignal }) =>
         client.actions.preview({ connectionId, action }, { signal }),
       enabled,
@@ -356,17 +360,18 @@ function useClusterChange(store: ClusterStore | null, enabled: boolean, onChange
   const notify = useEffectEvent(onChange)
   useEffect(() => {
     if (store === null || !enabled) return undefined
-    const objects = (): readonly unknown[] => {
+    const getObjects = (): readonly unknown[] => {
       const { nodes, services, tasksByService, networks } = store.get()
       return [nodes, services, tasksByService, networks]
     }
-    let known = objects()
+    let lastObjects = getObjects()
     let timer: ReturnType<typeof setTimeout> | null = null
     let isSubscribed = true
     const check = (): void => {
-      if (!isSubscribed || timer !== null || objects().every((each, index) => each === known[index])) return
+      if (!isSubscribed || timer !== null || getObjects().every((each, index) => each === lastObjects[index]))
+        return
       timer = setTimeout(() => {
-        known = objects()
+        lastObjects = getObjects()
         void notify().finally(() => {
           timer = null
           check()

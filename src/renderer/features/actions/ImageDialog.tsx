@@ -19,8 +19,8 @@ type ChangeImage = Extract<ActionInput, { readonly kind: 'service.image' }>
 type Actions = readonly [ChangeImage, ...ChangeImage[]]
 
 const imageField = z.object({ image: imageReference })
-const hasVersion = /:v?\d+[.-]\d[^:/]*$/
-const versions = [
+const VERSION_TAG_PATTERN = /:v?\d+[.-]\d[^:/]*$/
+const versionOptions = [
   { value: 'exact', label: 'Exactly this tag' },
   { value: 'build', label: 'The newest build of the current tag' },
   { value: 'patch', label: 'The newest patch version, as in 1.4.x' },
@@ -72,7 +72,8 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
       ...others.map((each) => ({ ...each, ...choices })),
     ]
   }, [baseActions, debouncedImage, choices])
-  const offersVersions = isByVersion || baseActions.some(({ image }) => hasVersion.test(withoutDigest(image)))
+  const offersVersions =
+    isByVersion || baseActions.some(({ image }) => VERSION_TAG_PATTERN.test(withoutDigest(image)))
   const handleImageChange = (image: string) => {
     const isCurrentTag = firstAction.newest !== undefined && image.trim() === firstAction.image
     form.set({ image, choices: { ...choices, newest: isCurrentTag ? 'build' : undefined } })
@@ -110,7 +111,7 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
       )}
       <Select
         label="Version"
-        data={versions.filter(({ value }) =>
+        data={versionOptions.filter(({ value }) =>
           value === 'exact'
             ? isSingleService || firstAction.newest === undefined
             : value === 'build' || offersVersions,

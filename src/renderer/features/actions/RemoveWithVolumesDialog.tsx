@@ -14,11 +14,11 @@ import typography from '../../ui/typography.module.css'
 import classes from '../stacks/StackPage.module.css'
 import { ActionForm } from './ActionForm.tsx'
 
-type Remove = Extract<ActionInput, { readonly kind: 'stack.remove' | 'app.remove' }>
+type RemoveAction = Extract<ActionInput, { readonly kind: 'stack.remove' | 'app.remove' }>
 
 export interface RemoveWithVolumesDialogProps {
   readonly connectionId: string
-  readonly action: Remove
+  readonly action: RemoveAction
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
@@ -47,7 +47,7 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
       ),
     [inventory, removal, isPreview],
   )
-  const actions = useMemo<readonly [Remove]>(
+  const actions = useMemo<readonly [RemoveAction]>(
     () => [
       {
         ...removal,
@@ -94,18 +94,18 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
   )
 }
 
-const nameOf = (action: Remove): string => (action.kind === 'app.remove' ? action.app : action.stack)
+const nameOf = (action: RemoveAction): string => (action.kind === 'app.remove' ? action.app : action.stack)
 
 /** A volume belongs to an app if it is mounted only by the app's service or its canary (`<app>-next`). */
-function belongsToTarget({ stack, services }: Volume, action: Remove): boolean {
+function belongsToTarget({ stack, services }: Volume, action: RemoveAction): boolean {
   if (action.kind === 'stack.remove') return stack === action.stack
   const { app } = action
   return services.length > 0 && services.every(({ name }) => name === app || name === `${app}-next`)
 }
 
-function volumesOf(inventory: VolumeInventory | null, action: Remove): readonly VolumeOption[] {
-  const owned = inventory?.volumes.filter((volume) => belongsToTarget(volume, action)) ?? []
-  return owned.flatMap(({ name, on }) =>
+function volumesOf(inventory: VolumeInventory | null, action: RemoveAction): readonly VolumeOption[] {
+  const targetVolumes = inventory?.volumes.filter((volume) => belongsToTarget(volume, action)) ?? []
+  return targetVolumes.flatMap(({ name, on }) =>
     on.map(({ nodeId, hostname }) => ({ key: `${nodeId} ${name}`, node: nodeId, hostname, name })),
   )
 }
@@ -115,10 +115,10 @@ function useVolumes(connectionId: string): VolumeInventory | null {
   const client = useClient()
   const [inventory, setInventory] = useState<VolumeInventory | null>(null)
   useEffect(() => {
-    const stop = new AbortController()
+    const controller = new AbortController()
     // If listing the volumes fails, the dialog still works but has no volumes to select.
-    watchVolumes(client, connectionId, stop.signal, setInventory).catch(() => {})
-    return () => stop.abort()
+    watchVolumes(client, connectionId, controller.signal, setInventory).catch(() => {})
+    return () => controller.abort()
   }, [client, connectionId])
   return inventory
 }

@@ -12,17 +12,17 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ActionForm } from './ActionForm.tsx'
 import { findEarlierImages } from './earlierImages.ts'
 
-type Rollback = Extract<ActionInput, { readonly kind: 'service.rollback' }>
+type RollbackAction = Extract<ActionInput, { readonly kind: 'service.rollback' }>
 
 export interface RollbackDialogProps {
   readonly connectionId: string
-  readonly action: Rollback
+  readonly action: RollbackAction
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
 
 /** Returns a short image name, such as `web:4.12.0`. */
-function versionOf(image: string): string {
+function formatShortImageName(image: string): string {
   const { name, tag, digest } = imageParts(image)
   return tag === '' ? `${name}@${digest}` : `${name}:${tag}`
 }
@@ -73,7 +73,7 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
               <Radio
                 key={each.image}
                 value={each.image}
-                label={versionOf(each.image)}
+                label={formatShortImageName(each.image)}
                 description={
                   <>
                     Changes only the image. This image ran until <RelativeTime at={each.until} suffix="ago" />

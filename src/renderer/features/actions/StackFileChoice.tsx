@@ -12,17 +12,21 @@ const ChangedLines = lazy(async () => ({
 export interface StackFileChoiceProps {
   readonly file: NonNullable<ActionPreview['stackFile']>
   readonly isWanted: boolean
-  readonly onChange: (isWanted: boolean) => void
+  readonly onChange: (checked: boolean) => void
 }
 
-export function StackFileChoice({ file: { path, now, after }, isWanted, onChange }: StackFileChoiceProps) {
+export function StackFileChoice({
+  file: { path, now, after },
+  isWanted: checked,
+  onChange,
+}: StackFileChoiceProps) {
   const [isOpen, setOpen] = useState(false)
   return (
     <div className={classes.choice}>
       <div className={classes.line}>
         <Checkbox
           label={`Also update ${path}`}
-          checked={isWanted}
+          checked={checked}
           onChange={(event) => onChange(event.currentTarget.checked)}
         />
         <Button variant="subtle" size="xs" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>

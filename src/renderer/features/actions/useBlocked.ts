@@ -1,7 +1,7 @@
 // These hooks return the reason why the user cannot make a change, such as a missing role. Disabled
 // controls show the reason.
 import { useQuery } from '@tanstack/react-query'
-import { highestRole, mayAct, formatRequiredRole, type Role } from '../../../shared/access/access.ts'
+import { highestRole, hasRequiredRole, formatRequiredRole, type Role } from '../../../shared/access/access.ts'
 import { assertNever } from '../../../shared/errors.ts'
 import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
 import {
@@ -83,7 +83,7 @@ export const useRoleBlock = (): string | null =>
 /** Checks the role for app-wide changes, such as editing the cluster list. */
 export function useGlobalRoleBlock(requiredAccess: Role = 'admin'): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
-  return data === undefined || mayAct(data.role, requiredAccess)
+  return data === undefined || hasRequiredRole(data.role, requiredAccess)
     ? null
     : `${formatRequiredRole(requiredAccess)} for all clusters`
 }
@@ -93,7 +93,8 @@ export function getBlockedReason(
   requiredAccess: RequiredAccess = 'operator',
 ): string | null {
   const role = requiredAccess === 'cluster' ? 'operator' : requiredAccess
-  if (connection.role !== undefined && !mayAct(connection.role, role)) return formatRequiredRole(role)
+  if (connection.role !== undefined && !hasRequiredRole(connection.role, role))
+    return formatRequiredRole(role)
   if (requiredAccess === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
   if (connection.readOnly) return 'This connection is read-only'
   switch (link.state) {

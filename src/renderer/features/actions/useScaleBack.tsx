@@ -8,7 +8,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { scheduleQuery } from '../../api/queries.ts'
 import { localTimeZone, SCHEDULE_DEBOUNCE_MS } from '../automation/useTrigger.ts'
-import { formatDay } from '../automation/ruleLabels.ts'
+import { formatRunTime } from '../automation/ruleLabels.ts'
 import { notifyError } from '../connections/notifyError.ts'
 
 interface ScaleBack {
@@ -35,7 +35,7 @@ export function useScaleBack(connectionId: string): ScaleBack {
         placeholder="Never, or a time such as 18:00"
         inputWrapperOrder={['label', 'input', 'description', 'error']}
         description={
-          isParsed && text !== '' && next !== undefined && `on ${formatDay(next)} (${localTimeZone})`
+          isParsed && text !== '' && next !== undefined && `on ${formatRunTime(next)} (${localTimeZone})`
         }
         value={input}
         onChange={(event) => setInput(event.currentTarget.value)}

@@ -28,7 +28,13 @@ export interface ActivityListProps {
   readonly empty: ReactNode
 }
 
-export function ActivityList({ connectionId, service, show = 'all', typed = '', empty }: ActivityListProps) {
+export function ActivityList({
+  connectionId,
+  service,
+  show = 'all',
+  typed: filterText = '',
+  empty,
+}: ActivityListProps) {
   const [params] = useSearchParams()
   const linkedTime = getLinkedTime(params)
   // If the URL points to a specific change, load the maximum number of entries, because the change may be old.
@@ -37,9 +43,9 @@ export function ActivityList({ connectionId, service, show = 'all', typed = '', 
   const audit = useQuery(auditQuery(useClient(), connectionId, limit))
   const entries = audit.data
   const visibleEntries = useMemo(() => {
-    const all = buildTimeline(events ?? [], entries ?? [], show, typed)
+    const all = buildTimeline(events ?? [], entries ?? [], show, filterText)
     return service === undefined ? all : filterByService(all, service.name, service.stack)
-  }, [events, entries, show, typed, service])
+  }, [events, entries, show, filterText, service])
   const isLoading = (events === null && error === null) || audit.isPending
   const hasMore = Math.max(events?.length ?? 0, entries?.length ?? 0) >= limit && limit < MAX_LIMIT
   return (

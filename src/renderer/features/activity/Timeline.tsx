@@ -6,7 +6,7 @@ import { useNow } from '../../ui/useNow.ts'
 import { AuditRow } from './AuditRow.tsx'
 import { EventRow } from './EventRow.tsx'
 import { groupByDay, type TimelineEntry } from './timeline.ts'
-import { timelineRows, type TimelineRow } from './timelineRows.ts'
+import { buildTimelineRows, type TimelineRow } from './timelineRows.ts'
 import classes from './Timeline.module.css'
 
 /**
@@ -22,15 +22,15 @@ export interface TimelineProps {
   readonly at: number | null
 }
 
-export function Timeline({ moments, connectionId, at }: TimelineProps) {
+export function Timeline({ moments: entries, connectionId, at }: TimelineProps) {
   // This string changes at midnight, so the "Today" and "Yesterday" headings are recomputed only then.
   const today = new Date(useNow()).toDateString()
-  const rows = useTimelineRows(moments)
+  const rows = useTimelineRows(entries)
   const days = useMemo(() => groupByDay(rows, new Date(today)), [rows, today])
   const container = useRef<HTMLDivElement>(null)
   const isTarget = (item: TimelineEntry): boolean =>
     at !== null && Math.abs(Date.parse(item.at) - at) < MATCH_WINDOW_MS
-  const isFound = moments.some(isTarget)
+  const isFound = entries.some(isTarget)
   useEffect(() => {
     if (!isFound) return
     const row = container.current?.querySelector<HTMLElement>('[aria-current]')
@@ -64,14 +64,14 @@ const stackNames = ({ services }: ClusterSnapshot): string =>
     .sort()
     .join(' ')
 
-export function useTimelineRows(moments: readonly TimelineEntry[]): readonly TimelineRow[] {
+export function useTimelineRows(entries: readonly TimelineEntry[]): readonly TimelineRow[] {
   const currentStacks = useClusterSelect(stackNames)
   return useMemo(() => {
-    const deployedStacks = moments.flatMap((item) =>
+    const deployedStacks = entries.flatMap((item) =>
       item.kind === 'deed' && item.entry.what.startsWith('stack.') ? [item.entry.target] : [],
     )
-    return timelineRows(moments, new Set([...currentStacks.split(' '), ...deployedStacks]))
-  }, [moments, currentStacks])
+    return buildTimelineRows(entries, new Set([...currentStacks.split(' '), ...deployedStacks]))
+  }, [entries, currentStacks])
 }
 
 export const keyOf = (item: TimelineEntry): string | number =>

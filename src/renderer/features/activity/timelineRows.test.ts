@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { buildTimeline } from './timeline.ts'
-import { timelineRows } from './timelineRows.ts'
+import { buildTimelineRows } from './timelineRows.ts'
 
 const at = (second: number) => new Date(Date.UTC(2026, 0, 1, 10, 0, second)).toISOString()
 const event = (second: number, actorName: string, overrides: Partial<SwarmEvent> = {}): SwarmEvent => ({
@@ -42,7 +42,7 @@ const deploy = {
   detail: '',
 } as const
 const rowsFor = (events: readonly SwarmEvent[], entries: readonly (typeof deploy)[] = []) =>
-  timelineRows(buildTimeline(events, entries, 'all', ''), new Set(['shop'])).map(({ head, details }) => [
+  buildTimelineRows(buildTimeline(events, entries, 'all', ''), new Set(['shop'])).map(({ head, details }) => [
     head.kind === 'event' ? `${head.event.actorName} ${head.event.text}` : head.entry.text,
     details.length,
   ])

@@ -20,7 +20,7 @@ const GROUP_WINDOW_MS = 60_000
  * @param all the timeline entries, newest first
  * @param stacks the names of all stacks, which are used to find an object's stack from its name prefix
  */
-export function timelineRows(
+export function buildTimelineRows(
   all: readonly TimelineEntry[],
   stacks: ReadonlySet<string>,
 ): readonly TimelineRow[] {
@@ -82,7 +82,7 @@ function rowOf(group: EntryGroup, stacks: ReadonlySet<string>): TimelineRow {
   return { at: event.at, head: { kind: 'event', at: event.at, event }, details: group.toReversed() }
 }
 
-const tones: readonly SwarmEvent['tone'][] = ['bad', 'warn', 'hold', 'busy', 'ok', 'done', 'idle']
+const TONES_BY_SEVERITY: readonly SwarmEvent['tone'][] = ['bad', 'warn', 'hold', 'busy', 'ok', 'done', 'idle']
 
 function summarizeEvents(
   first: SwarmEvent,
@@ -124,7 +124,7 @@ function summarizeEvents(
     actorId: '',
     actorName: stackOf(first.actorName, stacks) ?? first.actorName,
     text: counts.join(', '),
-    tone: tones.find((tone) => outcomes.some((each) => each.tone === tone)) ?? 'idle',
+    tone: TONES_BY_SEVERITY.find((tone) => outcomes.some((each) => each.tone === tone)) ?? 'idle',
     attributes: {},
   }
 }

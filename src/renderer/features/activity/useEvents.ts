@@ -21,7 +21,7 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
   const { client, wire } = useApi()
   const [state, setState] = useState<Events>({ events: null, error: null })
   useEffect(() => {
-    const asked = { connectionId, limit, ...(name === undefined ? {} : { name }) }
+    const request = { connectionId, limit, ...(name === undefined ? {} : { name }) }
     const batch = frameBatch<SwarmEvent>((incoming) =>
       setState((previous) => ({
         events: mergeEvents(previous.events ?? [], incoming, limit * 2),
@@ -31,7 +31,7 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
     // Also fetch past events with a normal request. If there are no events, the stream sends nothing, and the
     // list would appear to load forever.
     const stop = new AbortController()
-    client.cluster.events(asked, { signal: stop.signal }).then(
+    client.cluster.events(request, { signal: stop.signal }).then(
       (past) =>
         setState((previous) => ({
           events: mergeEvents(previous.events ?? [], past, limit * 2),
@@ -43,7 +43,7 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
     )
     const unsubscribe = followStream({
       wire,
-      open: (signal) => client.cluster.watchEvents(asked, { signal }),
+      open: (signal) => client.cluster.watchEvents(request, { signal }),
       onItem: batch.add,
       onError: (error) => setState((previous) => ({ ...previous, error })),
     })

@@ -21,7 +21,7 @@ export interface RuleFormProps {
   readonly onClose: () => void
 }
 
-const kinds = [
+const conditionOptions = [
   { value: 'finding', label: 'A health problem is detected' },
   { value: 'cpu', label: 'Node CPU usage' },
   { value: 'memory', label: 'Node memory usage' },
@@ -130,7 +130,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       }
     >
       <TextInput label="Name" {...form.text('name')} data-autofocus />
-      <Select label="When" data={kinds} {...form.select('kind')} />
+      <Select label="When" data={conditionOptions} {...form.select('kind')} />
       {kind === 'finding' && (
         <MultiSelect
           label="Problems"

@@ -7,7 +7,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { keys } from '../../api/queries.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import type { SubmitHandler } from '../../ui/form/useFormState.ts'
-import { emptyForm, formOf, readForm } from '../connections/connectionForm.ts'
+import { emptyForm, toConnectionForm, validateConnectionForm } from '../connections/connectionForm.ts'
 import { EndpointFields } from '../connections/EndpointFields.tsx'
 import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
@@ -25,8 +25,8 @@ export function AttachHostDialog({ current, onClose }: AttachHostDialogProps) {
   const form = useEndpointForm(
     current === null
       ? emptyForm()
-      : formOf({ name: current.name, readOnly: false, endpoint: current.endpoint }),
-    (values) => readForm({ ...values, name: 'host' }, current?.endpoint),
+      : toConnectionForm({ name: current.name, readOnly: false, endpoint: current.endpoint }),
+    (values) => validateConnectionForm({ ...values, name: 'host' }, current?.endpoint),
   )
   const save: SubmitHandler<ConnectionDraft> = async ({ endpoint }, signal) => {
     cache.setQueryData(keys.alwaysOn, await client.alwaysOn.attach({ endpoint }, { signal }))

@@ -32,7 +32,7 @@ interface MoveClustersDialogProps {
 
 export function MoveClustersDialog({ host, control }: MoveClustersDialogProps) {
   const client = useClient()
-  const cache = useQueryClient()
+  const queryClient = useQueryClient()
   const plans = useQuery({
     queryKey: [...keys.alwaysOn, 'plan'],
     queryFn: ({ signal }) => client.alwaysOn.plan(undefined, { signal }),
@@ -55,19 +55,22 @@ export function MoveClustersDialog({ host, control }: MoveClustersDialogProps) {
     setPhase('moving')
     for (const { connectionId } of selected) {
       if (signal.aborted) break
-      const show = (outcome: Outcome) => setOutcomes((before) => new Map(before).set(connectionId, outcome))
+      const setOutcome = (outcome: Outcome) =>
+        setOutcomes((before) => new Map(before).set(connectionId, outcome))
       try {
         const action = { kind: 'alwaysOn.move', heartbeat: withHeartbeat } as const
         const { id } = await client.actions.run({ connectionId, action })
-        show({ operationId: id })
+        setOutcome({ operationId: id })
         await waitForOperation(client, id, signal)
       } catch (error) {
-        show({ error: errorData(error) })
+        setOutcome({ error: errorData(error) })
       }
     }
     setPhase('done')
     control.setLocked(false)
-    await Promise.all([keys.audits, HEARTBEAT_KEY].map((queryKey) => cache.invalidateQueries({ queryKey })))
+    await Promise.all(
+      [keys.audits, HEARTBEAT_KEY].map((queryKey) => queryClient.invalidateQueries({ queryKey })),
+    )
   }
   return (
     <div className={classes.content}>
@@ -93,7 +96,7 @@ export function MoveClustersDialog({ host, control }: MoveClustersDialogProps) {
                 form.set({ deselected: next })
               }}
             />
-            <Result outcome={outcomes.get(plan.connectionId)} />
+            <MoveResult outcome={outcomes.get(plan.connectionId)} />
           </li>
         ))}
       </ul>
@@ -245,7 +248,7 @@ function MoveSummary({ plan, host }: { readonly plan: AlwaysOnMove; readonly hos
   return <span className={classes.effects}>{effects.filter(Boolean).join('\n')}</span>
 }
 
-function Result({ outcome }: { readonly outcome: Outcome | undefined }) {
+function MoveResult({ outcome }: { readonly outcome: Outcome | undefined }) {
   const operations = useOperations()
   if (outcome === undefined) return null
   if ('error' in outcome) return <ErrorNotice error={outcome.error} />

@@ -54,7 +54,7 @@ export function CertificateLine({ app, domain }: SiteProps) {
 }
 
 export function AddressesPanel({ apps }: { readonly apps: readonly App[] }) {
-  const [visibleCount, setShown] = useState(BATCH_SIZE)
+  const [visibleCount, setVisibleCount] = useState(BATCH_SIZE)
   const sites = useSites(useClusterSelect((state) => state.services))
   return (
     <Panel title="Addresses and certificates" count={sites.length} flush={sites.length > 0}>
@@ -72,7 +72,12 @@ export function AddressesPanel({ apps }: { readonly apps: readonly App[] }) {
         </ul>
       )}
       {sites.length > visibleCount && (
-        <Button variant="subtle" size="xs" fullWidth onClick={() => setShown(visibleCount + BATCH_SIZE)}>
+        <Button
+          variant="subtle"
+          size="xs"
+          fullWidth
+          onClick={() => setVisibleCount(visibleCount + BATCH_SIZE)}
+        >
           Show {Math.min(BATCH_SIZE, sites.length - visibleCount)} more
         </Button>
       )}

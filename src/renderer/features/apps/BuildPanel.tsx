@@ -216,13 +216,13 @@ interface LogTextProps {
   readonly fromEnd?: boolean
 }
 
-function LogText({ lines, fromEnd = false }: LogTextProps) {
+function LogText({ lines, fromEnd: scrollToEnd = false }: LogTextProps) {
   const containerRef = useRef<HTMLDivElement>(null)
   const count = lines.length
   useEffect(() => {
-    if (fromEnd && count > 0 && containerRef.current !== null)
+    if (scrollToEnd && count > 0 && containerRef.current !== null)
       containerRef.current.scrollTop = containerRef.current.scrollHeight
-  }, [fromEnd, count])
+  }, [scrollToEnd, count])
   return (
     <div ref={containerRef} className={classes.log} tabIndex={0} role="log" aria-label="Build log">
       {lines.map(({ at, text }, index) => (

@@ -43,10 +43,10 @@ const MAX_REF_MATCHES = 8
 /**
  * Returns the commits, branches and tags that match the query, or the recent commits if the query is empty.
  */
-export function getChoices(offers: CommitSuggestions | null, query: string): CommitChoice[] {
+export function getChoices(suggestions: CommitSuggestions | null, query: string): CommitChoice[] {
   const text = query.trim()
   const searchText = text.toLowerCase()
-  const { commits = [], refs } = offers ?? {}
+  const { commits = [], refs } = suggestions ?? {}
   const matchingCommits = commits
     .filter(
       ({ commit, subject, by }) =>
@@ -70,21 +70,31 @@ export function getChoices(offers: CommitSuggestions | null, query: string): Com
   )
   // Also offer the typed text as an option if it looks like a commit hash, or if there are no suggestions
   // because the repository has not been read.
-  const isUnlisted = !isKnown && (isCommit || offers === null)
+  const isUnlisted = !isKnown && (isCommit || suggestions === null)
   return isUnlisted ? [...matches, { ref: text, kind: 'commit', commit: null }] : matches
 }
 
 export function CommitPicker(props: CommitPickerProps) {
-  const { app, offers, isLoading, query, onQueryChange, chosen, onChoose, onEnter, onEscape } = props
+  const {
+    app,
+    offers: suggestions,
+    isLoading,
+    query,
+    onQueryChange,
+    chosen: selected,
+    onChoose,
+    onEnter,
+    onEscape,
+  } = props
   const combobox = useCombobox({ opened: true })
-  const choices = getChoices(offers, query)
+  const choices = getChoices(suggestions, query)
   const keyOf = ({ kind, ref }: CommitChoice): string => `${kind} ${ref}`
   // Reset the highlighted option when the list of options changes.
   useEffect(() => {
     if (query === '') combobox.resetSelectedOption()
     else combobox.selectFirstOption()
     // oxlint-disable-next-line react/exhaustive-deps
-  }, [query, offers])
+  }, [query, suggestions])
   return (
     <Combobox
       store={combobox}
@@ -116,7 +126,7 @@ export function CommitPicker(props: CommitPickerProps) {
             key={keyOf(choice)}
             value={keyOf(choice)}
             className={classes.choice ?? ''}
-            aria-selected={chosen !== null && keyOf(chosen) === keyOf(choice)}
+            aria-selected={selected !== null && keyOf(selected) === keyOf(choice)}
           >
             <Row app={app} choice={choice} />
           </Combobox.Option>
@@ -124,7 +134,7 @@ export function CommitPicker(props: CommitPickerProps) {
         {isLoading && <LoadingRows label="Loading recent commits" rows={5} />}
         {choices.length === 0 && !isLoading && (
           <Combobox.Empty>
-            {offers === null
+            {suggestions === null
               ? 'Enter a commit, a tag or a branch'
               : query === ''
                 ? 'The branch has no commits yet'

@@ -89,7 +89,7 @@ function DeployCommitDialog({
     if (suggestions.error !== null) void suggestions.refetch()
     if (needsInspection) void inspection.refetch()
   }
-  const buildAgain = (
+  const rebuildButton = (
     <Button size="xs" variant="default" onClick={() => form.set({ isImageMissing: true })}>
       Build it again
     </Button>
@@ -130,7 +130,7 @@ function DeployCommitDialog({
           onClose={control.close}
           confirm="Deploy"
           isReady={action !== null}
-          afterError={({ code }) => (code === 'image.unresolved' ? buildAgain : null)}
+          afterError={({ code }) => (code === 'image.unresolved' ? rebuildButton : null)}
           hasField
         />
       </div>

@@ -22,12 +22,13 @@ export function GitCredentialsForm({ url, onSaved }: GitCredentialsFormProps) {
   const cache = useQueryClient()
   const form = useFormState({
     initial: { username: '', token: '' },
-    validate: (login) => validIf(login.username.trim() !== '' && login.token !== '', login),
+    validate: (credentials) =>
+      validIf(credentials.username.trim() !== '' && credentials.token !== '', credentials),
   })
   const storageNote = useSecretStorageNote()
   const save = () =>
-    form.submit(async (login) => {
-      await client.apps.saveLogin({ url, ...login })
+    form.submit(async (credentials) => {
+      await client.apps.saveLogin({ url, ...credentials })
       onSaved()
       await cache.invalidateQueries({ queryKey: keys.gitLogins })
     })

@@ -39,7 +39,7 @@ export interface InfrastructurePanelProps {
 export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps) {
   const { nodes } = useCluster()
   const registries = [...new Set(apps.map(({ registry }) => registry))].filter((each) => each !== '')
-  const builders = [...new Set(apps.map(({ buildOn }) => buildOn))].flatMap(
+  const buildHostnames = [...new Set(apps.map(({ buildOn }) => buildOn))].flatMap(
     (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
   )
   const unreadableRepositories = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
@@ -61,9 +61,11 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
         )}
         <Item
           status="ok"
-          name={builders.length === 0 ? 'Any node can build' : `Builds run on ${formatList(builders)}`}
+          name={
+            buildHostnames.length === 0 ? 'Any node can build' : `Builds run on ${formatList(buildHostnames)}`
+          }
           detail={
-            builders.length === 0
+            buildHostnames.length === 0
               ? 'builds use the node with the build cache if possible, otherwise the least loaded node'
               : 'other apps are built on the least loaded node'
           }
@@ -126,8 +128,8 @@ function ProxyItem() {
         action={renderDialogButton('Set up Traefik…')}
       />
     )
-  const running = (tasksByService.get(traefik.id) ?? []).filter(({ phase }) => phase === 'running')
-  const hostnames = [...new Set(running.map(({ nodeId }) => nodeId))].flatMap(
+  const runningTasks = (tasksByService.get(traefik.id) ?? []).filter(({ phase }) => phase === 'running')
+  const hostnames = [...new Set(runningTasks.map(({ nodeId }) => nodeId))].flatMap(
     (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
   )
   const { status } = serviceStatus(traefik)
@@ -181,8 +183,8 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
   const { connection, services, nodes, tasksByService } = useCluster()
   const blocked = useBlocked()
   const choices = useNodeChoices('any')
-  const store = findRegistryStore(services)
-  if (store === undefined)
+  const registryService = findRegistryStore(services)
+  if (registryService === undefined)
     return (
       <Item
         status="idle"
@@ -197,10 +199,10 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
         }
       />
     )
-  const task = tasksByService.get(store.id)?.find(({ phase }) => phase === 'running')
+  const task = tasksByService.get(registryService.id)?.find(({ phase }) => phase === 'running')
   const node = nodes.find(({ id }) => id === task?.nodeId)
   const relay = services.find(({ name }) => name === relayService)
-  const { status } = serviceStatus(store)
+  const { status } = serviceStatus(registryService)
   const unmigratedAppCount = apps.filter(({ current }) => !isInSwarmRegistry(current)).length
   return (
     <Item

@@ -53,12 +53,12 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
   const { percent, grows } = next
   const isStarting = starting !== undefined || deploying !== undefined || next.running === 0
   const notReadyReason = isStarting ? 'The new version is still starting' : null
-  const setTrafficPercent = (targetPercent: number, isGrowing = false): void =>
-    change.mutate({ kind: 'app.share', app: app.name, percent: targetPercent, grows: isGrowing })
+  const setTrafficPercent = (targetPercent: number, isGradual = false): void =>
+    change.mutate({ kind: 'app.share', app: app.name, percent: targetPercent, grows: isGradual })
   const renderSplitButton = (
     text: string,
     targetPercent: number,
-    isGrowing = false,
+    isGradual = false,
     isDone = percent === targetPercent,
   ) => (
     <DisabledReason reason={blocked ?? (targetPercent === 0 ? null : notReadyReason)}>
@@ -66,7 +66,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
         size="xs"
         variant="default"
         disabled={change.isPending || isDone}
-        onClick={() => setTrafficPercent(targetPercent, isGrowing)}
+        onClick={() => setTrafficPercent(targetPercent, isGradual)}
       >
         {text}
       </Button>

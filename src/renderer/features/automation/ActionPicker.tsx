@@ -27,7 +27,14 @@ interface ActionPickerProps {
 }
 
 export function ActionPicker(props: ActionPickerProps) {
-  const { cluster, initial, isForExistingRule = false, followedStacks, onPick, onCancel } = props
+  const {
+    cluster,
+    initial,
+    isForExistingRule = false,
+    followedStacks: autoDeployedStacks,
+    onPick,
+    onCancel,
+  } = props
   const connectionId = cluster.connection.id
   const choices = useMemo(
     () => ruleChoices(cluster).filter(({ trigger }) => !isForExistingRule || trigger !== 'load'),
@@ -50,7 +57,7 @@ export function ActionPicker(props: ActionPickerProps) {
     const gitSource = revisions.data[0]?.git
     if (!gitSource) return `${target} was not deployed from Git with this Swarmdeck instance.`
     if (!isBranch(gitSource)) return `${target} was deployed from a commit, so it has no branch to follow.`
-    return followedStacks?.includes(target) ? `${target} already has a rule for new commits.` : null
+    return autoDeployedStacks?.includes(target) ? `${target} already has a rule for new commits.` : null
   }
   const stackError = findStackError()
   const isReady =

@@ -92,7 +92,7 @@ export function AutomationPage() {
     [selectedRuleId, setParams],
   )
   const menu = useMemo(() => ruleMenu(showRuns), [showRuns])
-  const followedStacks = rows.flatMap(({ when, actions: [action] }) =>
+  const autoDeployedStacks = rows.flatMap(({ when, actions: [action] }) =>
     when.kind === 'commit' && action?.kind === 'stack.deployNewest' ? action.stack : [],
   )
   const setFollowLabels = (on: boolean) =>
@@ -111,7 +111,7 @@ export function AutomationPage() {
     <DisabledReason reason={blocked}>
       <Button
         leftSection={<IconPlus size={15} stroke={2} aria-hidden />}
-        onClick={() => openNewRule({ cluster: store.get(), followedStacks })}
+        onClick={() => openNewRule({ cluster: store.get(), followedStacks: autoDeployedStacks })}
       >
         New rule
       </Button>

@@ -6,10 +6,10 @@ import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { ActionPicker } from './ActionPicker.tsx'
-import { Autofocus, RuleEditor, RULE_DIALOG_WIDTH } from './RuleEditor.tsx'
+import { Autofocus, RuleEditor, RULE_DIALOG_WIDTH_PX } from './RuleEditor.tsx'
 import type { RuleChoice } from './ruleChoices.ts'
-import { RuleName } from './useSaveAsRule.tsx'
-import { InitialTrigger } from './useTrigger.ts'
+import { RuleNameContext } from './useSaveAsRule.tsx'
+import { InitialTriggerContext } from './useTrigger.ts'
 
 interface NewRuleDialogProps {
   readonly cluster: ClusterSnapshot
@@ -19,7 +19,7 @@ interface NewRuleDialogProps {
 }
 
 export const openNewRule = (props: NewRuleDialogProps): void =>
-  openDialog('New rule', (control) => <NewRuleDialog {...props} control={control} />, RULE_DIALOG_WIDTH)
+  openDialog('New rule', (control) => <NewRuleDialog {...props} control={control} />, RULE_DIALOG_WIDTH_PX)
 
 function NewRuleDialog({ control, ...props }: NewRuleDialogProps & { readonly control: DialogControl }) {
   const [picked, setPicked] = useState<{ readonly choice: RuleChoice; readonly target: string } | null>(null)
@@ -37,7 +37,7 @@ function NewRuleDialog({ control, ...props }: NewRuleDialogProps & { readonly co
   const action = choice.create(target)
   const name = choice.name?.(choice.targets?.options.find(({ value }) => value === target)?.label ?? target)
   return (
-    <InitialTrigger value={choice.trigger ?? 'schedule'}>
+    <InitialTriggerContext value={choice.trigger ?? 'schedule'}>
       <Autofocus>
         {action.kind === 'backup.create' ? (
           <BackUpDialog
@@ -46,14 +46,14 @@ function NewRuleDialog({ control, ...props }: NewRuleDialogProps & { readonly co
             control={control}
           />
         ) : 'service' in action ? (
-          <RuleName value={name ?? null}>
+          <RuleNameContext value={name ?? null}>
             <ActionDialog
               connectionId={connectionId}
               actions={[action]}
               onTitle={control.setTitle}
               onClose={control.close}
             />
-          </RuleName>
+          </RuleNameContext>
         ) : (
           <RuleEditor
             rule={{ name: name ?? choice.label, actions: [action] }}
@@ -62,6 +62,6 @@ function NewRuleDialog({ control, ...props }: NewRuleDialogProps & { readonly co
           />
         )}
       </Autofocus>
-    </InitialTrigger>
+    </InitialTriggerContext>
   )
 }

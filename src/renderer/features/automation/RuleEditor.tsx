@@ -26,8 +26,8 @@ import { ActionPicker } from './ActionPicker.tsx'
 import { stacksOf } from './ruleChoices.ts'
 import { applyEditedActions, validateStep, toSteps, type RuleStep } from './ruleSteps.ts'
 import { StepFields, summaryOf, titleOf } from './StepFields.tsx'
-import { ApplyToRule } from './useSaveAsRule.tsx'
-import { InitialTrigger, useTrigger, type TriggerState, type TriggerValues } from './useTrigger.ts'
+import { ApplyToRuleContext } from './useSaveAsRule.tsx'
+import { InitialTriggerContext, useTrigger, type TriggerState, type TriggerValues } from './useTrigger.ts'
 import { useTriggerKinds, TriggerFields } from './TriggerFields.tsx'
 import classes from './Automation.module.css'
 import dialog from '../../ui/DialogForm.module.css'
@@ -36,17 +36,17 @@ import dialog from '../../ui/DialogForm.module.css'
 export type EditedRule = Pick<AutomationDraft, 'name' | 'actions'> &
   Partial<Pick<AutomationState, 'id' | 'when' | 'overlap' | 'nextAt'>>
 
-export const RULE_DIALOG_WIDTH = 600
+export const RULE_DIALOG_WIDTH_PX = 600
 
 export const openRuleEditor = (rule: EditedRule, cluster: ClusterSnapshot): void =>
   openDialog(
     rule.id === undefined ? 'New rule' : 'Edit rule',
     (control) => (
-      <InitialTrigger value="schedule">
+      <InitialTriggerContext value="schedule">
         <RuleEditor rule={rule} cluster={cluster} control={control} />
-      </InitialTrigger>
+      </InitialTriggerContext>
     ),
-    RULE_DIALOG_WIDTH,
+    RULE_DIALOG_WIDTH_PX,
   )
 
 const OVERLAP_OPTIONS = [
@@ -55,7 +55,7 @@ const OVERLAP_OPTIONS = [
 ] as const
 
 /** Triggers that are only valid for a rule with a single action of the given `kind`. */
-const SPECIAL_TRIGGERS = [
+const SINGLE_ACTION_TRIGGERS = [
   {
     value: 'load',
     label: 'By load',
@@ -73,10 +73,10 @@ const SPECIAL_TRIGGERS = [
 type Screen =
   { readonly kind: 'rule' } | { readonly kind: 'add' } | { readonly kind: 'step'; readonly step: RuleStep }
 
-const nameField = z.object({ name: automationRule.shape.name })
+const nameSchema = z.object({ name: automationRule.shape.name })
 
 const findCompatibleTriggers = (actions: RuleStep['actions']) =>
-  SPECIAL_TRIGGERS.filter(({ kind }) => actions.length === 1 && actions[0]?.kind === kind)
+  SINGLE_ACTION_TRIGGERS.filter(({ kind }) => actions.length === 1 && actions[0]?.kind === kind)
 
 const isValidStep = (step: RuleStep): boolean => Object.keys(validateStep(step)).length === 0
 
@@ -90,11 +90,11 @@ function validateRule(
   trigger: TriggerState,
 ): Validated<AutomationDraft['when']> {
   const actions = steps.flatMap((step) => step.actions)
-  const special = SPECIAL_TRIGGERS.find(({ value }) => value === trigger.values.kind)
+  const special = SINGLE_ACTION_TRIGGERS.find(({ value }) => value === trigger.values.kind)
   const isIncompatible =
     special !== undefined && actions.length > 0 && !findCompatibleTriggers(actions).includes(special)
   const stepsError = steps.length === 0 ? 'Add at least one action.' : isIncompatible && special.error
-  const { errors } = validate(nameField, { name }, { steps: stepsError })
+  const { errors } = validate(nameSchema, { name }, { steps: stepsError })
   if (errors !== undefined || trigger.when === null) return { errors: errors ?? {} }
   return validIf(steps.every(isValidStep), trigger.when)
 }
@@ -119,7 +119,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   })
   const { name, overlap, steps } = form.values
   const [screen, setScreen] = useState<Screen>({ kind: 'rule' })
-  const [isRemoving, setRemoving] = useState(false)
+  const [isConfirmingRemoval, setConfirmingRemoval] = useState(false)
   const actions = steps.flatMap((step) => step.actions)
   // A rule that is triggered by alerts queues overlapping runs by default, so that no alert is missed.
   const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
@@ -153,8 +153,8 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
 
   const formRef = useRef<HTMLFormElement>(null)
   const pendingFocusSelector = useRef<string | null>(null)
-  const returnToEditor = (focus: string) => {
-    pendingFocusSelector.current = focus
+  const returnToEditor = (focusSelector: string) => {
+    pendingFocusSelector.current = focusSelector
     setScreen({ kind: 'rule' })
   }
   const leaveScreen = () =>
@@ -235,7 +235,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
 
   const [first] = actions
   const compatibleTriggers = findCompatibleTriggers(actions)
-  const special = SPECIAL_TRIGGERS.find(({ value }) => value === trigger)
+  const special = SINGLE_ACTION_TRIGGERS.find(({ value }) => value === trigger)
   const saveError = save.error === null ? null : errorData(save.error)
   const [errorField, errorIndex] = saveError?.field?.replace(/^to\./, '').split('.') ?? []
   const errorText = saveError === null ? undefined : `${saveError.message} ${saveError.hint}`
@@ -332,7 +332,9 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
       </div>
       <TriggerChoice
         value={trigger}
-        special={SPECIAL_TRIGGERS.filter((each) => each === special || compatibleTriggers.includes(each))}
+        special={SINGLE_ACTION_TRIGGERS.filter(
+          (each) => each === special || compatibleTriggers.includes(each),
+        )}
         onChange={(kind) => {
           triggerState.change({ kind })
           save.reset()
@@ -363,9 +365,11 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
               variant="subtle"
               color="red"
               loading={remove.isPending}
-              onClick={() => (isRemoving ? remove.mutate(rule.id ?? '') : setRemoving(true))}
+              onClick={() =>
+                isConfirmingRemoval ? remove.mutate(rule.id ?? '') : setConfirmingRemoval(true)
+              }
             >
-              {isRemoving ? 'Remove rule and history' : 'Remove rule'}
+              {isConfirmingRemoval ? 'Remove rule and history' : 'Remove rule'}
             </Button>
           )}
         </span>
@@ -382,7 +386,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
 
 interface TriggerChoiceProps {
   readonly value: TriggerValues['kind']
-  readonly special: ReadonlyArray<(typeof SPECIAL_TRIGGERS)[number]>
+  readonly special: ReadonlyArray<(typeof SINGLE_ACTION_TRIGGERS)[number]>
   readonly onChange: (kind: TriggerValues['kind']) => void
 }
 
@@ -450,16 +454,16 @@ function StepDialog({ rule, step, cluster, trigger, onApply, onCancel }: StepDia
           }}
         />
       ) : (
-        <InitialTrigger value={trigger === 'alert' ? 'alert' : 'schedule'}>
-          <ApplyToRule value={onApply}>
+        <InitialTriggerContext value={trigger === 'alert' ? 'alert' : 'schedule'}>
+          <ApplyToRuleContext value={onApply}>
             <ActionDialog
               connectionId={connectionId}
               actions={first.kind === 'service.exec' ? [first] : [first, ...others]}
               onTitle={ignore}
               onClose={onCancel}
             />
-          </ApplyToRule>
-        </InitialTrigger>
+          </ApplyToRuleContext>
+        </InitialTriggerContext>
       )}
     </Autofocus>
   )

@@ -23,7 +23,7 @@ import { CommandOutput } from '../terminals/CommandOutput.tsx'
 import { openRuleEditor } from './RuleEditor.tsx'
 import type { RuleRow } from './ruleColumns.tsx'
 import { ProblemNotice } from './ruleProblems.tsx'
-import { formatDay, stateOf } from './ruleLabels.ts'
+import { formatRunTime, getRuleStatus } from './ruleLabels.ts'
 import classes from './Automation.module.css'
 
 const OUTCOMES: Readonly<Record<AutomationRun['outcome'], LabeledStatus>> = {
@@ -51,7 +51,7 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
     <PaneFrame
       {...frame}
       label={`Runs of ${rule.name}`}
-      status={stateOf(rule)}
+      status={getRuleStatus(rule)}
       name={rule.name}
       facts={rule.fromLabels ? 'from the labels of the service' : `owned by ${rule.changedBy ?? rule.by}`}
       actions={
@@ -98,7 +98,9 @@ function describeFirstRun({ on, when, nextAt }: RuleRow): string {
   if (when.kind === 'alert') return 'The rule runs when its alert fires.'
   if (when.kind === 'commit') return 'The rule runs on the next commit that changes the stack.'
   if (when.kind === 'load') return 'The rule runs when a change in load requires more or fewer replicas.'
-  return nextAt === null ? '' : `The first run is on ${formatDay(nextAt, when.timeZone)} (${when.timeZone}).`
+  return nextAt === null
+    ? ''
+    : `The first run is on ${formatRunTime(nextAt, when.timeZone)} (${when.timeZone}).`
 }
 
 function Run({ run, isNewest }: { readonly run: AutomationRun; readonly isNewest: boolean }) {

@@ -118,11 +118,11 @@ interface Option {
  * saved rule may refer to a deleted service, or to a node by its hostname instead of its ID.
  */
 function withSelected(options: readonly Option[], selected: readonly string[]): Option[] {
-  const known = new Set(options.map(({ value }) => value))
-  const others = selected.filter((value) => !known.has(value))
+  const optionValues = new Set(options.map(({ value }) => value))
+  const unlistedValues = selected.filter((value) => !optionValues.has(value))
   return [
-    ...others.map((value) => ({ value, label: value })),
-    ...options.filter(({ label }) => !others.includes(label)),
+    ...unlistedValues.map((value) => ({ value, label: value })),
+    ...options.filter(({ label }) => !unlistedValues.includes(label)),
   ]
 }
 

@@ -16,13 +16,13 @@ import { notifyError } from '../connections/notifyError.ts'
 import { openRuleEditor } from './RuleEditor.tsx'
 import { openNewRule } from './NewRuleDialog.tsx'
 import { freeSpaceOnAllNodes, SCALE_BY_LOAD } from './ruleChoices.ts'
-import { InitialTrigger, localTimeZone } from './useTrigger.ts'
+import { InitialTriggerContext, localTimeZone } from './useTrigger.ts'
 import classes from './Automation.module.css'
 import { useStacksBlock } from '../people/useStackScope.ts'
 
 type Draft = Parameters<ReturnType<typeof useClient>['automation']['add']>[0]
 
-const hasVersion = ({ image }: Service): boolean => /:v?\d+\.\d[^:/]*$/.test(image.replace(/@.*$/, ''))
+const hasVersionTag = ({ image }: Service): boolean => /:v?\d+\.\d[^:/]*$/.test(image.replace(/@.*$/, ''))
 
 export function SuggestedRules() {
   const client = useClient()
@@ -42,7 +42,7 @@ export function SuggestedRules() {
       client.automation.add({ ...draft, connectionId, on: true }),
     onError: notifyError,
   })
-  const suggestion = (icon: ReactNode, title: string, when: string, onClick: () => void) => (
+  const renderSuggestion = (icon: ReactNode, title: string, when: string, onClick: () => void) => (
     <Button
       variant="default"
       leftSection={icon}
@@ -56,7 +56,7 @@ export function SuggestedRules() {
   const updateImages = () => {
     const [first, ...others] = store
       .get()
-      .services.filter(hasVersion)
+      .services.filter(hasVersionTag)
       .map(({ name: service, image }): ActionInput => ({
         kind: 'service.image',
         service,
@@ -68,14 +68,14 @@ export function SuggestedRules() {
       return
     }
     openDialog('Update images', ({ close, setTitle }) => (
-      <InitialTrigger value="schedule">
+      <InitialTriggerContext value="schedule">
         <ActionDialog
           connectionId={connectionId}
           actions={[first, ...others]}
           onTitle={setTitle}
           onClose={close}
         />
-      </InitialTrigger>
+      </InitialTriggerContext>
     ))
   }
   const scale = () => openNewRule({ cluster: store.get(), initial: SCALE_BY_LOAD })
@@ -83,30 +83,34 @@ export function SuggestedRules() {
   return (
     <div className={classes.proposals}>
       {hasFullAccess &&
-        suggestion(<IconTrash size={15} stroke={1.6} aria-hidden />, 'Free space…', 'when a disk fills', () =>
-          openRuleEditor(
-            {
-              name: 'Clean up nodes low on disk space',
-              when: { kind: 'alert', rule: 'disk' },
-              actions: [freeSpaceOnAllNodes()],
-            },
-            store.get(),
-          ),
+        renderSuggestion(
+          <IconTrash size={15} stroke={1.6} aria-hidden />,
+          'Free space…',
+          'when a disk fills',
+          () =>
+            openRuleEditor(
+              {
+                name: 'Clean up nodes low on disk space',
+                when: { kind: 'alert', rule: 'disk' },
+                actions: [freeSpaceOnAllNodes()],
+              },
+              store.get(),
+            ),
         )}
-      {suggestion(
+      {renderSuggestion(
         <IconTag size={15} stroke={1.6} aria-hidden />,
         'Update images…',
         'to new patch versions',
         updateImages,
       )}
       {destination === undefined
-        ? suggestion(
+        ? renderSuggestion(
             <IconArrowsDiagonal size={15} stroke={1.6} aria-hidden />,
             'Scale a service…',
             'by its load',
             scale,
           )
-        : suggestion(
+        : renderSuggestion(
             <IconDeviceFloppy size={15} stroke={1.6} aria-hidden />,
             'Back up all data',
             `daily at 02:00 (${localTimeZone})`,

@@ -6,8 +6,8 @@ import { loadTrigger } from '../../../shared/model/automation.ts'
 import { useAlertRules } from '../alerts/useAlerts.ts'
 import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
 import { useNow } from '../../ui/useNow.ts'
-import { formatDay, formatTimeUntil } from './ruleLabels.ts'
-import { LoadPreview, type ScaleTarget } from './LoadPreview.tsx'
+import { formatRunTime, formatTimeUntil } from './ruleLabels.ts'
+import { AutoscalingPreview, type ScaleTarget } from './AutoscalingPreview.tsx'
 import { localTimeZone, type TriggerState } from './useTrigger.ts'
 import classes from './Automation.module.css'
 import { useStacksBlock } from '../people/useStackScope.ts'
@@ -80,7 +80,7 @@ export function TriggerFields({ trigger, scaleTarget = null, isSubmitted = false
         <ol className={classes.next} aria-label="Next times" aria-live="polite">
           {next.map((at) => (
             <li key={at}>
-              <time dateTime={at}>{formatDay(at, values.timeZone)}</time>
+              <time dateTime={at}>{formatRunTime(at, values.timeZone)}</time>
               <span>{formatTimeUntil(at, now)}</span>
             </li>
           ))}
@@ -135,7 +135,7 @@ const METRIC_OPTIONS = [
 function LoadFields({ trigger: { values, change, when }, scaleTarget }: TriggerFieldsProps) {
   const { load } = values
   const issues = loadTrigger.safeParse({ ...load, kind: 'load' }).error?.issues ?? []
-  const number = (key: 'target' | 'min' | 'max', label: string) => (
+  const renderNumberField = (key: 'target' | 'min' | 'max', label: string) => (
     <NumberInput
       label={label}
       value={load[key]}
@@ -154,14 +154,14 @@ function LoadFields({ trigger: { values, change, when }, scaleTarget }: TriggerF
         allowDeselect={false}
         onChange={(figure) => change({ load: { ...load, figure: figure ?? 'cpu' } })}
       />
-      {number('target', 'Target (%)')}
-      {number('min', 'Min replicas')}
-      {number('max', 'Max replicas')}
+      {renderNumberField('target', 'Target (%)')}
+      {renderNumberField('min', 'Min replicas')}
+      {renderNumberField('max', 'Max replicas')}
       <p>
         The target is a percentage of a task’s limit, or of the node’s capacity if there is no limit. The
         service scales up immediately, and scales down after the load has stayed low for 5 minutes.
       </p>
-      {scaleTarget && when?.kind === 'load' && <LoadPreview {...scaleTarget} when={when} />}
+      {scaleTarget && when?.kind === 'load' && <AutoscalingPreview {...scaleTarget} when={when} />}
     </div>
   )
 }

@@ -1,5 +1,5 @@
 // The actions that a rule can run, each with its default settings.
-import { mayAct } from '../../../shared/access/access.ts'
+import { hasRequiredRole } from '../../../shared/access/access.ts'
 import { DEFAULT_EXEC_TIMEOUT_SECONDS } from '../../../shared/actions/exec.ts'
 import { allNodes, freeSpace } from '../../../shared/actions/images.ts'
 import { getAffectedResources, getRequiredRole, type Action } from '../../../shared/actions/index.ts'
@@ -170,7 +170,7 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
   ]
   return all.filter(({ create }) => {
     const action = create('any')
-    const hasRole = connection.role === undefined || mayAct(connection.role, getRequiredRole(action))
+    const hasRole = connection.role === undefined || hasRequiredRole(connection.role, getRequiredRole(action))
     return hasRole && (connection.stacks === undefined || getAffectedResources([action]) !== null)
   })
 }

@@ -11,7 +11,7 @@ import { useNow } from '../../ui/useNow.ts'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import classes from './Automation.module.css'
-import { formatDay, formatTimeUntil, stateOf, describeTrigger } from './ruleLabels.ts'
+import { formatRunTime, formatTimeUntil, getRuleStatus, describeTrigger } from './ruleLabels.ts'
 
 export type RuleRow = AutomationState
 
@@ -26,7 +26,7 @@ const TRIGGER_LABELS = {
 const STATE_ORDER = ['Failed', 'Blocked', 'Running', 'Active', 'Off']
 
 export const ruleFacets: readonly Facet<RuleRow>[] = [
-  { id: 'state', label: 'State', kind: 'joined', of: (rule) => stateOf(rule).word, order: STATE_ORDER },
+  { id: 'state', label: 'State', kind: 'joined', of: (rule) => getRuleStatus(rule).word, order: STATE_ORDER },
   { id: 'kind', label: 'Kind', kind: 'menu', of: ({ when }) => TRIGGER_LABELS[when.kind] },
 ]
 
@@ -43,9 +43,9 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
     label: 'State',
     width: 110,
     hideable: false,
-    sortBy: (rule) => STATE_ORDER.indexOf(stateOf(rule).word),
+    sortBy: (rule) => STATE_ORDER.indexOf(getRuleStatus(rule).word),
     cell: (rule) => {
-      const { status, word } = stateOf(rule)
+      const { status, word } = getRuleStatus(rule)
       return <StatusLabel status={status}>{word}</StatusLabel>
     },
   },
@@ -113,7 +113,7 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
 ]
 
 const formatNext = (at: string, { when }: RuleRow): string =>
-  when.kind === 'schedule' ? `${formatDay(at, when.timeZone)} (${when.timeZone})` : formatDay(at)
+  when.kind === 'schedule' ? `${formatRunTime(at, when.timeZone)} (${when.timeZone})` : formatRunTime(at)
 
 function NextTime({ at, rule }: { readonly at: string; readonly rule: RuleRow }) {
   const now = useNow()

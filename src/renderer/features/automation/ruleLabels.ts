@@ -12,7 +12,7 @@ const DAY_FORMAT = {
 } as const
 
 /** Formats a timestamp like `Thu 24 December, 08:00`. Uses the local time zone by default. */
-export const formatDay = (iso: string, timeZone?: string): string =>
+export const formatRunTime = (iso: string, timeZone?: string): string =>
   new Date(iso).toLocaleString('en-GB', { ...DAY_FORMAT, timeZone }).replace(' at ', ', ')
 
 export const formatSchedule = ({ words, timeZone }: Schedule): string => `${words} (${timeZone})`
@@ -42,7 +42,7 @@ export const describeTrigger = (when: AutomationRule['when'], alerts: readonly A
 export const isOrphanedRule = ({ on, problem }: AutomationState): boolean =>
   !on && (problem?.code === 'tokenRevoked' || problem?.code === 'tokenExpired')
 
-export function stateOf(rule: AutomationState): LabeledStatus {
+export function getRuleStatus(rule: AutomationState): LabeledStatus {
   const { on, last, problem } = rule
   if (last?.outcome === 'running') return { status: 'busy', word: 'Running' }
   if (isOrphanedRule(rule)) return { status: 'warn', word: 'Blocked' }

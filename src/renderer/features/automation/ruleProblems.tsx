@@ -14,7 +14,7 @@ import { isOrphanedRule } from './ruleLabels.ts'
 
 const TAKE_OVER_HINT = 'Check what the rule does. If you turn it on, you become its owner.'
 
-const REMEDIES: Partial<Record<RuleProblem['code'], string>> = {
+const PROBLEM_HINTS: Partial<Record<RuleProblem['code'], string>> = {
   clusterUnreachable: 'The rule continues when the cluster is reachable again.',
   previousRun: 'The rule runs when the previous run has finished.',
   jobStalled: 'Check the job’s tasks and the nodes that are eligible to run them.',
@@ -67,7 +67,7 @@ export function ProblemNotice({ rule }: { readonly rule: AutomationState }) {
   )
   return (
     <AttentionNotice tone="warn" title={problem.text} actions={isOrphaned ? turnOnButton : undefined}>
-      Started <RelativeTime at={problem.since} suffix="ago" />. {REMEDIES[problem.code]}
+      Started <RelativeTime at={problem.since} suffix="ago" />. {PROBLEM_HINTS[problem.code]}
     </AttentionNotice>
   )
 }

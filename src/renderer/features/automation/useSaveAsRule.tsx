@@ -14,10 +14,10 @@ import { useTrigger, type TriggerState } from './useTrigger.ts'
  * The rule editor provides this callback when it opens an action dialog. The dialog then passes the edited
  * actions to the callback instead of running them.
  */
-export const ApplyToRule = createContext<((actions: readonly Action[]) => void) | null>(null)
+export const ApplyToRuleContext = createContext<((actions: readonly Action[]) => void) | null>(null)
 
 /** Replaces the name that an action's dialog proposes for a new rule. */
-export const RuleName = createContext<string | null>(null)
+export const RuleNameContext = createContext<string | null>(null)
 
 export interface SaveAsRule {
   /** True if the dialog was opened from the rule editor to edit a rule's actions. */
@@ -34,8 +34,8 @@ export interface SaveAsRule {
 export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAsRule {
   const client = useClient()
   const trigger = useTrigger()
-  const apply = useContext(ApplyToRule)
-  const ruleName = useContext(RuleName)
+  const apply = useContext(ApplyToRuleContext)
+  const ruleName = useContext(RuleNameContext)
   const add = useMutation({
     mutationFn: (draft: Parameters<typeof client.automation.add>[0]) => client.automation.add(draft),
     onSuccess: ({ name }) => {

@@ -36,11 +36,11 @@ export const SCHEDULE_DEBOUNCE_MS = 250
 export const localTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone
 
 /** The trigger that is preselected in an action dialog. */
-export const InitialTrigger = createContext<TriggerValues['kind']>('now')
+export const InitialTriggerContext = createContext<TriggerValues['kind']>('now')
 
 export function useTrigger(initial?: AutomationRule['when']): TriggerState {
   const client = useClient()
-  const initialKind = useContext(InitialTrigger)
+  const initialKind = useContext(InitialTriggerContext)
   const form = useFormState<TriggerValues>({
     initial: {
       kind: initial?.kind ?? initialKind,

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { InitialTrigger } from '../automation/useTrigger.ts'
+import { InitialTriggerContext } from '../automation/useTrigger.ts'
 import { BackUpDialog, type BackUpDialogProps } from './BackUpDialog.tsx'
 
 const destination = {
@@ -64,14 +64,14 @@ const base = { kind: 'backup.create', sources: [], destination: 'disk', meanwhil
 function open(when: 'now' | 'schedule', more: Partial<BackUpDialogProps> = {}) {
   const control = { close: () => {}, setTitle: () => {}, setLocked: () => {} }
   return renderCluster(
-    <InitialTrigger value={when}>
+    <InitialTriggerContext value={when}>
       <BackUpDialog
         connectionId="c1"
         selection={{ kind: 'sources', sources: [] }}
         control={control}
         {...more}
       />
-    </InitialTrigger>,
+    </InitialTriggerContext>,
     { answers },
   )
 }

@@ -149,9 +149,10 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const isEncrypted =
     destinations.find(({ name }) => name === destination)?.encrypted ??
     Boolean(initial?.secretValues || initial?.images)
-  const hasDefinition = isEncrypted && (selection.kind === 'stack' || selectedSources.length === 0)
-  const secretValues = (hasDefinition && form.values.secretValues) || undefined
-  const images = (hasDefinition && form.values.images) || undefined
+  const includesClusterDefinition =
+    isEncrypted && (selection.kind === 'stack' || selectedSources.length === 0)
+  const secretValues = (includesClusterDefinition && form.values.secretValues) || undefined
+  const images = (includesClusterDefinition && form.values.images) || undefined
   const keep = useMemo(
     () =>
       isIntegerInRange(copies, 1, 1000) && isIntegerInRange(days, 0, 3650) ? { copies, days } : undefined,
@@ -281,7 +282,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
           {...form.select('meanwhile')}
         />
       )}
-      {hasDefinition && (
+      {includesClusterDefinition && (
         <>
           <Checkbox
             label="Include secret values"

@@ -22,7 +22,7 @@ import { StorageTabs } from '../storage/StorageTabs.tsx'
 import { openAcceptSize } from './AcceptBackupSizeDialog.tsx'
 import { backupColumns } from './backupColumns.tsx'
 import { hasSizeWarning, idOf, findLastGoodBackup, stateOrder, getDataStatus } from './backupLabels.ts'
-import { DefinitionList } from './DefinitionList.tsx'
+import { ClusterDefinitionList } from './ClusterDefinitionList.tsx'
 import { openDestinations } from './DestinationsDialog.tsx'
 import { RebuildButton } from './rebuild/RebuildButton.tsx'
 import { openRemoveBackups } from './RemoveBackupsDialog.tsx'
@@ -34,7 +34,7 @@ import { useRestoreLink } from './useRestoreLink.tsx'
 import classes from './Backups.module.css'
 
 const nameOf = ({ name }: DataWithBackups): string => name
-const byState = { column: 'state', descending: false } as const
+const DEFAULT_SORT = { column: 'state', descending: false } as const
 const noData: readonly DataWithBackups[] = []
 const facets: readonly Facet<DataWithBackups>[] = [
   {
@@ -114,7 +114,7 @@ export function BackupsPage() {
       facets={facets}
       rowId={idOf}
       rowName={nameOf}
-      defaultSort={byState}
+      defaultSort={DEFAULT_SORT}
       reason={reasonOf}
 
       onOpen={(data) => (data.copies.length > 0 ? restore(data) : backUpRows([data]))}
@@ -168,7 +168,9 @@ export function BackupsPage() {
           onRetry={refresh}
         />
       )}
-      {hasDestination && <DefinitionList key={reading?.destinations.length} connectionId={connectionId} />}
+      {hasDestination && (
+        <ClusterDefinitionList key={reading?.destinations.length} connectionId={connectionId} />
+      )}
       {reading !== null && <UnsupportedMounts mounts={reading.unsupported} />}
       {reading !== null && reading.data.length > 0 && (
         <Summary reading={reading} onChoose={() => openDestinations(connectionId, refresh, true)} />
@@ -188,7 +190,7 @@ function RowItems({ data, onAcceptSize }: RowItemsProps) {
   const backUp = useBackUp()
   const blocked = useBlocked()
   const { name, state, copies } = data
-  const isLocked = blocked !== null || copies.length === 0
+  const isDisabled = blocked !== null || copies.length === 0
   const [newest] = copies
   return (
     <>
@@ -199,11 +201,11 @@ function RowItems({ data, onAcceptSize }: RowItemsProps) {
       >
         Back up…
       </Menu.Item>
-      <Menu.Item disabled={isLocked} onClick={() => openRestore(connectionId, data)}>
+      <Menu.Item disabled={isDisabled} onClick={() => openRestore(connectionId, data)}>
         Restore…
       </Menu.Item>
       <Menu.Item
-        disabled={isLocked}
+        disabled={isDisabled}
         onClick={() =>
           newest !== undefined &&
           act({ kind: 'backup.test', destination: newest.destination, copy: newest.path, name })
@@ -212,12 +214,12 @@ function RowItems({ data, onAcceptSize }: RowItemsProps) {
         Test the newest backup…
       </Menu.Item>
       {hasSizeWarning(data) && (
-        <Menu.Item disabled={isLocked} onClick={() => onAcceptSize(data)}>
+        <Menu.Item disabled={isDisabled} onClick={() => onAcceptSize(data)}>
           Accept size…
         </Menu.Item>
       )}
       <Menu.Divider />
-      <Menu.Item color="red" disabled={isLocked} onClick={() => openRemoveBackups(connectionId, data)}>
+      <Menu.Item color="red" disabled={isDisabled} onClick={() => openRemoveBackups(connectionId, data)}>
         Remove backups…
       </Menu.Item>
     </>

@@ -13,8 +13,8 @@ import { PathInput } from '../../ui/PathInput.tsx'
 import {
   emptyForm,
   fieldOf,
-  formOf,
-  readForm,
+  toConnectionForm,
+  validateConnectionForm,
   expandForm,
   type ConnectionForm,
 } from '../connections/connectionForm.ts'
@@ -228,15 +228,15 @@ export function DestinationForm({
 }
 
 function toFormValues(destination: DestinationState | null): DestinationValues {
-  const place = destination?.place
-  const s3 = place?.kind === 's3' ? place : null
+  const location = destination?.place
+  const s3 = location?.kind === 's3' ? location : null
   return {
-    kind: place?.kind ?? 'folder',
+    kind: location?.kind ?? 'folder',
     name: destination?.name ?? '',
-    path: place === undefined || place.kind === 's3' ? '' : place.path,
+    path: location === undefined || location.kind === 's3' ? '' : location.path,
     ssh:
-      place?.kind === 'ssh'
-        ? formOf({ name: 'destination', readOnly: false, endpoint: place.endpoint })
+      location?.kind === 'ssh'
+        ? toConnectionForm({ name: 'destination', readOnly: false, endpoint: location.endpoint })
         : emptyForm(),
     url: s3?.url ?? '',
     region: s3?.region ?? 'us-east-1',
@@ -257,8 +257,11 @@ function validateValues(
 ): Validated<Draft> {
   const { kind, name, path, url, region, bucket, folder, accessKey, secretKey, passphrase } = formValues
   const previousEndpoint = destination?.place.kind === 'ssh' ? destination.place.endpoint : undefined
-  const ssh = kind === 'ssh' ? readForm({ ...formValues.ssh, name: 'destination' }, previousEndpoint) : null
-  const place =
+  const ssh =
+    kind === 'ssh'
+      ? validateConnectionForm({ ...formValues.ssh, name: 'destination' }, previousEndpoint)
+      : null
+  const location =
     kind === 'folder'
       ? { kind, path }
       : kind === 's3'
@@ -266,7 +269,7 @@ function validateValues(
         : { kind, path, endpoint: ssh !== null && 'draft' in ssh ? ssh.draft.endpoint : null }
   const parsed = destinationDraft.safeParse({
     name,
-    place,
+    place: location,
     ...(kind === 's3' && secretKey !== '' ? { secretKey } : {}),
     ...(formValues.encrypts || (destination?.encrypted === true && passphrase !== '') ? { passphrase } : {}),
   })

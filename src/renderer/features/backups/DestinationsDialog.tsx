@@ -54,23 +54,23 @@ function Destinations({ connectionId, onChanged, onClose, startWithForm }: Desti
   })
   const demoBlock = useDemoDisabledReason(connectionId)
   const blocked = useGlobalRoleBlock() ?? demoBlock
-  const [edited, setEdited] = useState<DestinationState | 'new' | null>(
+  const [editedDestination, setEditedDestination] = useState<DestinationState | 'new' | null>(
     startWithForm && blocked === null ? 'new' : null,
   )
   const handleChange = () => {
     void queryClient.invalidateQueries({ queryKey: destinationsKey })
     onChanged()
   }
-  if (edited !== null)
+  if (editedDestination !== null)
     return (
       <DestinationForm
-        destination={edited === 'new' ? null : edited}
+        destination={editedDestination === 'new' ? null : editedDestination}
         onSaved={() => {
           handleChange()
           if (startWithForm) onClose()
-          else setEdited(null)
+          else setEditedDestination(null)
         }}
-        onCancel={() => (startWithForm ? onClose() : setEdited(null))}
+        onCancel={() => (startWithForm ? onClose() : setEditedDestination(null))}
       />
     )
   return (
@@ -85,7 +85,7 @@ function Destinations({ connectionId, onChanged, onClose, startWithForm }: Desti
               <Destination
                 key={each.name}
                 destination={each}
-                onEdit={() => setEdited(each)}
+                onEdit={() => setEditedDestination(each)}
                 onRemove={() => {
                   client.backups.removeDestination({ name: each.name }).then(handleChange).catch(notifyError)
                 }}
@@ -100,7 +100,7 @@ function Destinations({ connectionId, onChanged, onClose, startWithForm }: Desti
           Close
         </Button>
         <DisabledReason reason={blocked}>
-          <Button size="md" onClick={() => setEdited('new')}>
+          <Button size="md" onClick={() => setEditedDestination('new')}>
             Add…
           </Button>
         </DisabledReason>

@@ -70,7 +70,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const dependentServices = (cluster?.services ?? []).filter((service) =>
     data.services.includes(service.name),
   )
-  const services = dependentServices.map((service) => service.name).join(', ')
+  const serviceNames = dependentServices.map((service) => service.name).join(', ')
   // Compute the defaults only once, so that cluster updates do not change the form while the user reads it.
   const [defaults] = useState(() => restoreDefaults(data, dependentServices, nodes))
   const defaultBackup = defaults.backup
@@ -94,7 +94,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
     into: isInPlace ? { kind: 'inPlace' } : { kind: 'newVolume', volume, node, move },
   }
   const { errors } = validateAction(action)
-  const isUsed = services !== ''
+  const isUsed = serviceNames !== ''
   const isShare = typeof data.share === 'string'
   const lastFullBackup =
     backup.undersized === true ? copies.find((each) => each.protected === true) : undefined
@@ -105,7 +105,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
       action={action}
       onTitle={control.setTitle}
       onClose={control.close}
-      confirm={isInPlace ? `Stop ${services} and restore` : 'Restore into new volume'}
+      confirm={isInPlace ? `Stop ${serviceNames} and restore` : 'Restore into new volume'}
       provisional={`Restore ${name}`}
       isReady={errors?.['into'] === undefined}
     >
@@ -199,7 +199,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   {...searchableSelectProps}
                 />
               </div>
-              {isUsed && <Checkbox label={`Then move ${services} to it`} {...form.checkbox('move')} />}
+              {isUsed && <Checkbox label={`Then move ${serviceNames} to it`} {...form.checkbox('move')} />}
             </>
           )}
           <label className={classes.targetOption} data-chosen={isInPlace || undefined}>
@@ -216,7 +216,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                 {state === 'unreached'
                   ? `${data.node ?? backup.node} cannot be reached.`
                   : isUsed
-                    ? `Replaces the current data of ${services}. The replaced data is kept in ${isShare ? 'a hidden folder on the share' : 'another volume'}.`
+                    ? `Replaces the current data of ${serviceNames}. The replaced data is kept in ${isShare ? 'a hidden folder on the share' : 'another volume'}.`
                     : 'No service in this cluster currently uses this data.'}
               </small>
             </div>

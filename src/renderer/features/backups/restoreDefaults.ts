@@ -14,33 +14,35 @@ interface RestoreDefaults {
 
 export function restoreDefaults(
   data: Pick<DataWithBackups, 'copies' | 'node' | 'state' | 'share' | 'cluster'>,
-  users: readonly Service[],
+  dependentServices: readonly Service[],
   nodes: readonly SwarmNode[],
 ): RestoreDefaults {
   const { copies, state } = data
   const backup =
     copies.find((each) => isUsable(each) && each.undersized !== true) ?? copies.find(isUsable) ?? copies[0]
-  const origin = data.node ?? backup?.node
-  const constraints = users.flatMap((service) => service.constraints)
+  const originalHostname = data.node ?? backup?.node
+  const constraints = dependentServices.flatMap((service) => service.constraints)
   // Criteria for choosing the target node, most important first. Workers rank above managers, because a
   // placement constraint will keep the service on the chosen node.
   const rank = (node: SwarmNode): readonly number[] => [
     Number(node.availability === 'active'),
-    Number(node.hostname === origin),
+    Number(node.hostname === originalHostname),
     constraints.filter((constraint) => meetsConstraints(node, [constraint])).length,
     Number(node.role === 'worker'),
     node.memoryBytes,
   ]
   const [best] = nodes
-    .filter((node) => node.state === 'ready' && !(state === 'unreached' && node.hostname === origin))
+    .filter(
+      (node) => node.state === 'ready' && !(state === 'unreached' && node.hostname === originalHostname),
+    )
     .map((node) => ({ node, rank: rank(node) }))
     .toSorted((a, b) => b.rank.map((value, index) => value - (a.rank[index] ?? 0)).find(Boolean) ?? 0)
   // A service also counts as down if Swarm rescheduled it to another node, where its volume is empty.
-  const isDown = users.every(
+  const isDown = dependentServices.every(
     ({ desired, running, withoutData }) => desired > 0 && (running === 0 || withoutData.length > 0),
   )
   // By default, services do not switch to the restored volume if their data is on a network share, or if the
   // backup comes from another swarm.
-  const mayMove = users.length > 0 && (data.share ?? null) === null && data.cluster === null
+  const mayMove = dependentServices.length > 0 && (data.share ?? null) === null && data.cluster === null
   return { backup, node: best?.node.hostname, move: mayMove && isDown }
 }

@@ -16,13 +16,14 @@ export function useRestoreLink(connectionId: string, reading: BackupOverview | n
     const rest = new URLSearchParams(params)
     rest.delete('restore')
     setParams(rest, { replace: true })
-    const found = reading.data.filter(
+    const restorableData = reading.data.filter(
       ({ cluster, services, copies }) => cluster === null && copies.length > 0 && services.includes(service),
     )
-    if (found.length === 1 && found[0] !== undefined) openRestore(connectionId, found[0])
+    if (restorableData.length === 1 && restorableData[0] !== undefined)
+      openRestore(connectionId, restorableData[0])
     else
       openDialog(`Restore ${service}`, ({ close }) => (
-        <DataChoice connectionId={connectionId} service={service} found={found} onClose={close} />
+        <DataChoice connectionId={connectionId} service={service} found={restorableData} onClose={close} />
       ))
     // Omit the other dependencies so that refreshing the list does not reopen the dialog.
     // oxlint-disable-next-line react/exhaustive-deps
@@ -36,17 +37,17 @@ interface DataChoiceProps {
   readonly onClose: () => void
 }
 
-function DataChoice({ connectionId, service, found, onClose }: DataChoiceProps) {
+function DataChoice({ connectionId, service, found: restorableData, onClose }: DataChoiceProps) {
   return (
     <div className={classes.form}>
       <p className={classes.intro}>
-        {found.length === 0
+        {restorableData.length === 0
           ? `${service} has no backup at any destination. Bring its node back online, or add the destination that holds its backups.`
           : `${service} has backups of several volumes. Restore each volume that the service needs.`}
       </p>
-      {found.length > 0 && (
+      {restorableData.length > 0 && (
         <ul className={classes.destinations}>
-          {found.map((data) => (
+          {restorableData.map((data) => (
             <li key={`${data.dataId} ${data.name}`}>
               <div className={classes.destination}>
                 <strong>{data.name}</strong>

@@ -22,23 +22,23 @@ import { useNow } from '../../ui/useNow.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useNodeLinks } from '../nodes/useNodeLinks.ts'
-import { BackupList } from './BackupList.tsx'
+import { RaftBackupList } from './RaftBackupList.tsx'
 import classes from './Cluster.module.css'
 import { RestoreDialog } from './RestoreDialog.tsx'
-import { describeBackupQuorum, type BackupChoice, backupAge, backupChoices } from './backupHelpers.ts'
+import { describeBackupQuorum, type BackupChoice, backupAge, backupChoices } from './raftBackupHelpers.ts'
 import { useSwarmOperations } from './useSwarmDetails.ts'
 
 export function BackupPanel({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
   const backups = useQuery(backupsQuery(client, connectionId))
   const blocked = useBlocked()
-  const cannotRestore = useBlocked('admin')
+  const restoreBlockedReason = useBlocked('admin')
   const isRunning = useSwarmOperations(connectionId).some(
     (each) => each.action.kind === 'swarm.backup' && each.state === 'running',
   )
   const nodes = useClusterSelect((state) => state.nodes)
   const nodeId = useClusterSelect(({ info }) => info?.nodeId ?? null)
-  const choices = useChoices(connectionId, nodes, nodeId)
+  const choices = useManagerChoices(connectionId, nodes, nodeId)
   const list = backups.data
   const latestBackup = list?.[0] ?? null
   const recommendedManager = choices[0]
@@ -58,7 +58,7 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
       560,
     )
   return (
-    <Panel title="Backup" flush action={list !== undefined && <Age last={latestBackup} />}>
+    <Panel title="Backup" flush action={list !== undefined && <BackupAgeLabel last={latestBackup} />}>
       <div className={classes.body}>
         {backups.error !== null && (
           <ErrorNotice
@@ -85,7 +85,7 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
               Back up now…
             </Button>
           </DisabledReason>
-          <DisabledReason reason={cannotRestore}>
+          <DisabledReason reason={restoreBlockedReason}>
             <Button variant="default" onClick={restore}>
               Restore…
             </Button>
@@ -100,13 +100,13 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
           </p>
         )}
       </div>
-      {list !== undefined && list.length > 0 && <BackupList backups={list} />}
+      {list !== undefined && list.length > 0 && <RaftBackupList backups={list} />}
     </Panel>
   )
 }
 
 /** The age updates every second. It is a separate component so that the rest of the panel does not rerender. */
-function Age({ last: latestBackup }: { readonly last: Parameters<typeof backupAge>[0] }) {
+function BackupAgeLabel({ last: latestBackup }: { readonly last: Parameters<typeof backupAge>[0] }) {
   const { status, word } = backupAge(latestBackup, useNow())
   return <StatusLabel status={status}>{word}</StatusLabel>
 }
@@ -121,7 +121,7 @@ interface BackUpDialogProps {
 }
 
 function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProps) {
-  const choices = useChoices(connectionId, nodes, nodeId, true)
+  const choices = useManagerChoices(connectionId, nodes, nodeId, true)
   const form = useFormState({
     initial: { node: '', consent: false },
     suggested: { node: choices[0]?.reference ?? '' },
@@ -157,7 +157,9 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
                 value={choice.reference}
                 disabled={!choice.reachable}
                 label={choice.name}
-                description={index === 0 && choice.reachable ? recommended(choice.note) : choice.note}
+                description={
+                  index === 0 && choice.reachable ? formatRecommendedNote(choice.note) : choice.note
+                }
                 {...(index === 0 ? { 'data-autofocus': true } : {})}
               />
             ))}
@@ -178,25 +180,26 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
  * Returns the managers to choose from for a backup, with the recommended manager first.
  * @param testsConnections whether to test the connection to each manager that has not been tested yet
  */
-function useChoices(
+function useManagerChoices(
   connectionId: string,
   nodes: readonly SwarmNode[],
   nodeId: string | null,
-  test = false,
+  testsConnections = false,
 ): readonly BackupChoice[] {
   const client = useClient()
   const { links } = useNodeLinks(connectionId)
-  const tested = useRef(new Set<string>())
+  const testedNodeIds = useRef(new Set<string>())
   useEffect(() => {
-    if (!test || links === null) return
+    if (!testsConnections || links === null) return
     for (const { id, manager } of nodes) {
-      if (manager === null || tested.current.has(id) || links.get(id)?.state.state !== 'untested') continue
-      tested.current.add(id)
+      if (manager === null || testedNodeIds.current.has(id) || links.get(id)?.state.state !== 'untested')
+        continue
+      testedNodeIds.current.add(id)
       // The response can be ignored, because `useNodeLinks` reports the new state of the connection.
       client.nodes.testLink({ connectionId, node: id }).catch(() => {})
     }
-  }, [client, connectionId, nodes, links, test])
+  }, [client, connectionId, nodes, links, testsConnections])
   return useMemo(() => backupChoices(nodes, nodeId, links), [nodes, nodeId, links])
 }
 
-const recommended = (note: string): string => `recommended${note === '' ? '' : `; ${note}`}`
+const formatRecommendedNote = (note: string): string => `recommended${note === '' ? '' : `; ${note}`}`

@@ -22,7 +22,7 @@ import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import classes from './Cluster.module.css'
 import {
-  commonReason,
+  findCommonError,
   formatTimeLeft,
   soonestFirst,
   type CertificateRow,
@@ -214,7 +214,7 @@ const MAX_COLLAPSED_ROWS = 12
 
 function CertificateBars({ connectionId, rows }: CertificateBarsProps) {
   const [showAll, setShowAll] = useState(false)
-  const reason = commonReason(rows)
+  const reason = findCommonError(rows)
   if (rows.length === 0) return <p className={classes.note}>No node has reported its certificate yet.</p>
   if (reason !== null && (rows.length > 1 || reason.code === 'host.noShell')) {
     return (

@@ -90,7 +90,7 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
 export const toleratedFailures = (managers: number): number => Math.floor((managers - 1) / 2)
 
 /** Formats a number as an English ordinal, such as `1st`, `2nd` or `11th`. */
-export function ordinal(count: number): string {
+export function formatOrdinal(count: number): string {
   const tens = count % 100
   const suffix =
     tens >= 11 && tens <= 13
@@ -111,9 +111,9 @@ export function describeExtraManager(managers: number): string {
   const next = managers + 1
   if (next > 7) return 'more than 7 managers add little fault tolerance and slow down every change'
   if (toleratedFailures(next) === toleratedFailures(managers))
-    return `a ${ordinal(next)} manager adds no fault tolerance, so aim for ${next + 1}`
+    return `a ${formatOrdinal(next)} manager adds no fault tolerance, so aim for ${next + 1}`
   const tolerated = toleratedFailures(next)
-  return `with a ${ordinal(next)} manager, ${tolerated} can fail`
+  return `with a ${formatOrdinal(next)} manager, ${tolerated} can fail`
 }
 
 // The full token is fetched only to show or copy it, and is never cached.
@@ -127,10 +127,16 @@ interface JoinCommandProps {
   readonly joinAddress: string
 }
 
-const names: Readonly<Record<JoinRole, string>> = { worker: 'Worker', manager: 'Manager' }
+const roleLabels: Readonly<Record<JoinRole, string>> = { worker: 'Worker', manager: 'Manager' }
 const COPIED_FEEDBACK_MS = 1500
 
-function JoinCommand({ connectionId, role, description, masked, joinAddress }: JoinCommandProps) {
+function JoinCommand({
+  connectionId,
+  role,
+  description,
+  masked: maskedToken,
+  joinAddress,
+}: JoinCommandProps) {
   const client = useClient()
   const act = useActionDialog()
   const blocked = useBlocked('admin')
@@ -171,7 +177,7 @@ function JoinCommand({ connectionId, role, description, masked, joinAddress }: J
       await navigator.clipboard.writeText(line)
       setCopied(true)
     })
-  const name = names[role]
+  const name = roleLabels[role]
   const toggleLabel = revealedCommand === null ? `Show the ${role} token` : `Hide the ${role} token`
   return (
     <div className={classes.join} role="group" aria-label={`${name} join command`}>
@@ -198,7 +204,7 @@ function JoinCommand({ connectionId, role, description, masked, joinAddress }: J
           data-whole={revealedCommand !== null || undefined}
           aria-label={`${name} join command`}
         >
-          {revealedCommand ?? <MaskedCommand masked={masked} joinAddress={joinAddress} />}
+          {revealedCommand ?? <MaskedCommand masked={maskedToken} joinAddress={joinAddress} />}
         </pre>
         <DisabledReason reason={blocked}>
           <ActionIcon
@@ -231,8 +237,11 @@ function JoinCommand({ connectionId, role, description, masked, joinAddress }: J
   )
 }
 
-function MaskedCommand({ masked, joinAddress }: Pick<JoinCommandProps, 'masked' | 'joinAddress'>) {
-  const [before = '', after = ''] = masked.split('…', 2)
+function MaskedCommand({
+  masked: maskedToken,
+  joinAddress,
+}: Pick<JoinCommandProps, 'masked' | 'joinAddress'>) {
+  const [before = '', after = ''] = maskedToken.split('…', 2)
   return (
     <>
       docker swarm join --token {before}

@@ -11,7 +11,7 @@ import { formatBytes, formatExact } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { backupFolder, formatEngineVersion } from './backupHelpers.ts'
+import { backupFolder, formatEngineVersion } from './raftBackupHelpers.ts'
 import { RecoveryActionForm } from './RecoveryActionForm.tsx'
 import classes from './Cluster.module.css'
 

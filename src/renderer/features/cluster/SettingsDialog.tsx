@@ -44,7 +44,7 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
     if (edited !== undefined) form.set(settingsFormOf(rebaseSettings(edited, from, latest)))
     setFrom(latest)
   }
-  const number = (
+  const renderNumberField = (
     field: 'taskHistory' | 'heartbeatSeconds' | 'snapshotInterval' | 'keepOldSnapshots',
     label: string,
     unit: string,
@@ -71,10 +71,25 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
       onRecheck={() => void reload().catch(notifyError)}
     >
       <div className={classes.twoColumns}>
-        {number('snapshotInterval', 'Snapshot every', ' entries', 'Log entries between two Raft snapshots.')}
-        {number('keepOldSnapshots', 'Old snapshots kept', '', 'In addition to the latest snapshot.')}
-        {number('heartbeatSeconds', 'Dispatcher heartbeat', ' s', 'How often nodes report to the managers.')}
-        {number(
+        {renderNumberField(
+          'snapshotInterval',
+          'Snapshot every',
+          ' entries',
+          'Log entries between two Raft snapshots.',
+        )}
+        {renderNumberField(
+          'keepOldSnapshots',
+          'Old snapshots kept',
+          '',
+          'In addition to the latest snapshot.',
+        )}
+        {renderNumberField(
+          'heartbeatSeconds',
+          'Dispatcher heartbeat',
+          ' s',
+          'How often nodes report to the managers.',
+        )}
+        {renderNumberField(
           'taskHistory',
           'Stopped tasks kept',
           ' per slot',
@@ -113,7 +128,7 @@ const MAX_EXTERNAL_CAS = 16
 
 function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
   const replace = (index: number, patch: Partial<CaForm>) =>
-    onChange(cas.map((each, at) => (at === index ? { ...each, ...patch } : each)))
+    onChange(cas.map((each, position) => (position === index ? { ...each, ...patch } : each)))
   return (
     <fieldset className={classes.group}>
       <legend>External CAs</legend>
@@ -133,7 +148,7 @@ function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
           <ActionIcon
             aria-label={`Remove CA ${index + 1}`}
             className={classes.caRemove ?? ''}
-            onClick={() => onChange(cas.filter((_, at) => at !== index))}
+            onClick={() => onChange(cas.filter((_, position) => position !== index))}
           >
             <IconTrash size={16} stroke={1.6} aria-hidden />
           </ActionIcon>

@@ -35,7 +35,7 @@ export function certificateRows(
       const from = each.from === null ? null : Date.parse(each.from)
       const secondsLeft = until === null ? null : (until - now) / 1000
       const lifetime = until === null || from === null ? null : (until - from) / 1000
-      const share =
+      const remainingFraction =
         secondsLeft === null
           ? 0
           : lifetime === null || lifetime <= 0
@@ -48,8 +48,8 @@ export function certificateRows(
         hostname: each.hostname,
         secondsLeft,
         until: each.until,
-        share,
-        isLate: secondsLeft !== null && secondsLeft < OVERDUE_SECONDS && share < OVERDUE_FRACTION,
+        share: remainingFraction,
+        isLate: secondsLeft !== null && secondsLeft < OVERDUE_SECONDS && remainingFraction < OVERDUE_FRACTION,
         currentRoot: each.currentRoot,
         error: each.error,
       }
@@ -83,7 +83,7 @@ export function soonestFirst(rows: readonly CertificateRow[], limit: number): re
 const noAccessCodes: ReadonlySet<string> = new Set(['nodeLink.none', 'host.noShell'])
 
 /** Returns the first error if all rows failed for the same reason, and otherwise null. */
-export function commonReason(rows: readonly CertificateRow[]): AppErrorData | null {
+export function findCommonError(rows: readonly CertificateRow[]): AppErrorData | null {
   const first = rows[0]?.error ?? null
   if (first === null) return null
   const isSame = ({ error }: CertificateRow): boolean =>

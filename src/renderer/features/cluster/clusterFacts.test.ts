@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { node } from '../../../testing/renderer/apiFixtures.ts'
-import { backupAge, backupChoices, backupFileName, describeBackupQuorum } from './backupHelpers.ts'
+import { backupAge, backupChoices, backupFileName, describeBackupQuorum } from './raftBackupHelpers.ts'
 import {
   certificateRows,
-  commonReason,
+  findCommonError,
   formatTimeLeft,
   nextToExpire,
   soonestFirst,
@@ -11,7 +11,7 @@ import {
 import { ready } from '../../../testing/renderer/nodeFixtures.ts'
 import { backup, certificate } from '../../../testing/renderer/clusterFixtures.ts'
 import { engineCounts } from './ClusterPage.tsx'
-import { describeExtraManager, ordinal } from './JoinPanel.tsx'
+import { describeExtraManager, formatOrdinal } from './JoinPanel.tsx'
 import { managerRows, summarizeQuorum } from './ManagersPanel.tsx'
 
 const now = Date.parse('2026-06-01T00:00:00.000Z')
@@ -31,7 +31,7 @@ describe('advice on adding a manager', () => {
   })
 
   it('formats ordinals', () => {
-    expect([1, 2, 3, 4, 11, 12, 13, 21, 22, 103, 111].map(ordinal)).toEqual(
+    expect([1, 2, 3, 4, 11, 12, 13, 21, 22, 103, 111].map(formatOrdinal)).toEqual(
       '1st 2nd 3rd 4th 11th 12th 13th 21st 22nd 103rd 111th'.split(' '),
     )
   })
@@ -128,8 +128,8 @@ describe('certificates', () => {
     const error = { code: 'nodeLink.none' as const, message: 'No way.', hint: 'Give one.', retryable: false }
     const unknown = (hostname: string) =>
       certificate({ nodeId: hostname, hostname, from: null, until: null, error })
-    expect(commonReason(certificateRows([unknown('a'), unknown('b')], now))).toEqual(error)
-    expect(commonReason(certificateRows([unknown('a'), create('b', -1, 9)], now))).toBeNull()
+    expect(findCommonError(certificateRows([unknown('a'), unknown('b')], now))).toEqual(error)
+    expect(findCommonError(certificateRows([unknown('a'), create('b', -1, 9)], now))).toBeNull()
   })
 
   it.each([

@@ -21,11 +21,11 @@ import { EndpointFields } from './EndpointFields.tsx'
 import { VerifyHostKeyDialog } from './VerifyHostKeyDialog.tsx'
 import {
   emptyForm,
-  formOf,
-  readForm,
+  toConnectionForm,
+  validateConnectionForm,
   expandForm,
   suggestedName,
-  withKey,
+  withKeyAuth,
   type ConnectionForm,
 } from './connectionForm.ts'
 import { needsUserInput, hopOf, needsKeyChoice } from './sshErrorDetails.ts'
@@ -59,7 +59,7 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
     // The demo has no address to change.
     isDemo
       ? { draft: { name: values.name, readOnly: values.readOnly, endpoint: connection.endpoint } }
-      : readForm(values, existing?.endpoint),
+      : validateConnectionForm(values, existing?.endpoint),
   )
   const { values, failure, unknownHostKey: hostKey } = form
 
@@ -72,11 +72,11 @@ export function AddressDialog({ connection, discovered = null, onClose }: Addres
   const submit = (kind: typeof request, send: (draft: ConnectionDraft) => Promise<void>) => {
     setRequest(kind)
     setTestResult(null)
-    form.submit((draft) => send(draft).catch(askForKey))
+    form.submit((draft) => send(draft).catch(promptForSshKey))
   }
-  const askForKey = (thrown: unknown) => {
+  const promptForSshKey = (thrown: unknown) => {
     const error = errorData(thrown)
-    const keyPrompt = needsKeyChoice(error) ? withKey(expandForm(values), hopOf(error), '') : null
+    const keyPrompt = needsKeyChoice(error) ? withKeyAuth(expandForm(values), hopOf(error), '') : null
     if (keyPrompt === null) throw thrown
     form.set(keyPrompt.form)
     form.setErrors({ [keyPrompt.field]: `${error.message} ${error.hint}` })
@@ -213,9 +213,11 @@ function initialForm(
   discovered: DiscoveredEndpoint | null,
 ): ConnectionForm {
   if (connection !== undefined)
-    return formOf(discovered === null ? connection : { ...connection, endpoint: discovered.endpoint })
+    return toConnectionForm(
+      discovered === null ? connection : { ...connection, endpoint: discovered.endpoint },
+    )
   if (discovered !== null)
-    return formOf({ name: discovered.name, readOnly: false, endpoint: discovered.endpoint })
+    return toConnectionForm({ name: discovered.name, readOnly: false, endpoint: discovered.endpoint })
   return emptyForm()
 }
 

@@ -15,7 +15,7 @@ import { validIf } from '../../ui/form/validation.ts'
 import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { ConfirmDialog } from '../../ui/ConfirmDialog.tsx'
 import { AddressDialog } from './AddressDialog.tsx'
-import { formOf, readForm, withKey } from './connectionForm.ts'
+import { toConnectionForm, validateConnectionForm, withKeyAuth } from './connectionForm.ts'
 import { VerifyHostKeyDialog } from './VerifyHostKeyDialog.tsx'
 import { ConnectionDialogsContext, type ConnectionDialogActions } from './connectionDialogsContext.ts'
 import { hopOf, hostKeyOf } from './sshErrorDetails.ts'
@@ -44,8 +44,9 @@ export function ConnectionDialogs({ children }: { readonly children: ReactNode }
         ? setOpen((current) => (next.kind === 'add' ? (current ?? next) : next))
         : notifyError(new AppError('access.denied', `${blocked}.`))
     return {
-      add: (place) => openIfAllowed({ kind: 'add', place: place ?? null }),
-      edit: (connection, place) => openIfAllowed({ kind: 'edit', connection, place: place ?? null }),
+      add: (discovered) => openIfAllowed({ kind: 'add', place: discovered ?? null }),
+      edit: (connection, discovered) =>
+        openIfAllowed({ kind: 'edit', connection, place: discovered ?? null }),
       remove: (connection) => openIfAllowed({ kind: 'remove', connection }),
       verifyHostKey: (connectionId) => setOpen({ kind: 'meet', connectionId }),
       promptForKey: (connectionId) => setOpen({ kind: 'key', connectionId }),
@@ -191,8 +192,8 @@ function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
     validate: ({ path }) => validIf(path.trim() !== '', path),
   })
   const connect = async (path: string) => {
-    const chosen = withKey(formOf(connection), hopOf(error), path)
-    const parsed = chosen && readForm(chosen.form, connection.endpoint)
+    const chosen = withKeyAuth(toConnectionForm(connection), hopOf(error), path)
+    const parsed = chosen && validateConnectionForm(chosen.form, connection.endpoint)
     if (parsed === null || 'errors' in parsed) return
     await client.connections.update({ id: connection.id, endpoint: parsed.draft.endpoint })
     await client.connections.connect({ id: connection.id })
@@ -263,8 +264,8 @@ function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
 /** Formats an SSH host like `deploy@10.20.0.11`. Hop 0 is the target host, and jump hosts start at 1. */
 function formatHop({ endpoint }: Connection, hop: number): string {
   if (endpoint.kind !== 'ssh') return 'this connection'
-  const machine = hop === 0 ? endpoint : endpoint.jump[hop - 1]
-  return machine === undefined ? 'this connection' : `${machine.user}@${machine.host}`
+  const sshHost = hop === 0 ? endpoint : endpoint.jump[hop - 1]
+  return sshHost === undefined ? 'this connection' : `${sshHost.user}@${sshHost.host}`
 }
 
 // The state of a connection whose SSH server is waiting for keyboard-interactive input, such as a one-time code.

@@ -25,9 +25,9 @@ function SshFields({
   form,
   onChange,
   errors,
-  secretKnown,
+  secretKnown: hasSavedSecret,
   autoFocus,
-  hasEngine = true,
+  hasEngine: showsDockerSocket = true,
 }: EndpointFieldsProps) {
   return (
     <>
@@ -38,13 +38,13 @@ function SshFields({
           onJump={(jump, target) => onChange({ target, jump: [...form.jump, ...jump] })}
           errors={errors}
           path="target"
-          secretKnown={secretKnown}
+          secretKnown={hasSavedSecret}
           autoFocus={autoFocus}
         />
         {form.target.user.trim() !== 'root' && (
-          <SudoField form={form} onChange={onChange} secretKnown={secretKnown} />
+          <SudoField form={form} onChange={onChange} secretKnown={hasSavedSecret} />
         )}
-        {hasEngine && (
+        {showsDockerSocket && (
           <TextInput
             label="Remote Docker socket"
             value={form.remoteSocket}
@@ -59,13 +59,13 @@ function SshFields({
         jump={form.jump}
         onChange={(jump) => onChange({ jump })}
         errors={errors}
-        secretKnown={secretKnown}
+        secretKnown={hasSavedSecret}
       />
     </>
   )
 }
 
-function LocalFields({ form, onChange, errors, secretKnown }: EndpointFieldsProps) {
+function LocalFields({ form, onChange, errors, secretKnown: hasSavedSecret }: EndpointFieldsProps) {
   return (
     <>
       <TextInput
@@ -78,7 +78,7 @@ function LocalFields({ form, onChange, errors, secretKnown }: EndpointFieldsProp
         spellCheck={false}
       />
       {/^\/[^/]/.test(form.localSocket) && (
-        <SudoField form={form} onChange={onChange} secretKnown={secretKnown} />
+        <SudoField form={form} onChange={onChange} secretKnown={hasSavedSecret} />
       )}
     </>
   )
@@ -87,13 +87,17 @@ function LocalFields({ form, onChange, errors, secretKnown }: EndpointFieldsProp
 type SudoFieldProps = Pick<EndpointFieldsProps, 'form' | 'onChange' | 'secretKnown'>
 
 /** The sudo password is used only to back up managers, open firewall ports and control the Docker service. */
-function SudoField({ form, onChange, secretKnown }: SudoFieldProps) {
+function SudoField({ form, onChange, secretKnown: hasSavedSecret }: SudoFieldProps) {
   const usesPassword = form.kind === 'ssh' && form.target.auth === 'password'
   return (
     <PasswordInput
       label="Password for sudo (if needed)"
       placeholder={
-        usesPassword ? 'Same as the login password' : secretKnown ? 'Leave empty to keep the saved one' : ''
+        usesPassword
+          ? 'Same as the login password'
+          : hasSavedSecret
+            ? 'Leave empty to keep the saved one'
+            : ''
       }
       value={form.sudoPassword}
       onChange={(event) => onChange({ sudoPassword: event.currentTarget.value })}
@@ -104,7 +108,7 @@ function SudoField({ form, onChange, secretKnown }: SudoFieldProps) {
 }
 
 function TlsFields({ form, onChange, errors, autoFocus }: EndpointFieldsProps) {
-  const file = (field: 'ca' | 'cert' | 'certKey', label: string, placeholder: string) => (
+  const renderFileField = (field: 'ca' | 'cert' | 'certKey', label: string, placeholder: string) => (
     <PathInput
       kind="file"
       label={label}
@@ -140,9 +144,9 @@ function TlsFields({ form, onChange, errors, autoFocus }: EndpointFieldsProps) {
           autoComplete="off"
         />
       </div>
-      {file('ca', 'CA file', '~/.docker/ca.pem')}
-      {file('cert', 'Client certificate file (optional)', '~/.docker/cert.pem')}
-      {file('certKey', 'Client key file (optional)', '~/.docker/key.pem')}
+      {renderFileField('ca', 'CA file', '~/.docker/ca.pem')}
+      {renderFileField('cert', 'Client certificate file (optional)', '~/.docker/cert.pem')}
+      {renderFileField('certKey', 'Client key file (optional)', '~/.docker/key.pem')}
     </fieldset>
   )
 }

@@ -33,7 +33,7 @@ export function HopFields({
   onChange,
   errors,
   path,
-  secretKnown,
+  secretKnown: hasSavedSecret,
   autoFocus = false,
   withHost = true,
   onJump,
@@ -117,7 +117,7 @@ export function HopFields({
       {(hop.auth === 'key' || hop.auth === 'password') && (
         <PasswordInput
           label={hop.auth === 'key' ? 'Passphrase (if the key has one)' : 'Password'}
-          placeholder={secretKnown ? 'Leave empty to keep the saved one' : ''}
+          placeholder={hasSavedSecret ? 'Leave empty to keep the saved one' : ''}
           value={hop.secret}
           onChange={(event) => set({ secret: event.currentTarget.value })}
           error={error('secret')}

@@ -10,7 +10,7 @@ import { FactList } from '../../ui/FactList.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { HostKeyDetails } from './sshErrorDetails.ts'
-import { keyFile, keyKind } from './hostKey.ts'
+import { getHostKeyPath, formatKeyType } from './hostKey.ts'
 import classes from './HostKey.module.css'
 
 export interface HostKeyChangedProps {
@@ -36,7 +36,7 @@ export function HostKeyChanged({ connection, error, hostKey, onRetry }: HostKeyC
           <FactList
             facts={[
               { label: 'Host', value: <code>{`${host}:${port}`}</code> },
-              { label: `New key (${keyKind(keyType)})`, value: <code>{fingerprint}</code> },
+              { label: `New key (${formatKeyType(keyType)})`, value: <code>{fingerprint}</code> },
               {
                 label: 'Old key stored in',
                 value:
@@ -48,7 +48,7 @@ export function HostKeyChanged({ connection, error, hostKey, onRetry }: HostKeyC
             Swarmdeck will not connect until this is resolved. Ask the server’s administrator whether the
             server was reinstalled, and check the key on its console:
           </p>
-          <CommandLine commands={`ssh-keygen -lf ${keyFile(keyType)}`} label="Command to compare" />
+          <CommandLine commands={`ssh-keygen -lf ${getHostKeyPath(keyType)}`} label="Command to compare" />
           <p>{error.hint}</p>
           <div className={classes.actions}>
             <Button size="xs" variant="default" onClick={onRetry}>

@@ -5,7 +5,7 @@ import type { Client } from '../../../shared/contract/index.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
-import { compareFingerprint, keyKind } from './hostKey.ts'
+import { compareFingerprint, formatKeyType } from './hostKey.ts'
 import type { HostKeyDetails } from './sshErrorDetails.ts'
 import classes from './HostKeyComparison.module.css'
 
@@ -78,7 +78,7 @@ export function HostKeyComparison({ comparison }: { readonly comparison: KeyComp
                 </>
               ),
             },
-            { label: 'Type', render: (each) => keyKind(each.key.keyType) },
+            { label: 'Type', render: (each) => formatKeyType(each.key.keyType) },
             {
               label: 'Fingerprint',
               className: classes.fingerprint,

@@ -15,7 +15,7 @@ export interface JumpFieldsProps {
   readonly secretKnown: boolean
 }
 
-export function JumpFields({ jump, onChange, errors, secretKnown }: JumpFieldsProps) {
+export function JumpFields({ jump, onChange, errors, secretKnown: hasSavedSecret }: JumpFieldsProps) {
   const set = (index: number, hop: HopForm) =>
     onChange(jump.map((each, position) => (position === index ? hop : each)))
   return (
@@ -44,7 +44,7 @@ export function JumpFields({ jump, onChange, errors, secretKnown }: JumpFieldsPr
             onJump={(before, next) => onChange(jump.toSpliced(index, 1, ...before, next))}
             errors={errors}
             path={`jump.${index}`}
-            secretKnown={secretKnown}
+            secretKnown={hasSavedSecret}
           />
         </fieldset>
       ))}

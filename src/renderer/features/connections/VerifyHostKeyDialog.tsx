@@ -10,7 +10,13 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
-import { compareFingerprint, fingerprintGroups, keyFile, keyKind, type Comparison } from './hostKey.ts'
+import {
+  compareFingerprint,
+  fingerprintGroups,
+  getHostKeyPath,
+  formatKeyType,
+  type Comparison,
+} from './hostKey.ts'
 import type { HostKeyDetails } from './sshErrorDetails.ts'
 import dialog from './Dialog.module.css'
 import classes from './HostKey.module.css'
@@ -81,7 +87,7 @@ export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: Verif
         <div className={classes.key}>
           <div className={classes.keyHead}>
             <IconKey size={14} stroke={1.6} aria-hidden />
-            {keyKind(keyType)}
+            {formatKeyType(keyType)}
             <span>SHA256</span>
             <CopyButton text={fingerprint} label="Copy fingerprint" />
           </div>
@@ -97,7 +103,7 @@ export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: Verif
             Run this on the server&apos;s console, or use the fingerprint that your provider showed when the
             server was created:
           </p>
-          <CommandLine commands={`ssh-keygen -lf ${keyFile(keyType)}`} label="Command to compare" />
+          <CommandLine commands={`ssh-keygen -lf ${getHostKeyPath(keyType)}`} label="Command to compare" />
         </div>
         <TextInput label="Paste the output" {...form.text('pasted')} {...monoText} data-autofocus />
         <div className={classes.verdict} role="status">

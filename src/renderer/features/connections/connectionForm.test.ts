@@ -1,6 +1,13 @@
 import { describe, expect, test } from 'vitest'
 import type { Endpoint } from '../../../shared/model/connection.ts'
-import { emptyForm, emptyHop, fieldOf, formOf, readForm, type ConnectionForm } from './connectionForm.ts'
+import {
+  emptyForm,
+  emptyHop,
+  fieldOf,
+  toConnectionForm,
+  validateConnectionForm,
+  type ConnectionForm,
+} from './connectionForm.ts'
 
 const ssh = (overrides: Partial<ConnectionForm> = {}): ConnectionForm => ({
   ...emptyForm(),
@@ -9,13 +16,13 @@ const ssh = (overrides: Partial<ConnectionForm> = {}): ConnectionForm => ({
   ...overrides,
 })
 const errorsOf = (form: ConnectionForm) => {
-  const result = readForm(form)
+  const result = validateConnectionForm(form)
   return 'errors' in result ? result.errors : {}
 }
 
 describe('an ssh address', () => {
   test('is converted to a draft', () => {
-    expect(readForm(ssh())).toEqual({
+    expect(validateConnectionForm(ssh())).toEqual({
       draft: {
         name: 'prod',
         readOnly: false,
@@ -33,7 +40,7 @@ describe('an ssh address', () => {
   })
 
   test('uses the host as the default name', () => {
-    expect(readForm(ssh({ name: ' ' }))).toMatchObject({ draft: { name: '10.20.0.11' } })
+    expect(validateConnectionForm(ssh({ name: ' ' }))).toMatchObject({ draft: { name: '10.20.0.11' } })
   })
 
   test.each(['', '22x', '0', '65536', '1e3', '-1', '2.5'])(
@@ -49,7 +56,7 @@ describe('an ssh address', () => {
     ['ssh -i ~/k deploy@node1 -p 2222', { auth: { kind: 'key', path: '~/k', passphrase: null } }],
     ['ssh -J ops@gate deploy@node1 -p 2222', { jump: [{ host: 'gate', port: 22, user: 'ops' }] }],
   ])('splits %s into fields', (host, expected) => {
-    expect(readForm(ssh({ name: '', target: { ...emptyHop(), host } }))).toMatchObject({
+    expect(validateConnectionForm(ssh({ name: '', target: { ...emptyHop(), host } }))).toMatchObject({
       draft: { name: 'node1', endpoint: { host: 'node1', port: 2222, user: 'deploy', ...expected } },
     })
   })
@@ -68,7 +75,8 @@ describe('an ssh address', () => {
   })
 
   test('sends the entered secret, or null if the saved secret should be kept', () => {
-    const auth = (secret: string) => readForm(ssh({ target: { ...ssh().target, auth: 'password', secret } }))
+    const auth = (secret: string) =>
+      validateConnectionForm(ssh({ target: { ...ssh().target, auth: 'password', secret } }))
     expect(auth('')).toMatchObject({ draft: { endpoint: { auth: { kind: 'password', password: null } } } })
     expect(auth('s3cret')).toMatchObject({ draft: { endpoint: { auth: { password: 's3cret' } } } })
   })
@@ -90,8 +98,8 @@ describe('an ssh address', () => {
       jump: [],
       socket: '/var/run/docker.sock',
     }
-    expect(readForm(ssh(), existing)).toMatchObject({ draft: { endpoint: { hostKey } } })
-    const moved = readForm(ssh({ target: { ...ssh().target, host: '10.20.0.12' } }), existing)
+    expect(validateConnectionForm(ssh(), existing)).toMatchObject({ draft: { endpoint: { hostKey } } })
+    const moved = validateConnectionForm(ssh({ target: { ...ssh().target, host: '10.20.0.12' } }), existing)
     expect('draft' in moved && moved.draft.endpoint).not.toHaveProperty('hostKey')
   })
 })
@@ -107,12 +115,12 @@ test('a TLS address requires a CA, and accepts a client certificate and key only
 
 test('a TLS address accepts a DOCKER_HOST value', () => {
   const form = { ...emptyForm(), kind: 'tls' as const, tlsHost: 'tcp://node1:2377', ca: 'ca.pem' }
-  expect(readForm(form)).toMatchObject({ draft: { endpoint: { host: 'node1', port: 2377 } } })
+  expect(validateConnectionForm(form)).toMatchObject({ draft: { endpoint: { host: 'node1', port: 2377 } } })
 })
 
 test('includes a sudo password for SSH and local endpoints unless it is empty', () => {
   const endpointOf = (form: ConnectionForm) => {
-    const result = readForm(form)
+    const result = validateConnectionForm(form)
     return 'draft' in result ? result.draft.endpoint : null
   }
   expect(endpointOf(ssh({ sudoPassword: 'hunter2' }))).toMatchObject({ sudoPassword: 'hunter2' })
@@ -123,15 +131,17 @@ test('includes a sudo password for SSH and local endpoints unless it is empty', 
 })
 
 test('loads a saved connection into the form without its secret', () => {
-  const saved = readForm(ssh({ jump: [{ ...emptyHop(), host: 'bastion', user: 'ops', auth: 'agent' }] }))
+  const saved = validateConnectionForm(
+    ssh({ jump: [{ ...emptyHop(), host: 'bastion', user: 'ops', auth: 'agent' }] }),
+  )
   if (!('draft' in saved)) throw new Error('expected a valid form')
-  const form = formOf(saved.draft)
+  const form = toConnectionForm(saved.draft)
   expect(form).toMatchObject({
     kind: 'ssh',
     target: { host: '10.20.0.11', port: '22', user: 'deploy', secret: '' },
     jump: [{ host: 'bastion', auth: 'agent' }],
   })
-  expect(readForm(form)).toEqual(saved)
+  expect(validateConnectionForm(form)).toEqual(saved)
 })
 
 test('maps error paths to form fields', () => {

@@ -103,7 +103,7 @@ const addressOf = (
  * Switches one SSH hop to key authentication. Hop 0 is the target host, and jump hosts start at 1. Returns
  * null if the hop does not exist.
  */
-export function withKey(
+export function withKeyAuth(
   form: ConnectionForm,
   hop: number,
   keyPath: string,
@@ -135,7 +135,7 @@ export function expandForm(form: ConnectionForm): ConnectionForm {
 }
 
 /** Secret fields start empty, because saved secrets are never sent to the renderer. */
-export function formOf(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>): ConnectionForm {
+export function toConnectionForm(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>): ConnectionForm {
   const base: ConnectionForm = { ...emptyForm(), name: saved.name, readOnly: saved.readOnly }
   const { endpoint } = saved
   switch (endpoint.kind) {
@@ -169,7 +169,7 @@ export function formOf(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>
  * Validates the form and returns either a connection draft or field errors. When editing a connection, pass
  * its endpoint as `existing`. Each SSH host then keeps its trusted host key, unless its address or port changed.
  */
-export function readForm(
+export function validateConnectionForm(
   input: ConnectionForm,
   existing?: Endpoint,
 ): { readonly draft: ConnectionDraft } | { readonly errors: FieldErrors } {

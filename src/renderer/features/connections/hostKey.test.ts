@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { compareFingerprint, fingerprintGroups, keyFile } from './hostKey.ts'
+import { compareFingerprint, fingerprintGroups, getHostKeyPath } from './hostKey.ts'
 
 const shown = 'SHA256:q7Vn0c3MTz9LxR4aYw2Ke8HdPf6UjB1sGoN5mEi7Ck4'
 const other = 'SHA256:aaaa0c3MTz9LxR4aYw2Ke8HdPf6UjB1sGoN5mEi7Ck4'
@@ -12,7 +12,7 @@ test('splits the fingerprint into groups of four', () => {
 })
 
 test('derives the key file from the key type', () => {
-  expect(keyFile('ecdsa-sha2-nistp256')).toBe('/etc/ssh/ssh_host_ecdsa_key.pub')
+  expect(getHostKeyPath('ecdsa-sha2-nistp256')).toBe('/etc/ssh/ssh_host_ecdsa_key.pub')
 })
 
 describe('pasted text', () => {

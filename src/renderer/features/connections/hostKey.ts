@@ -20,7 +20,7 @@ export function fingerprintGroups(fingerprint: string): readonly string[] {
 }
 
 /** Returns the key type as ssh-keygen prints it, such as `ED25519` for `ssh-ed25519`. */
-export function keyKind(algorithm: string): string {
+export function formatKeyType(algorithm: string): string {
   if (algorithm.includes('ed25519')) return 'ED25519'
   if (algorithm.includes('ecdsa')) return 'ECDSA'
   if (algorithm.includes('rsa')) return 'RSA'
@@ -28,8 +28,8 @@ export function keyKind(algorithm: string): string {
 }
 
 /** The default path of the public host key on the server. */
-export function keyFile(algorithm: string): string {
-  return `/etc/ssh/ssh_host_${keyKind(algorithm).toLowerCase()}_key.pub`
+export function getHostKeyPath(algorithm: string): string {
+  return `/etc/ssh/ssh_host_${formatKeyType(algorithm).toLowerCase()}_key.pub`
 }
 
 /** `pasted` can be one or more lines of `ssh-keygen -lf` output, or just a fingerprint. */
@@ -45,7 +45,7 @@ export function compareFingerprint(fingerprint: string, algorithm: string, paste
   const first = lines[0]
   if (first === undefined) return { outcome: 'unreadable' }
   if (lines.some((line) => line.found === stripFingerprint(fingerprint))) return { outcome: 'agrees' }
-  const sameKind = lines.find((line) => line.kind === null || line.kind === keyKind(algorithm))
+  const sameKind = lines.find((line) => line.kind === null || line.kind === formatKeyType(algorithm))
   if (sameKind === undefined) return { outcome: 'otherKind', kind: first.kind ?? 'unknown' }
   return { outcome: 'differs', pasted: `SHA256:${sameKind.found}` }
 }

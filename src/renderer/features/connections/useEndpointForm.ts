@@ -1,6 +1,6 @@
 import type { ConnectionDraft } from '../../../shared/model/connection.ts'
 import { useFormState, type FormState } from '../../ui/form/useFormState.ts'
-import { fieldOf, expandForm, type ConnectionForm, type readForm } from './connectionForm.ts'
+import { fieldOf, expandForm, type ConnectionForm, type validateConnectionForm } from './connectionForm.ts'
 import { hostKeyOf } from './sshErrorDetails.ts'
 
 export const ENDPOINT_KINDS: { value: ConnectionForm['kind']; label: string }[] = [
@@ -12,7 +12,7 @@ export const ENDPOINT_KINDS: { value: ConnectionForm['kind']; label: string }[] 
 /** The state of a form with `EndpointFields`. */
 export function useEndpointForm(
   initial: ConnectionForm,
-  read: (values: ConnectionForm) => ReturnType<typeof readForm>,
+  read: (values: ConnectionForm) => ReturnType<typeof validateConnectionForm>,
 ) {
   const form: FormState<ConnectionForm, ConnectionDraft> = useFormState({
     initial,

@@ -16,7 +16,7 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { InitialTrigger } from '../automation/useTrigger.ts'
+import { InitialTriggerContext } from '../automation/useTrigger.ts'
 import { formatSchedule } from '../automation/ruleLabels.ts'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { getDataStatus } from '../backups/backupLabels.ts'
@@ -97,9 +97,9 @@ export function BackupSuggestion({ name }: { readonly name: string }) {
   const selection = { kind: 'sources', sources: [{ kind: 'database', service: name }] } as const
   const openScheduleDialog = (): void =>
     openDialog(`Back up ${name}`, (control) => (
-      <InitialTrigger value="schedule">
+      <InitialTriggerContext value="schedule">
         <BackUpDialog connectionId={connectionId} selection={selection} control={control} />
-      </InitialTrigger>
+      </InitialTriggerContext>
     ))
   return (
     <AttentionNotice

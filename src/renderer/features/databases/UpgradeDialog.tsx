@@ -36,8 +36,8 @@ function UpgradeDialog({
   initialImage,
   control,
 }: UpgradeDialogProps) {
-  const offered = upgradeImages(engine, service.image)
-  const form = useFormState({ initial: { image: initialImage ?? offered[0] ?? '' } })
+  const suggestedImages = upgradeImages(engine, service.image)
+  const form = useFormState({ initial: { image: initialImage ?? suggestedImages[0] ?? '' } })
   const { image } = form.values
   const problem = findUpgradeProblem(engine, service.image, image.trim())
   const currentVersionText = `${service.name} runs ${withoutDigest(service.image)}.`
@@ -53,11 +53,11 @@ function UpgradeDialog({
         <Autocomplete
           label="New image"
           description={
-            offered.length > 0
+            suggestedImages.length > 0
               ? currentVersionText
               : `${currentVersionText} Swarmdeck does not know of a newer version, so enter the image yourself.`
           }
-          data={offered}
+          data={suggestedImages}
           filter={({ options }) => options}
           openOnFocus={false}
           {...form.field('image')}

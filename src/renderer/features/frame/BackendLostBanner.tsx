@@ -11,10 +11,10 @@ const noError = liveValue(null)
 
 export function BackendLostBanner() {
   const api = useApi()
-  const wire = useTransportStatus()
+  const transport = useTransportStatus()
   const host = useActiveHost()
   const hostError = useLiveValue(host?.error ?? noError)
-  if (wire.state !== 'lost') return null
+  if (transport.state !== 'lost') return null
   return (
     <Banner
       status="bad"
@@ -27,10 +27,10 @@ export function BackendLostBanner() {
     >
       <b>This page lost its connection to {host?.name ?? 'Swarmdeck'}.</b> The data may be outdated, and
       nothing can be changed until it reconnects.
-      {wire.nextTryAt !== null && (
+      {transport.nextTryAt !== null && (
         <span aria-live="off">
           {' '}
-          Retrying <Countdown until={wire.nextTryAt} />.
+          Retrying <Countdown until={transport.nextTryAt} />.
         </span>
       )}
     </Banner>

@@ -45,9 +45,9 @@ export function ClusterHeader() {
 /** Shows the cluster connection's status, latency and next retry. */
 function ConnectionIndicator() {
   const link = useClusterSelect((state) => state.link)
-  const wire = useTransportStatus()
+  const transport = useTransportStatus()
   // The status comes from the backend, so it is unknown while the backend is unreachable.
-  if (wire.state !== 'open') {
+  if (transport.state !== 'open') {
     return (
       <div className={classes.link} role="status">
         <StatusLabel status="busy">Swarmdeck is not responding</StatusLabel>

@@ -32,7 +32,7 @@ export function ClusterPages() {
 function Pages({ store }: { readonly store: ClusterStore }) {
   const state = useLiveValue(store)
   const { pathname } = useLocation()
-  const wire = useTransportStatus()
+  const transport = useTransportStatus()
   const { connection, problem, synced, live } = state
   // Tasks load slowly in a large swarm. The Services and Stacks pages can render before the tasks have loaded.
   const worksWithoutTasks = [address.services, address.stacks].some(
@@ -41,7 +41,7 @@ function Pages({ store }: { readonly store: ClusterStore }) {
   const pageTitle = clusterPageTitle(pathname, (id) => state.nodesById.get(id)?.hostname)
   usePageTitle(`${pageTitle} · ${connection.name}${connection.demo ? ' (demo)' : ''}`)
   const scope = pathname === address.stacks(connection.id) ? null : 'of your stacks'
-  const isConnected = wire.state === 'open' && state.link.state === 'connected'
+  const isConnected = transport.state === 'open' && state.link.state === 'connected'
   if (!canOpenPage(connection, pathname)) return <StackAccessDenied connection={connection} />
   // A `swarm.*` error, such as lost quorum, always replaces the page. Other errors may be temporary, so a page
   // that has already loaded stays visible with a warning that its data is stale.

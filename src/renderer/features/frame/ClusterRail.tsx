@@ -18,9 +18,9 @@ export function ClusterRail({ current }: { readonly current: string | null }) {
   const { list } = useConnections()
   const initials = distinctInitials((list ?? []).map(({ connection }) => connection.name))
   const dialogs = useConnectionDialogs()
-  const isLive = useTransportStatus().state === 'open'
+  const isBackendConnected = useTransportStatus().state === 'open'
   return (
-    <nav className={classes.rail} aria-label="Clusters" data-stale={!isLive || undefined}>
+    <nav className={classes.rail} aria-label="Clusters" data-stale={!isBackendConnected || undefined}>
       <Tooltip label="Your clusters" position="right">
         <Link to={address.welcome} className={classes.logo} aria-label="Your clusters">
           <Logo size={26} />

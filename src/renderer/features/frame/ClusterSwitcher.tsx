@@ -17,9 +17,9 @@ export function ClusterSwitcher() {
   const connection = useClusterSelect((state) => state.connection)
   const { list } = useConnections()
   const dialogs = useConnectionDialogs()
-  const all = list ?? []
+  const clusters = list ?? []
   const query = filter.trim().toLowerCase()
-  const shown = all.filter(({ connection: { name, address: clusterAddress } }) =>
+  const matchingClusters = clusters.filter(({ connection: { name, address: clusterAddress } }) =>
     `${name} ${clusterAddress}`.toLowerCase().includes(query),
   )
   return (
@@ -32,7 +32,7 @@ export function ClusterSwitcher() {
           </button>
         </Menu.Target>
         <Menu.Dropdown>
-          {all.length >= MIN_CLUSTERS_FOR_FILTER && (
+          {clusters.length >= MIN_CLUSTERS_FOR_FILTER && (
             <TextInput
               data-autofocus
               size="xs"
@@ -44,8 +44,8 @@ export function ClusterSwitcher() {
             />
           )}
           <div className={classes.menuList}>
-            {shown.length === 0 && <p className={classes.menuEmpty}>No matching clusters</p>}
-            {shown.map(({ connection: each, glance }) => {
+            {matchingClusters.length === 0 && <p className={classes.menuEmpty}>No matching clusters</p>}
+            {matchingClusters.map(({ connection: each, glance }) => {
               const { status, word } = getClusterStatus(glance)
               return (
                 <Menu.Item

@@ -18,14 +18,14 @@ import { OtherManagersButton } from '../cluster/recovery/OtherManagers.tsx'
 import { Banner } from './Banner.tsx'
 
 export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot }) {
-  const wire = useTransportStatus()
+  const transport = useTransportStatus()
   const api = useApi()
   const { connection, link, live } = state
   // BackendLostBanner is shown instead when the backend is disconnected.
-  if (wire.state !== 'open') return null
+  if (transport.state !== 'open') return null
   const failover = link.state === 'connected' ? link.failover : undefined
   if (live && failover?.answers && failover.error !== null && needsUserAction(failover.error)) {
-    return <SavedManagerBanner connectionId={connection.id} failover={failover} error={failover.error} />
+    return <OriginalManagerBanner connectionId={connection.id} failover={failover} error={failover.error} />
   }
   // OfflineBanner is shown instead when this computer is offline.
   if (live || isOffline(link)) return null
@@ -110,7 +110,7 @@ const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.no
  * Shown after Swarmdeck has failed over to another manager. It reports that the original manager responds
  * but cannot be used, for example because it is locked or was demoted.
  */
-function SavedManagerBanner({
+function OriginalManagerBanner({
   connectionId,
   failover: { from, to },
   error,

@@ -41,11 +41,11 @@ interface FrameLayoutProps {
 
 /** Memoized, so that it does not rerender on every URL change, such as each keystroke in a filter. */
 const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLayoutProps) {
-  const wire = useTransportStatus()
+  const transport = useTransportStatus()
   const host = useActiveHost()
-  if (host !== null && (wire.state === 'connecting' || wire.state === 'refused'))
+  if (host !== null && (transport.state === 'connecting' || transport.state === 'refused'))
     return <HostUnreachable host={host} />
-  if (wire.state === 'refused') return <TokenRefused error={wire.error} />
+  if (transport.state === 'refused') return <TokenRefused error={transport.error} />
   return (
     // Must be inside the router, because dialogs contain links.
     <ModalsProvider>
@@ -118,7 +118,7 @@ function Content() {
 function useScrollAndFocusRestoration() {
   const ref = useRef<HTMLDivElement>(null)
   const scrollPositions = useRef(new Map<string, number>())
-  const focused = useRef(new Map<string, string>())
+  const focusSelectors = useRef(new Map<string, string>())
   const { key, pathname } = useLocation()
   const kind = useNavigationType()
   useEffect(() => rememberPosition(kind === NavigationType.Push), [key, kind])
@@ -135,7 +135,7 @@ function useScrollAndFocusRestoration() {
   }, [pathname])
   useEffect(() => {
     const element = ref.current
-    const remembered = focused.current
+    const remembered = focusSelectors.current
     const remember = ({ target }: FocusEvent) => {
       const selector = target instanceof Element ? selectorOf(target) : null
       if (selector !== null) remembered.set(key, selector)
@@ -146,7 +146,7 @@ function useScrollAndFocusRestoration() {
   useEffect(() => {
     // Focus the new page only if nothing else, such as a sidebar link, has focus.
     if (document.activeElement !== document.body) return
-    const selector = kind === NavigationType.Pop ? focused.current.get(key) : undefined
+    const selector = kind === NavigationType.Pop ? focusSelectors.current.get(key) : undefined
     const previous = selector === undefined ? null : ref.current?.querySelector<HTMLElement>(selector)
     ;(previous ?? ref.current)?.focus({ preventScroll: true })
     // oxlint-disable-next-line react/exhaustive-deps -- as above

@@ -5,8 +5,8 @@ import { Banner } from './Banner.tsx'
 
 export function OfflineBanner() {
   const { list } = useConnections()
-  const wire = useTransportStatus()
-  if (wire.state !== 'open' || list?.some(({ glance }) => isOffline(glance.link)) !== true) return null
+  const transport = useTransportStatus()
+  if (transport.state !== 'open' || list?.some(({ glance }) => isOffline(glance.link)) !== true) return null
   return (
     <Banner status="warn">
       <b>This computer is offline.</b> Remote clusters show their last known state, and their alerts are

@@ -3,7 +3,7 @@ import { clusterInitials } from '../../ui/format.ts'
 
 /** Returns initials by cluster name. If two clusters would get the same initials, the first one keeps them. */
 export function distinctInitials(names: readonly string[]): ReadonlyMap<string, string> {
-  const taken = new Set<string>()
+  const usedInitials = new Set<string>()
   return new Map(
     names.map((name) => {
       const preferred = clusterInitials(name)
@@ -12,11 +12,11 @@ export function distinctInitials(names: readonly string[]): ReadonlyMap<string, 
           .slice(1)
           .toUpperCase()
           .match(/[\p{L}\p{N}]/gu) ?? []
-      const found = [preferred, ...letters.map((letter) => preferred.slice(0, 1) + letter)].find(
-        (each) => !taken.has(each),
+      const unusedInitials = [preferred, ...letters.map((letter) => preferred.slice(0, 1) + letter)].find(
+        (each) => !usedInitials.has(each),
       )
-      taken.add(found ?? preferred)
-      return [name, found ?? preferred]
+      usedInitials.add(unusedInitials ?? preferred)
+      return [name, unusedInitials ?? preferred]
     }),
   )
 }

@@ -31,11 +31,11 @@ const cachedNodeSummary = memoize(
   (
     nodes: SummaryInput['nodes'],
     tasksByNode: SummaryInput['tasksByNode'],
-    isBroken: boolean,
+    isNetworkBroken: boolean,
   ): SidebarSummary =>
     toSummary(nodes.length, [
       ...nodes.map((node) => nodeStatus(node, tasksByNode.get(node.id)?.length ?? 0)),
-      ...(isBroken ? [{ status: 'bad', word: 'Packet loss' } as const] : []),
+      ...(isNetworkBroken ? [{ status: 'bad', word: 'Packet loss' } as const] : []),
     ]),
 )
 const cachedServiceSummary = memoize((services: SummaryInput['services']): SidebarSummary =>

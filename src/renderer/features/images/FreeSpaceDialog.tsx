@@ -42,7 +42,7 @@ export interface FreeSpaceDialogProps {
   readonly control: DialogControl
 }
 
-type FreeSpace = ActionOf<'image.prune'>
+type PruneAction = ActionOf<'image.prune'>
 
 interface Disk {
   readonly used: number
@@ -55,15 +55,15 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
   })
   const { options, excluded } = form.values
   const [selectedNodeId, setSelectedNodeId] = useState<string | null>(null)
-  const { reading, isReading, error } = useImages(connectionId, options.volumes)
+  const { reading: inventory, isReading, error } = useImages(connectionId, options.volumes)
   const disks = useDisks(connectionId)
   const now = useNow()
   const plans = useMemo(
     () =>
-      reading === null
+      inventory === null
         ? []
-        : planNodes(reading, options, Date.parse(reading.asOf)).toSorted((a, b) => b.bytes - a.bytes),
-    [reading, options],
+        : planNodes(inventory, options, Date.parse(inventory.asOf)).toSorted((a, b) => b.bytes - a.bytes),
+    [inventory, options],
   )
   const selectedPlans = plans.filter(({ nodeId }) => !excluded.has(nodeId))
   const bytes = sum(selectedPlans.map((plan) => plan.bytes))
@@ -83,31 +83,31 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
     // oxlint-disable-next-line react/exhaustive-deps
   }, [title])
 
-  const action = (typedName: string): FreeSpace => ({
+  const createAction = (typedName: string): PruneAction => ({
     kind: 'image.prune',
     nodes: selectedPlans.map(({ nodeId }) => nodeId),
     ...options,
     typedName,
   })
   const run = useRunActions(connectionId, control.close)
-  const blocked = useDialogBlock(connectionId, [action('')])
+  const blocked = useDialogBlock(connectionId, [createAction('')])
   const change = (patch: Partial<PruneOptions>): void => form.set({ options: { ...options, ...patch } })
   const shown = plans.find(({ nodeId }) => nodeId === selectedNodeId) ?? plans[0]
-  const isReady = reading !== null && reading.ended
+  const isReady = inventory !== null && inventory.ended
   return (
     <ConfirmForm
       onClose={control.close}
       onConfirm={(typed) => {
-        const rule = { ...action(''), ...(isAllNodes ? { nodes: [allNodes] } : {}) }
+        const rule = { ...createAction(''), ...(isAllNodes ? { nodes: [allNodes] } : {}) }
         if (isScheduled) scheduledRule.save(ruleName, [rule])
-        else run.run([action(typed.trim())])
+        else run.run([createAction(typed.trim())])
       }}
       intro={
         isScheduled
           ? 'Each run removes the selected item types. The list shows what a run would remove right now.'
           : 'No running task needs these items. Removed images are pulled again when needed.'
       }
-      commands={isScheduled ? commandLine(action('')) : commands}
+      commands={isScheduled ? commandLine(createAction('')) : commands}
       foldCommands
       confirm={isScheduled ? 'Create rule' : `Free ${formatBytes(bytes)}`}
       destructive={!isScheduled}
@@ -120,23 +120,23 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
         (isScheduled && (scheduledRule.trigger.when === null || selectedPlans.length === 0))
       }
       note={
-        reading === null
+        inventory === null
           ? null
           : isReading
-            ? formatReadProgress(reading.nodes)
-            : `Measured ${formatMeasuredAge(reading, now)}. Each node is checked again just before it is cleaned.`
+            ? formatReadProgress(inventory.nodes)
+            : `Measured ${formatMeasuredAge(inventory, now)}. Each node is checked again just before it is cleaned.`
       }
       error={run.error ?? scheduledRule.error ?? error}
     >
-      {reading === null || plans.length === 0 ? (
-        error === null && <LoadingRows label={formatReadProgress(reading?.nodes ?? [])} rows={6} />
+      {inventory === null || plans.length === 0 ? (
+        error === null && <LoadingRows label={formatReadProgress(inventory?.nodes ?? [])} rows={6} />
       ) : (
         <>
-          <CleanupChoices reading={reading} options={options} isRule={isScheduled} onChange={change} />
+          <CleanupChoices reading={inventory} options={options} isRule={isScheduled} onChange={change} />
           <div className={classes.panes}>
             <NodeList
               plans={plans}
-              missing={reading.nodes.filter(({ state }) => state === 'failed')}
+              missing={inventory.nodes.filter(({ state }) => state === 'failed')}
               disks={disks}
               excluded={excluded}
               onExcludedChange={form.field('excluded').onChange}
@@ -159,7 +159,7 @@ const formatMeasuredAge = ({ asOf }: ImageInventory, now: number): string => {
 
 const sum = (all: readonly number[]): number => all.reduce((total, each) => total + each, 0)
 
-const diskOf = ({ nodeId, diskUsed, diskTotal }: NodeMetrics): Array<[string, Disk]> =>
+const toDiskEntries = ({ nodeId, diskUsed, diskTotal }: NodeMetrics): Array<[string, Disk]> =>
   diskUsed === null || !diskTotal ? [] : [[nodeId, { used: diskUsed, total: diskTotal }]]
 
 /** Returns disk usage by node ID. Nodes without disk metrics are omitted. */
@@ -172,7 +172,7 @@ function useDisks(connectionId: string): ReadonlyMap<string, Disk> {
       followStream({
         wire,
         open: (signal) => client.metrics.watch({ connectionId }, { signal }),
-        onItem: ({ nodes }) => setDisks(new Map(nodes.flatMap(diskOf))),
+        onItem: ({ nodes }) => setDisks(new Map(nodes.flatMap(toDiskEntries))),
       }),
     [client, wire, connectionId],
   )
@@ -187,7 +187,7 @@ interface CleanupChoicesProps {
 }
 
 /** Shows a checkbox for each resource type, with the disk space that pruning that type would free. */
-function CleanupChoices({ reading, options, isRule, onChange }: CleanupChoicesProps) {
+function CleanupChoices({ reading: inventory, options, isRule, onChange }: CleanupChoicesProps) {
   const itemsByKind = useMemo(() => {
     const all: PruneOptions = {
       images: 'unused',
@@ -199,11 +199,11 @@ function CleanupChoices({ reading, options, isRule, onChange }: CleanupChoicesPr
       volumes: true,
       keepHours: options.keepHours,
     }
-    const now = Date.parse(reading.asOf)
+    const now = Date.parse(inventory.asOf)
     const findRemovedItems = (pruneOptions: PruneOptions): SpaceItem[] =>
-      planNodes(reading, pruneOptions, now).flatMap((plan) => plan.goes)
-    const found = findRemovedItems(all)
-    const filterByKind = (kind: SpaceKind, items = found): SpaceItem[] =>
+      planNodes(inventory, pruneOptions, now).flatMap((plan) => plan.goes)
+    const removableItems = findRemovedItems(all)
+    const filterByKind = (kind: SpaceKind, items = removableItems): SpaceItem[] =>
       items.filter((each) => each.kind === kind)
     const withoutUncertainImages = findRemovedItems({ ...all, uncertain: false })
     const withoutStoppedContainers = findRemovedItems({ ...all, stopped: false })
@@ -220,7 +220,7 @@ function CleanupChoices({ reading, options, isRule, onChange }: CleanupChoicesPr
       networks: filterByKind('network'),
       volumes: filterByKind('volume'),
     }
-  }, [reading, options.keepHours])
+  }, [inventory, options.keepHours])
   return (
     <div className={classes.options}>
       <PruneOptionsFields value={options} found={itemsByKind} isRule={isRule} onChange={onChange} />
@@ -383,11 +383,11 @@ function groupContainers(items: readonly SpaceItem[]): readonly SpaceItem[] {
   const byReason = [...Map.groupBy(containers, ({ why }) => why.replace(/\d+ \w+ ago$/, 'a moment ago'))]
   return [
     ...rest,
-    ...byReason.map(([why, some]): SpaceItem => ({
+    ...byReason.map(([why, group]): SpaceItem => ({
       kind: 'container',
       id: why,
-      name: formatPlural(some.length, 'stopped container'),
-      bytes: sum(some.map((each) => each.bytes)),
+      name: formatPlural(group.length, 'stopped container'),
+      bytes: sum(group.map((each) => each.bytes)),
       why,
     })),
   ].toSorted((a, b) => b.bytes - a.bytes)

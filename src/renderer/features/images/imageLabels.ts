@@ -1,10 +1,10 @@
 // Status and labels for the image list.
-import type { Image, ImageNeed, NewerTag } from '../../../shared/model/image.ts'
+import type { Image, NodeImageUse, NewerTag } from '../../../shared/model/image.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 
-const needsOn = memoize((on: Image['on']): readonly ImageNeed[] => on.flatMap(({ needs }) => needs))
-const needsOf = ({ on }: Image): readonly ImageNeed[] => needsOn(on)
+const needsOn = memoize((on: Image['on']): readonly NodeImageUse[] => on.flatMap(({ needs }) => needs))
+const needsOf = ({ on }: Image): readonly NodeImageUse[] => needsOn(on)
 
 /** The status is `Kept` if nothing uses the image now, but a service needs it to roll back. */
 export function imageStatus(image: Image): LabeledStatus {
@@ -17,7 +17,7 @@ export function imageStatus(image: Image): LabeledStatus {
 /** Unique names of the services and containers that use the image. */
 export const usersOf = (image: Image): readonly string[] => usersIn(needsOf(image))
 
-const usersIn = memoize((needs: readonly ImageNeed[]) => [
+const usersIn = memoize((needs: readonly NodeImageUse[]) => [
   ...new Set(needs.filter(({ kind }) => kind !== 'previous').map(({ name }) => name)),
 ])
 

@@ -35,27 +35,27 @@ export function useNewerTags(
 ): ReadonlyMap<string, NewerTag> {
   const client = useClient()
   const { wire } = useApi()
-  const [found, setFound] = useState<readonly NewerTag[]>([])
+  const [newerTags, setFound] = useState<readonly NewerTag[]>([])
   const images = reading?.ended === true ? getImagesToCheck(reading.images).join('\n') : ''
   useEffect(() => {
     if (images === '') return undefined
-    const stop = new AbortController()
+    const controller = new AbortController()
     const request = { connectionId, images: images.split('\n') }
-    const open = (): AsyncIterable<NewerTag[]> => client.images.newer(request, { signal: stop.signal })
+    const open = (): AsyncIterable<NewerTag[]> => client.images.newer(request, { signal: controller.signal })
     // If the lookup fails, the "Newer version" column shows dashes until the next lookup.
-    lookUp(wire, open, setFound, stop.signal).catch(() => {})
-    return () => stop.abort()
+    streamNewerTags(wire, open, setFound, controller.signal).catch(() => {})
+    return () => controller.abort()
   }, [client, wire, connectionId, images])
-  return useMemo(() => new Map(found.map((each) => [each.image, each])), [found])
+  return useMemo(() => new Map(newerTags.map((each) => [each.image, each])), [newerTags])
 }
 
-async function lookUp(
+async function streamNewerTags(
   wire: LiveValue<TransportStatus>,
   open: () => AsyncIterable<NewerTag[]>,
-  onResult: (found: NewerTag[]) => void,
+  onResult: (newerTags: NewerTag[]) => void,
   signal: AbortSignal,
 ): Promise<void> {
   await waitForTransport(wire, signal)
   if (signal.aborted) return
-  for await (const found of open()) if (!signal.aborted) onResult(found)
+  for await (const newerTags of open()) if (!signal.aborted) onResult(newerTags)
 }

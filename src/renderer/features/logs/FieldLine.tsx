@@ -44,8 +44,8 @@ export function ColumnHeaders({ columns, stamps, withDate }: ColumnHeadersProps)
 
 /** Returns the text for the Message column. The line's error field is appended unless it has its own column. */
 export function summaryOf({ message, cause, fields }: LineFields, columns: readonly LogColumn[]): string {
-  const isShown = cause === null || columns.some(({ name }) => fields.get(name) === cause)
-  return [message ?? '', ...(isShown ? [] : [cause])].filter((part) => part !== '').join(': ')
+  const omitCause = cause === null || columns.some(({ name }) => fields.get(name) === cause)
+  return [message ?? '', ...(omitCause ? [] : [cause])].filter((part) => part !== '').join(': ')
 }
 
 export interface FieldCellsProps {
@@ -58,11 +58,11 @@ export interface FieldCellsProps {
 
 export function FieldCells({ line, parsed, columns, hits, isCurrent }: FieldCellsProps) {
   const summary = summaryOf(parsed, columns)
-  const found = new Set<string>()
+  const matchedTexts = new Set<string>()
   for (let index = 0; index < hits.length; index += 2)
-    found.add(line.text.slice(hits[index], hits[index + 1]))
+    matchedTexts.add(line.text.slice(hits[index], hits[index + 1]))
   const highlight = (text: string) =>
-    splitTexts(text, found).map((part, index) =>
+    splitTexts(text, matchedTexts).map((part, index) =>
       part.hit ? (
         <mark key={index} className={lines.mark} data-now={isCurrent || undefined}>
           {part.text}

@@ -6,7 +6,7 @@ import { axisTicks, formatSpanTime } from './logTime.ts'
 import { IncrementalHistogram, type HistogramBin } from './incrementalHistogram.ts'
 import classes from './LogHistogram.module.css'
 
-export interface Span {
+export interface TimeSpan {
   readonly from: number
   readonly to: number
 }
@@ -15,10 +15,10 @@ export interface LogHistogramProps {
   /** Tests whether a line matches the search. Null if no search is active. */
   readonly isHit: ((line: DisplayLine) => boolean) | null
   /** The selected time range, or null for all lines. */
-  readonly span: Span | null
+  readonly span: TimeSpan | null
   /** The time that the user last jumped to. Null once the user has moved elsewhere in the log. */
   readonly moment: number | null
-  readonly onSpan: (span: Span | null) => void
+  readonly onSpan: (span: TimeSpan | null) => void
   readonly onMoment: (ms: number) => void
 }
 
@@ -78,7 +78,7 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
         aria-valuemin={0}
         aria-valuemax={BIN_COUNT - 1}
         aria-valuenow={selectedBins?.to ?? BIN_COUNT - 1}
-        aria-valuetext={spanText(span, moment)}
+        aria-valuetext={formatSelection(span, moment)}
         onKeyDown={onKeyDown}
         onPointerDown={(event) => {
           event.currentTarget.setPointerCapture(event.pointerId)
@@ -126,7 +126,7 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
   )
 }
 
-function spanText(span: Span | null, moment: number | null): string {
+function formatSelection(span: TimeSpan | null, moment: number | null): string {
   const now = Date.now()
   if (span !== null) return `${formatSpanTime(span.from, now)} to ${formatSpanTime(span.to, span.from)}`
   return moment === null ? 'All lines' : `From ${formatSpanTime(moment, now)}`
@@ -142,7 +142,10 @@ function Bar({ bin, x, scale }: { readonly bin: HistogramBin; readonly x: number
   })
 }
 
-function findBinRange(data: readonly HistogramBin[], span: Span | null): { from: number; to: number } | null {
+function findBinRange(
+  data: readonly HistogramBin[],
+  span: TimeSpan | null,
+): { from: number; to: number } | null {
   if (span === null) return null
   const from = data.findIndex((bin) => bin.to > span.from)
   const to = data.findLastIndex((bin) => bin.from < span.to)

@@ -35,16 +35,16 @@ export function LogLegend({ title, items, hidden, onHidden, notes, columns }: Lo
     const isAlone = !hidden.has(id) && others.every((each) => hidden.has(each))
     onHidden(new Set(isAlone ? [] : others))
   }
-  const live = items.filter((item) => !item.ended)
-  const ended = items.filter((item) => item.ended)
+  const runningItems = items.filter((item) => !item.ended)
+  const stoppedItems = items.filter((item) => item.ended)
   return (
     <aside className={classes.aside} aria-label={`${title} in this log`}>
       <h2 className={classes.head}>
         {title} {items.filter((item) => !hidden.has(item.id)).length} of {items.length}
       </h2>
-      <Rows items={live} hidden={hidden} onToggle={toggle} onOnly={showOnly} />
-      {ended.length > 0 && <h2 className={classes.head}>Stopped {ended.length}</h2>}
-      <Rows items={ended} hidden={hidden} onToggle={toggle} onOnly={showOnly} />
+      <Rows items={runningItems} hidden={hidden} onToggle={toggle} onOnly={showOnly} />
+      {stoppedItems.length > 0 && <h2 className={classes.head}>Stopped {stoppedItems.length}</h2>}
+      <Rows items={stoppedItems} hidden={hidden} onToggle={toggle} onOnly={showOnly} />
       {columns.all.length > 0 && <Columns {...columns} />}
       <div className={classes.notes}>
         {notes.map((note) => (

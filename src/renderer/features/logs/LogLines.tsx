@@ -74,7 +74,7 @@ export function LogLines(props: LogLinesProps) {
   const selectionKeys = useRef<readonly number[]>([])
   /** Used to detect that the rows have changed and follow mode has not yet scrolled to the new end. */
   const lastScrolledRows = useRef(rows)
-  const [expanded, setExpanded] = useState<ReadonlySet<number>>(new Set())
+  const [expandedKeys, setExpanded] = useState<ReadonlySet<number>>(new Set())
   /** The keys of lines whose details are expanded. */
   const [openDetailKeys, setOpenDetailKeys] = useState<ReadonlySet<number>>(new Set())
   const days = useMemo(
@@ -100,14 +100,18 @@ export function LogLines(props: LogLinesProps) {
         // In follow mode, the list is about to scroll to the bottom, so render the last rows now.
         const rowsToEnd =
           following && lastScrolledRows.current !== rows ? range.count - 1 - range.endIndex : 0
-        const shown = defaultRangeExtractor({
+        const visibleIndexes = defaultRangeExtractor({
           ...range,
           startIndex: range.startIndex + rowsToEnd,
           endIndex: range.endIndex + rowsToEnd,
         })
-        if (selectionKeys.current.length === 0) return shown
-        const pinned = selectionKeys.current.map((key) => rows.findIndex((row) => row.line.key === key))
-        return [...new Set([...pinned.filter((index) => index >= 0), ...shown])].sort((a, b) => a - b)
+        if (selectionKeys.current.length === 0) return visibleIndexes
+        const selectionIndexes = selectionKeys.current.map((key) =>
+          rows.findIndex((row) => row.line.key === key),
+        )
+        return [...new Set([...selectionIndexes.filter((index) => index >= 0), ...visibleIndexes])].sort(
+          (a, b) => a - b,
+        )
       },
       [rows, following],
     ),
@@ -133,7 +137,7 @@ export function LogLines(props: LogLinesProps) {
     // oxlint-disable-next-line react/exhaustive-deps
   }, [rows])
   // Follow mode must also scroll to the end when the viewport shrinks, for example when a terminal opens.
-  const boxHeight = virtualizer.scrollRect?.height
+  const viewportHeight = virtualizer.scrollRect?.height
   useLayoutEffect(() => {
     lastScrolledRows.current = rows
     if (!following || rows.length === 0) return
@@ -141,7 +145,7 @@ export function LogLines(props: LogLinesProps) {
     virtualizer.scrollToIndex(rows.length - 1, { align: 'end' })
     // If the row count stays the same, no scroll event fires, so record the new top row here.
     rememberTopRow()
-  }, [following, rows, boxHeight, virtualizer, rememberTopRow])
+  }, [following, rows, viewportHeight, virtualizer, rememberTopRow])
   useEffect(() => {
     if (scrollTarget === null || rows.length === 0) return
     const index =
@@ -260,7 +264,7 @@ export function LogLines(props: LogLinesProps) {
                   isCurrent={line.key === current}
                   withDate={withDate}
                   hits={hits.get(line.key) ?? NO_HITS}
-                  isExpanded={expanded.has(line.key) || (hits.get(line.key)?.at(-1) ?? 0) > PREVIEW_CHARS}
+                  isExpanded={expandedKeys.has(line.key) || (hits.get(line.key)?.at(-1) ?? 0) > PREVIEW_CHARS}
                   onExpand={() => setExpanded((previous) => new Set([...previous, line.key]))}
                 />
               </div>
@@ -390,20 +394,20 @@ function Line({ row, hits, isCurrent, stamps, withDate, isExpanded, onExpand, ..
 function ColoredText({ part, colours }: { readonly part: LinePart; readonly colours: readonly number[] }) {
   const { text, from } = part
   const spans: ReactNode[] = []
-  let done = 0
+  let renderedLength = 0
   for (let index = 0; index < colours.length; index += 3) {
-    const start = Math.max(done, (colours[index] ?? 0) - from)
+    const start = Math.max(renderedLength, (colours[index] ?? 0) - from)
     const end = Math.min(text.length, (colours[index + 1] ?? 0) - from)
     if (end <= start) continue
     spans.push(
-      text.slice(done, start),
+      text.slice(renderedLength, start),
       <span key={index} className={classes.ink} data-ink={(colours[index + 2] ?? 0) % 8}>
         {text.slice(start, end)}
       </span>,
     )
-    done = end
+    renderedLength = end
   }
-  return [...spans, text.slice(done)]
+  return [...spans, text.slice(renderedLength)]
 }
 
 const formatLevel = ({ frame, level }: LogRow['line']): string => (frame || level === 'none' ? '' : level)

@@ -150,7 +150,7 @@ export function LogToolbar(props: LogToolbarProps) {
 function Hits({ hits, hit, onStep, isSearching }: LogToolbarProps) {
   return (
     <span className={classes.hits}>
-      <span role="status">{isSearching ? 'Searching…' : hitsText(hits, hit)}</span>
+      <span role="status">{isSearching ? 'Searching…' : formatMatchCount(hits, hit)}</span>
       <ActionIcon aria-label="Previous match" size="xs" disabled={hits === 0} onClick={() => onStep(-1)}>
         <IconChevronUp size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
@@ -161,7 +161,7 @@ function Hits({ hits, hit, onStep, isSearching }: LogToolbarProps) {
   )
 }
 
-const hitsText = (hits: number, hit: number | null): string => {
+const formatMatchCount = (hits: number, hit: number | null): string => {
   if (hits === 0) return 'No matches'
   return hit === null ? formatPlural(hits, 'line') : `${formatCount(hit + 1)} of ${formatCount(hits)}`
 }

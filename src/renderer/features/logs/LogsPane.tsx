@@ -78,8 +78,8 @@ export function LogsPane({ target }: LogsPaneProps) {
     [isSearch, filter],
   )
 
-  const step = (by: 1 | -1) => {
-    const next = hits.at(hitIndex === -1 ? (by === 1 ? 0 : -1) : (hitIndex + by) % hits.length)
+  const goToAdjacentHit = (direction: 1 | -1) => {
+    const next = hits.at(hitIndex === -1 ? (direction === 1 ? 0 : -1) : (hitIndex + direction) % hits.length)
     if (next !== undefined) position.showHit(next)
   }
   const isEmpty = lines.length === 0
@@ -106,7 +106,7 @@ export function LogsPane({ target }: LogsPaneProps) {
         onOnlyHits={filters.setOnlyHits}
         hits={hits.length}
         hit={hitIndex === -1 ? null : hitIndex}
-        onStep={step}
+        onStep={goToAdjacentHit}
         byLevel={stream.buffer.byLevel}
         levels={filter.levels}
         onLevels={filters.setLevels}

@@ -6,17 +6,17 @@ import type { LogFilter } from './logView.ts'
 
 /** Summarizes the active filters, for example `14 of 5,170 lines: only Error, 14:12:01 to 14:15:30`. */
 export function describeFilter(
-  shown: number,
-  all: number,
+  visibleCount: number,
+  totalCount: number,
   { levels, span, onlyHits }: Pick<LogFilter, 'levels' | 'span' | 'onlyHits'>,
 ): string {
   const names = logLevels.filter((level) => levels.has(level)).map((level) => levelNames[level])
-  const parts = [
+  const descriptions = [
     ...(onlyHits ? ['only matching lines'] : []),
     ...(names.length === 0 ? [] : [`only ${formatList(names)}`]),
     ...(span === null
       ? []
       : [`${formatSpanTime(span.from, Date.now())} to ${formatSpanTime(span.to, span.from)}`]),
   ]
-  return `${formatCount(shown)} of ${formatPlural(all, 'line')}${parts.length === 0 ? '' : `: ${parts.join(', ')}`}`
+  return `${formatCount(visibleCount)} of ${formatPlural(totalCount, 'line')}${descriptions.length === 0 ? '' : `: ${descriptions.join(', ')}`}`
 }

@@ -106,22 +106,22 @@ function flatten(value: unknown, name: string, into: Map<string, string>): void 
   for (const [key, each] of Object.entries(value)) flatten(each, name === '' ? key : `${name}.${key}`, into)
 }
 
-const pair = /([A-Za-z_][\w.-]*)=("(?:[^"\\]|\\.)*"|[^\s"]*)(?:\s+|$)/y
+const logfmtPairPattern = /([A-Za-z_][\w.-]*)=("(?:[^"\\]|\\.)*"|[^\s"]*)(?:\s+|$)/y
 
 /** Parses logfmt, such as `level=info msg="Configuration loaded"`. The whole line must be in that format. */
 function fromLogfmt(text: string): Map<string, string> | null {
   const fields = new Map<string, string>()
   const end = text.trimEnd().length
-  pair.lastIndex = 0
-  while (pair.lastIndex < end) {
-    const [, name, value] = pair.exec(text) ?? []
+  logfmtPairPattern.lastIndex = 0
+  while (logfmtPairPattern.lastIndex < end) {
+    const [, name, value] = logfmtPairPattern.exec(text) ?? []
     if (name === undefined || value === undefined || fields.size >= MAX_FIELDS) return null
-    fields.set(name, value.startsWith('"') ? unquoted(value) : value)
+    fields.set(name, value.startsWith('"') ? unquote(value) : value)
   }
   return fields.size < 2 ? null : fields
 }
 
-function unquoted(value: string): string {
+function unquote(value: string): string {
   try {
     return String(JSON.parse(value))
   } catch {
@@ -161,12 +161,12 @@ export function detectColumns(lines: readonly DisplayLine[]): LogColumns {
     .sort((a, b) => b.lines - a.lines || a.name.localeCompare(b.name, 'en'))
     .slice(0, MAX_COLUMNS)
   return {
-    all: names.map(({ name }) => column(name, [...(values.get(name)?.keys() ?? [])])),
+    all: names.map(({ name }) => createColumn(name, [...(values.get(name)?.keys() ?? [])])),
     isStructured: structuredLines * 2 > sampledLines,
   }
 }
 
-function column(name: string, values: readonly string[]): LogColumn {
+function createColumn(name: string, values: readonly string[]): LogColumn {
   const isNumeric = values.every((value) => value !== '' && Number.isFinite(Number(value)))
   const longest = Math.max(name.length, ...values.map((value) => value.length))
   return {
@@ -197,21 +197,25 @@ export const pickDefaultColumns = (all: readonly LogColumn[]): readonly string[]
 export class IncrementalColumns {
   #defaults: readonly string[] | null = null
   #isStructured = false
-  #known = new Map<string, LogColumn>()
+  #columnsByName = new Map<string, LogColumn>()
 
   update(lines: readonly DisplayLine[]): LogColumns & { readonly first: readonly string[] } {
     const detected = detectColumns(lines)
     if (lines.length === 0) {
       this.#defaults = null
-      this.#known = new Map()
+      this.#columnsByName = new Map()
     } else if (this.#defaults === null && detected.all.length > 0) {
       this.#defaults = pickDefaultColumns(detected.all)
       this.#isStructured = detected.isStructured
     }
     for (const each of detected.all) {
-      const previousColumn = this.#known.get(each.name)
-      this.#known.set(each.name, { ...each, width: Math.max(each.width, previousColumn?.width ?? 0) })
+      const previousColumn = this.#columnsByName.get(each.name)
+      this.#columnsByName.set(each.name, { ...each, width: Math.max(each.width, previousColumn?.width ?? 0) })
     }
-    return { all: [...this.#known.values()], isStructured: this.#isStructured, first: this.#defaults ?? [] }
+    return {
+      all: [...this.#columnsByName.values()],
+      isStructured: this.#isStructured,
+      first: this.#defaults ?? [],
+    }
   }
 }

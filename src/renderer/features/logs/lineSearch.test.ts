@@ -41,7 +41,7 @@ describe('LineSearch', () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 
-  let ended = 0
+  let terminateCount = 0
   /**
    * A fake search worker that responds on the next tick. It never responds to a pattern with catastrophic
    * backtracking.
@@ -53,7 +53,7 @@ describe('LineSearch', () => {
       const expression = toRegExp(query)
       setTimeout(() => onMessage(lines.map((line) => findHits(expression, line))))
     },
-    end: () => void (ended += 1),
+    end: () => void (terminateCount += 1),
   })
   const write = (buffer: LogBuffer, ...texts: readonly string[]) =>
     buffer.append(
@@ -97,11 +97,11 @@ describe('LineSearch', () => {
     const lines = new LineSearch(start)
     write(buffer, 'aaaa!')
     const endless = search('(a+)+$', regex)
-    const before = ended
+    const before = terminateCount
     lines.update(endless, buffer.lines)
     vi.advanceTimersByTime(REGEX_TIMEOUT_MS)
     expect(lines.results.get().state).toBe('stopped')
-    expect(ended).toBe(before + 1)
+    expect(terminateCount).toBe(before + 1)
     lines.update(endless, buffer.lines)
     expect(lines.results.get().state).toBe('stopped')
     lines.update(search('!'), buffer.lines)

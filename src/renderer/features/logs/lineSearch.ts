@@ -33,7 +33,7 @@ export class LineSearch {
   #timer: ReturnType<typeof setTimeout> | undefined
   #search: LogSearch | null = null
   #hits = new Map<number, Hits>()
-  #waiting: DisplayLine[] = []
+  #queuedLines: DisplayLine[] = []
   /**
    * The key of the last line that was queued for searching. New lines are detected by key instead of by
    * timestamp, because keys follow arrival order and lines can arrive late.
@@ -61,12 +61,12 @@ export class LineSearch {
     let highestKey = this.#lastQueuedKey
     for (const line of lines) {
       if (line.key <= this.#lastQueuedKey) continue
-      this.#waiting.push(line)
+      this.#queuedLines.push(line)
       highestKey = Math.max(highestKey, line.key)
     }
     this.#lastQueuedKey = highestKey
     this.#prune(lines)
-    if (!this.#isBusy) this.#next()
+    if (!this.#isBusy) this.#searchNextBatch()
   }
 
   close(): void {
@@ -79,14 +79,14 @@ export class LineSearch {
     // Cancel the previous search if it is still running.
     if (this.#isBusy) this.#terminateWorker()
     this.#hits = new Map()
-    this.#waiting = []
+    this.#queuedLines = []
     this.#lastQueuedKey = -1
     this.#results.set(this.#search === null ? NO_RESULTS : { ...this.#results.get(), state: 'searching' })
   }
 
-  #next(): void {
-    const { lines, rest } = takeBatch(this.#waiting)
-    this.#waiting = rest
+  #searchNextBatch(): void {
+    const { lines, rest } = takeBatch(this.#queuedLines)
+    this.#queuedLines = rest
     if (this.#search === null || lines.length === 0) {
       if (this.#results.get().state === 'searching') this.#publish()
       return
@@ -96,19 +96,19 @@ export class LineSearch {
     const task = { search: this.#search, lines: lines.map((line) => line.text) }
     this.#searcher.search(task, (message) => {
       if (message === 'begun') {
-        if (task.search.isRegex) this.#timer = setTimeout(() => this.#stop(), REGEX_TIMEOUT_MS)
+        if (task.search.isRegex) this.#timer = setTimeout(() => this.#handleTimeout(), REGEX_TIMEOUT_MS)
         return
       }
       clearTimeout(this.#timer)
       this.#isBusy = false
       this.#addResults(lines, message)
-      this.#next()
+      this.#searchNextBatch()
     })
   }
 
-  #stop(): void {
+  #handleTimeout(): void {
     this.#terminateWorker()
-    this.#waiting = []
+    this.#queuedLines = []
     this.#results.set({ ...this.#results.get(), state: 'stopped' })
   }
 

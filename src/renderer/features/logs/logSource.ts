@@ -12,7 +12,7 @@ import type { LogRange } from './logRange.ts'
 
 export type LogTarget = LogQuery['target']
 
-type Unreadable = Omit<Extract<LogItem, { kind: 'unreadable' }>, 'kind'>
+type UnreadableService = Omit<Extract<LogItem, { kind: 'unreadable' }>, 'kind'>
 
 export interface LogStatus {
   /** `reading` means that the history is loading. `ended` means that every task has stopped. */
@@ -23,7 +23,7 @@ export interface LogStatus {
   /** All tasks that may have lines in this log, including stopped tasks, by ID. */
   readonly tasks: ReadonlyMap<string, Task>
   /** Services whose logging driver does not support reading. Each entry has an explanation and a fix command. */
-  readonly unreadable: readonly Unreadable[]
+  readonly unreadable: readonly UnreadableService[]
 }
 
 export interface LogSourceOptions {
@@ -35,7 +35,7 @@ export interface LogSourceOptions {
 }
 
 const MAX_NOTES = 5
-const SLICE_MS = 8
+const YIELD_INTERVAL_MS = 8
 
 export class LogSource {
   readonly buffer = new LogBuffer()
@@ -55,9 +55,9 @@ export class LogSource {
 
   /** @returns a function that stops reading */
   start(): () => void {
-    const stop = new AbortController()
-    void this.keepReading(stop.signal)
-    return () => stop.abort()
+    const controller = new AbortController()
+    void this.keepReading(controller.signal)
+    return () => controller.abort()
   }
 
   private async keepReading(signal: AbortSignal): Promise<void> {
@@ -109,7 +109,7 @@ export class LogSource {
 
   /** Yields to the event loop periodically, so that a burst of log lines cannot block input and rendering. */
   private async yieldIfBusy(): Promise<void> {
-    if (performance.now() - this.sliceStart < SLICE_MS) return
+    if (performance.now() - this.sliceStart < YIELD_INTERVAL_MS) return
     await new Promise((resolve) => setTimeout(resolve))
     this.sliceStart = performance.now()
   }

@@ -5,7 +5,7 @@ import {
   selectLevel,
   IncrementalView,
   formatLogDownload,
-  logView,
+  buildLogView,
   splitHits,
   type LogFilter,
 } from './logView.ts'
@@ -42,7 +42,7 @@ const hitsIn = (lines: readonly DisplayLine[], text: string) =>
 
 describe('logView', () => {
   it('shows every line without a filter', () => {
-    const view = logView(linesOf([1, 'a'], [2, 'b']), all)
+    const view = buildLogView(linesOf([1, 'a'], [2, 'b']), all)
     expect(view.rows.map((row) => row.line.text)).toEqual(['a', 'b'])
     expect(view.hits).toEqual([])
   })
@@ -50,8 +50,8 @@ describe('logView', () => {
   it('lists the matching rows and can hide the others', () => {
     const lines = linesOf([1, 'Timeout'], [2, 'fine'], [3, 'a timeout'])
     const hits = hitsIn(lines, 'timeout')
-    expect(logView(lines, { ...all, hits }).hits).toEqual([0, 2])
-    const only = logView(lines, { ...all, hits, onlyHits: true })
+    expect(buildLogView(lines, { ...all, hits }).hits).toEqual([0, 2])
+    const only = buildLogView(lines, { ...all, hits, onlyHits: true })
     expect(only.rows.map((row) => row.line.text)).toEqual(['Timeout', 'a timeout'])
     expect(only.hits).toEqual([0, 1])
   })
@@ -59,7 +59,7 @@ describe('logView', () => {
   it('shows only the chosen levels, and hides tasks and services', () => {
     const lines = linesOf([1, 'ERROR no', 't1'], [2, 'DEBUG x', 't2'], [3, 'plain', 't2'])
     const texts = (filter: Partial<LogFilter>) =>
-      logView(lines, { ...all, ...filter }).rows.map((row) => row.line.text)
+      buildLogView(lines, { ...all, ...filter }).rows.map((row) => row.line.text)
     expect(texts({ levels: new Set(['error']) })).toEqual(['ERROR no'])
     expect(texts({ levels: new Set(['error', 'none']) })).toEqual(['ERROR no', 'plain'])
     expect(texts({ hidden: new Set(['t2']) })).toEqual(['ERROR no'])
@@ -76,22 +76,22 @@ describe('logView', () => {
       [5, frame, 't1'],
       [6, frame, 't2'],
     )
-    const view = logView(lines, all)
+    const view = buildLogView(lines, all)
     expect(view.rows.map((row) => [row.line.text.trim().slice(0, 7), row.folded])).toEqual([
       ['ERROR a', 0],
       ['at f (/', 2],
       ['ERROR b', 0],
       ['at f (/', 0],
     ])
-    const opened = logView(lines, { ...all, opened: new Set([lines[0]!.key]) })
+    const opened = buildLogView(lines, { ...all, opened: new Set([lines[0]!.key]) })
     expect(opened.rows).toHaveLength(6)
   })
 
   it('hides the frames of a line that is hidden by its level', () => {
     const lines = linesOf([1, 'ERROR a'], [2, '    at f (/a.js:1:1)'], [3, 'INFO b'])
-    expect(logView(lines, { ...all, levels: new Set(['info']) }).rows.map((row) => row.line.text)).toEqual([
-      'INFO b',
-    ])
+    expect(
+      buildLogView(lines, { ...all, levels: new Set(['info']) }).rows.map((row) => row.line.text),
+    ).toEqual(['INFO b'])
   })
 
   it('folds errors with the same message and cause, ignoring other fields', () => {
@@ -106,16 +106,16 @@ describe('logView', () => {
       [5, 'same'],
     )
     const repeats = (filter: Partial<LogFilter>) =>
-      logView(lines, { ...all, ...filter }).rows.map((row) => row.repeats)
+      buildLogView(lines, { ...all, ...filter }).rows.map((row) => row.repeats)
     expect(repeats({})).toEqual([2, 0, 0, 0])
-    expect(logView(lines, all).lines).toBe(6)
+    expect(buildLogView(lines, all).lines).toBe(6)
     expect(repeats({ opened: new Set([lines[0]!.key]) })).toEqual([0, 0, 0, 0, 0, 0])
     expect(repeats({ foldTraces: false })).toHaveLength(6)
   })
 
   it('shows a folded frame if it matches the search', () => {
     const lines = linesOf([1, 'ERROR a'], [2, '    at f (/a.js:1:1)'], [3, '    at needle (/a.js:1:1)'])
-    expect(logView(lines, { ...all, hits: hitsIn(lines, 'needle') }).hits).toEqual([2])
+    expect(buildLogView(lines, { ...all, hits: hitsIn(lines, 'needle') }).hits).toEqual([2])
   })
 })
 
@@ -134,7 +134,7 @@ it('incremental updates match a full rebuild, even with late or dropped lines', 
   for (const batch of batches) {
     buffer.append(batch)
     const lines = [...buffer.lines]
-    expect(growing.update(lines, all)).toEqual(logView(lines, all))
+    expect(growing.update(lines, all)).toEqual(buildLogView(lines, all))
     expect(histogram.of(lines, 4, null)).toEqual(new IncrementalHistogram().of(lines, 4, null))
   }
   expect(buffer.dropped).toBeGreaterThan(0)
@@ -194,7 +194,7 @@ it('a download includes folded frames but not hidden tasks', () => {
     [3, '    at b (b.js:1:1)'],
     [4, 'no', 't2'],
   )
-  expect(logView(lines, all).rows).toHaveLength(3)
+  expect(buildLogView(lines, all).rows).toHaveLength(3)
   const text = formatLogDownload(lines, { ...all, hidden: new Set(['t2']) }, () => 'web.1')
   expect(text.split('\n').map((line) => line.split('\t')[3])).toEqual([
     'Error: x',

@@ -56,7 +56,7 @@ export function selectLevel(
 }
 
 /** Applies the filter to the buffered lines. */
-export const logView = (lines: readonly DisplayLine[], filter: LogFilter): LogView =>
+export const buildLogView = (lines: readonly DisplayLine[], filter: LogFilter): LogView =>
   new IncrementalView().update(lines, filter)
 
 /** Caches its rows between calls and filters only the new log lines. A changed filter rebuilds all rows. */
@@ -66,9 +66,9 @@ export class IncrementalView {
   #rows: LogRow[] = []
   #hits: number[] = []
   /** The number of lines, including folded lines. */
-  #count = 0
+  #lineCount = 0
   /** The key of the first line in the current sequence of repeated lines. */
-  #run = -1
+  #firstRepeatKey = -1
   /**
    * The stack trace that each task is currently logging. It is tracked per task, because lines from
    * different tasks are interleaved.
@@ -82,7 +82,7 @@ export class IncrementalView {
       this.#lines = []
       this.#rows = []
       this.#hits = []
-      this.#count = 0
+      this.#lineCount = 0
       this.#traces = new Map()
     }
     this.#filter = filter
@@ -91,7 +91,7 @@ export class IncrementalView {
       if (line !== undefined) this.#add(line, filter)
     }
     this.#lines = lines
-    return { rows: [...this.#rows], hits: [...this.#hits], lines: this.#count }
+    return { rows: [...this.#rows], hits: [...this.#hits], lines: this.#lineCount }
   }
 
   /** Removes the rows for the oldest `count` lines. */
@@ -100,7 +100,8 @@ export class IncrementalView {
     for (let index = 0; index < count; index++)
       if (this.#rows[removedRows]?.line === this.#lines[index]) removedRows++
     if (removedRows === 0) return
-    for (const { folded, repeats } of this.#rows.splice(0, removedRows)) this.#count -= 1 + folded + repeats
+    for (const { folded, repeats } of this.#rows.splice(0, removedRows))
+      this.#lineCount -= 1 + folded + repeats
     this.#hits = this.#hits.filter((row) => row >= removedRows).map((row) => row - removedRows)
     for (const trace of this.#traces.values()) trace.row -= removedRows
   }
@@ -118,16 +119,16 @@ export class IncrementalView {
       if (hidden) return
       const last = rows.at(-1)
       const isRepeat = last !== undefined && isRepeatedError(last.line, line)
-      if (!isRepeat) this.#run = line.key
+      if (!isRepeat) this.#firstRepeatKey = line.key
       if (
         isRepeat &&
         filter.foldTraces &&
-        !filter.opened.has(this.#run) &&
+        !filter.opened.has(this.#firstRepeatKey) &&
         !hit &&
         !filter.hits.has(last.line.key)
       ) {
         rows[rows.length - 1] = { ...last, repeats: last.repeats + 1 }
-        this.#count++
+        this.#lineCount++
         this.#traces.set(line.taskId, { head: line.key, frames: 0, row: rows.length - 1, hidden })
         return
       }
@@ -139,14 +140,14 @@ export class IncrementalView {
       const row = rows[trace.row]
       if (fold && row !== undefined) {
         rows[trace.row] = { ...row, folded: row.folded + 1 }
-        this.#count++
+        this.#lineCount++
         return
       }
       trace.row = rows.length
     }
     if (hit) this.#hits.push(rows.length)
     rows.push({ line, folded: 0, repeats: 0 })
-    this.#count++
+    this.#lineCount++
   }
 }
 
@@ -179,7 +180,7 @@ export function formatLogDownload(
   filter: LogFilter,
   taskName: (taskId: string) => string,
 ): string {
-  return logView(lines, { ...filter, foldTraces: false })
+  return buildLogView(lines, { ...filter, foldTraces: false })
     .rows.map(({ line }) => `${line.at}\t${taskName(line.taskId)}\t${line.stream}\t${getExportText(line)}\n`)
     .join('')
 }

@@ -23,13 +23,13 @@ export const toRegExp = ({ text, isRegex, matchCase }: LogSearch): RegExp =>
 /** Returns null if the line does not match. */
 export function findHits(expression: RegExp, line: string): Hits | null {
   const hits: number[] = []
-  let found = 0
+  let matchCount = 0
   for (const match of line.matchAll(expression)) {
-    found += 1
+    matchCount += 1
     if (match[0] !== '') hits.push(match.index, match.index + match[0].length)
-    if (found >= MAX_HITS_PER_LINE) break
+    if (matchCount >= MAX_HITS_PER_LINE) break
   }
-  return found === 0 ? null : hits
+  return matchCount === 0 ? null : hits
 }
 
 export interface PatternError {

@@ -17,12 +17,12 @@ export function useLogColumns(
   targetServices: readonly Service[],
   lines: readonly DisplayLine[],
 ) {
-  const subject =
+  const storageScope =
     target.kind === 'node' ? target.id : (targetServices[0]?.stack ?? targetServices[0]?.name ?? '')
-  const [incremental] = useState(() => new IncrementalColumns())
-  const { all, isStructured, first } = useMemo(() => incremental.update(lines), [incremental, lines])
+  const [columnDetector] = useState(() => new IncrementalColumns())
+  const { all, isStructured, first } = useMemo(() => columnDetector.update(lines), [columnDetector, lines])
   const [saved, setSaved] = useLocalStorage<z.infer<typeof columnChoiceSchema> | null>({
-    key: `swarmdeck.logColumns.${subject}`,
+    key: `swarmdeck.logColumns.${storageScope}`,
     defaultValue: null,
     getInitialValueInEffect: false,
     deserialize: (text) => {

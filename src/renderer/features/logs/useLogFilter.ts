@@ -28,8 +28,8 @@ export function useLogFilter(
     () => ({ hits, onlyHits, levels, hidden, foldTraces, opened: expandedTraces, span }),
     [hits, onlyHits, levels, hidden, foldTraces, expandedTraces, span],
   )
-  const [incremental] = useState(() => new IncrementalView())
-  const view = useMemo(() => incremental.update(lines, filter), [incremental, lines, filter])
+  const [incrementalView] = useState(() => new IncrementalView())
+  const view = useMemo(() => incrementalView.update(lines, filter), [incrementalView, lines, filter])
   const isFiltered = levels.size > 0 || hidden.size > 0 || span !== null || (onlyHits && !isHistorySearch)
   return {
     filter,
@@ -40,7 +40,7 @@ export function useLogFilter(
     setLevels,
     setHidden,
     expandTrace: (row: LogRow) =>
-      setExpandedTraces((now) => new Set([...now, findTraceStartKey(view.rows, row)])),
+      setExpandedTraces((current) => new Set([...current, findTraceStartKey(view.rows, row)])),
     showAll: () => {
       setLevels(EMPTY_SET)
       setHidden(EMPTY_SET)

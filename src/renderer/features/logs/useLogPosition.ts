@@ -1,6 +1,6 @@
 // Tracks which part of the log is in view: the newest lines, a search match, a point in time or a time span.
 import { useState } from 'react'
-import type { Span } from './LogHistogram.tsx'
+import type { TimeSpan } from './LogHistogram.tsx'
 import type { ScrollTarget } from './LogLines.tsx'
 import type { LogTarget } from './logSource.ts'
 
@@ -12,7 +12,7 @@ export type LogPosition = ReturnType<typeof useLogPosition>
 export function useLogPosition(target: LogTarget) {
   /** The key of the line that contains the selected search match. */
   const [hit, setHit] = useState<number | null>(null)
-  const [span, setSpan] = useState<Span | null>(null)
+  const [span, setSpan] = useState<TimeSpan | null>(null)
   const [moment, setMoment] = useState<number | null>(null)
   const [scrollTarget, setScrollTarget] = useState<ScrollTarget | null>(null)
   const [following, setFollowing] = useState(true)
@@ -44,7 +44,7 @@ export function useLogPosition(target: LogTarget) {
       setHit(key)
       setScrollTarget({ key })
     },
-    showSpan: (next: Span | null) => {
+    showSpan: (next: TimeSpan | null) => {
       setSpan(next)
       setMoment(null)
       setFollowing(false)

@@ -86,7 +86,7 @@ const hasValues = ({ cpu, memory, disk, network }: MetricsHistory): boolean =>
 
 const none: readonly never[] = []
 
-interface Span {
+interface TimeSpan {
   readonly from: number
   readonly to: number
 }
@@ -101,7 +101,7 @@ function Charts({
 }: MetricsPaneProps & { readonly history: MetricsHistory }) {
   const [cursor, setCursor] = useState<ChartCursor | null>(null)
   const backgroundOwner = useBackgroundJobOwner()
-  const [zooms, setZooms] = useState<readonly Span[]>([])
+  const [zooms, setZooms] = useState<readonly TimeSpan[]>([])
   const [lines] = useMetricsLines(subject.kind)
   // Swarmdeck does not record per-task metrics for large swarms.
   const hasBreakdown = [...history.cpu, ...history.memory].some((series) => series.name !== '')
@@ -153,7 +153,7 @@ function Charts({
       all.map((series) => series.values),
     ).map((gap) => ({
       ...gap,
-      text: `not recorded from ${timeText(gap.from, last)} to ${timeText(gap.to, last)}`,
+      text: `not recorded from ${formatChartTime(gap.from, last)} to ${formatChartTime(gap.to, last)}`,
     }))
   }, [visibleHistory, times, last])
   const connectionId = useConnectionId()
@@ -172,14 +172,15 @@ function Charts({
       visibleHistory.marks.map(({ at, text }) => ({
         at,
         label: markLabel(text),
-        text: `${timeText(at, last)} ${text}`,
+        text: `${formatChartTime(at, last)} ${text}`,
         to: getChangeUrl(at),
       })),
     [visibleHistory.marks, last, getChangeUrl],
   )
   const cursorAt = cursor === null ? null : cursor.at
   const hasSeconds = (times[1] ?? 0) - first < 60_000
-  const readingTime = (at: number): string => (hasSeconds ? formatSpanTime(at, last) : timeText(at, last))
+  const readingTime = (at: number): string =>
+    hasSeconds ? formatSpanTime(at, last) : formatChartTime(at, last)
   const ticks = useMemo(() => axisTicks(first, last, 5), [first, last])
   return (
     <div className={classes.pane}>
@@ -210,7 +211,7 @@ function Charts({
               onZoom={(from, to) => setZooms((previous) => [...previous, { from, to }])}
               onBack={() => setZooms((previous) => previous.slice(0, -1))}
               timeText={readingTime}
-              valuesText={(index) => valuesText(chart, index)}
+              valuesText={(index) => formatValuesAt(chart, index)}
               box={
                 cursorAt !== null && (
                   <Values
@@ -232,7 +233,7 @@ function Charts({
           `Metrics are recorded while Swarmdeck is running${backgroundOwner === null ? '' : `, currently by ${backgroundOwner} on this computer`}.`
         ) : (
           <>
-            {timeText(first, last)} to {timeText(last, last)}{' '}
+            {formatChartTime(first, last)} to {formatChartTime(last, last)}{' '}
             <button type="button" className={classes.back} onClick={() => setZooms([])}>
               Show all
             </button>
@@ -247,7 +248,7 @@ function Charts({
   )
 }
 
-const timeText = (at: number, reference: number): string =>
+const formatChartTime = (at: number, reference: number): string =>
   formatSpanTime(at, reference).replace(/:\d\d$/, '')
 
 /** The newest values, as in `2.4 cores total` or `25 GiB of 32 GiB`. */
@@ -269,13 +270,13 @@ function formatLatestValues(chart: ChartView): string {
     .join(', ')
 }
 
-function valuesText(chart: ChartView, index: number): string {
+function formatValuesAt(chart: ChartView, index: number): string {
   if (chart.id === 'restarts') return formatLatestValues(chart)
-  const known = chart.lines.flatMap((line) => {
+  const labels = chart.lines.flatMap((line) => {
     const value = line.values[index] ?? null
     return value === null ? [] : `${line.name} ${chart.format(value)}`.trim()
   })
-  return known.length === 0 ? 'not recorded' : known.join(', ')
+  return labels.length === 0 ? 'not recorded' : labels.join(', ')
 }
 
 interface ValuesProps {

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Fragment } from 'react'
 import { Link, useParams } from 'react-router'
 import { predefinedNetworks, type Network, type NetworkDetails } from '../../../shared/model/network.ts'
-import { sharedNames, type SharedName } from '../../../shared/network/dnsNameConflicts.ts'
+import { findDnsNameConflicts, type DnsNameConflict } from '../../../shared/network/dnsNameConflicts.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -43,7 +43,7 @@ export function NetworkPage() {
   const members = networkRows([found], services)[0]?.services ?? []
   const users = members.map((each) => each.name)
   const ids = new Map(networks.map(({ id, name }) => [name, id]))
-  const shared = sharedNames(members, (each) => ids.get(each) ?? each).filter(
+  const shared = findDnsNameConflicts(members, (each) => ids.get(each) ?? each).filter(
     ({ network }) => network === found.id,
   )
   return (
@@ -55,7 +55,7 @@ interface NetworkViewProps {
   readonly connectionId: string
   readonly network: Network
   readonly users: readonly string[]
-  readonly shared: readonly SharedName[]
+  readonly shared: readonly DnsNameConflict[]
 }
 
 function NetworkView({ connectionId, network, users, shared }: NetworkViewProps) {
@@ -132,7 +132,7 @@ function NetworkView({ connectionId, network, users, shared }: NetworkViewProps)
 interface DetailsProps {
   readonly connectionId: string
   readonly network: NetworkDetails
-  readonly shared: readonly SharedName[]
+  readonly shared: readonly DnsNameConflict[]
 }
 
 function Details({ connectionId, network, shared }: DetailsProps) {

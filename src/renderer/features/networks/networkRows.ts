@@ -21,10 +21,10 @@ export function networkRows(
   const byId = new Map(rows.map((row) => [row.network.id, row]))
   const byName = Map.groupBy(rows, ({ network }) => network.name)
   for (const service of sortedBy(services, ({ name }) => name)) {
-    const published = service.ports.some(({ mode }) => mode === 'ingress') ? ingress : []
-    for (const target of [...service.networks, ...published]) {
-      const known = byId.get(target)
-      for (const row of known === undefined ? (byName.get(target) ?? []) : [known])
+    const ingressIds = service.ports.some(({ mode }) => mode === 'ingress') ? ingress : []
+    for (const target of [...service.networks, ...ingressIds]) {
+      const matchedRow = byId.get(target)
+      for (const row of matchedRow === undefined ? (byName.get(target) ?? []) : [matchedRow])
         if (row.services.at(-1) !== service) row.services.push(service)
     }
   }

@@ -12,11 +12,11 @@ import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { RebalanceDialog } from './RebalanceDialog.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
-type Availability = Extract<ActionInput, { readonly kind: 'node.availability' }>
+type AvailabilityAction = Extract<ActionInput, { readonly kind: 'node.availability' }>
 
 export interface ActivateDialogProps {
   readonly connectionId: string
-  readonly actions: readonly [Availability, ...Availability[]]
+  readonly actions: readonly [AvailabilityAction, ...AvailabilityAction[]]
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
@@ -75,7 +75,10 @@ function offerRebalance(connectionId: string, services: readonly string[], nodes
  * Returns the names of the services whose tasks are spread unevenly. The nodes in `actions` count as active,
  * even if the cluster state does not show their activation yet.
  */
-function findUnbalancedServices(state: ClusterSnapshot, actions: readonly Availability[]): readonly string[] {
+function findUnbalancedServices(
+  state: ClusterSnapshot,
+  actions: readonly AvailabilityAction[],
+): readonly string[] {
   const activated = new Set(actions.map((each) => each.node))
   const nodes = state.nodes.map((node) =>
     activated.has(node.id) || activated.has(node.hostname)

@@ -12,11 +12,11 @@ import { withBulkNodeIds } from './withBulkNodeIds.ts'
 import { PlacementTable } from './PlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
-type Drain = Extract<ActionInput, { readonly kind: 'node.drain' }>
+type DrainAction = Extract<ActionInput, { readonly kind: 'node.drain' }>
 
 export interface DrainDialogProps {
   readonly connectionId: string
-  readonly actions: readonly [Drain, ...Drain[]]
+  readonly actions: readonly [DrainAction, ...DrainAction[]]
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
@@ -25,12 +25,12 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
   const [baseActions, setBaseActions] = useState(requested)
   const form = useFormState({ initial: { scaleUpFirst: requested[0].scaleUpFirst ?? false } })
   const { scaleUpFirst } = form.values
-  const actions = useMemo<readonly [Drain, ...Drain[]]>(() => {
+  const actions = useMemo<readonly [DrainAction, ...DrainAction[]]>(() => {
     const [first, ...rest] = withBulkNodeIds(baseActions)
     return [{ ...first, scaleUpFirst }, ...rest.map((each) => ({ ...each, scaleUpFirst }))]
   }, [baseActions, scaleUpFirst])
   const title = useNodeActionTitle(common.connectionId, actions)
-  const [isLater, setLater] = useState(false)
+  const [isScheduled, setScheduled] = useState(false)
   const [serviceToMove, setServiceToMove] = useState<string | null>(null)
   const [startedMoves, setStartedMoves] = useState<readonly Operation[]>([])
   const nodes = actions.map(({ node }) => node)
@@ -63,8 +63,8 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
       confirm={title}
       provisional={title}
       hasField={false}
-      held={moves.isRunning && !isLater}
-      onLater={setLater}
+      held={moves.isRunning && !isScheduled}
+      onLater={setScheduled}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >
       {({ preview }) => (
@@ -77,7 +77,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
               {...form.checkbox('scaleUpFirst')}
             />
           )}
-          {!isLater && <DrainMoves {...moves} onMove={setServiceToMove} />}
+          {!isScheduled && <DrainMoves {...moves} onMove={setServiceToMove} />}
         </>
       )}
     </ActionForm>

@@ -28,15 +28,15 @@ function PromptForm({ connectionId, nodeId, question }: PromptFormProps) {
   const client = useClient()
   const [answers, setAnswers] = useState<readonly string[]>([])
   const { askId, title, prompts } = question
-  const answer = () => {
+  const submitAnswers = () => {
     const values = prompts.map((_, index) => answers[index] ?? '')
     client.nodes.answerLink({ connectionId, node: nodeId, askId, answers: values }).catch(notifyError)
   }
   return (
     <div className={classes.question} role="group" aria-label={`Prompt from ${question.host}`}>
       {title !== '' && <p>{title}</p>}
-      <AuthPromptFields prompts={prompts} answers={answers} onChange={setAnswers} onEnter={answer} />
-      <Button onClick={answer}>Answer</Button>
+      <AuthPromptFields prompts={prompts} answers={answers} onChange={setAnswers} onEnter={submitAnswers} />
+      <Button onClick={submitAnswers}>Answer</Button>
     </div>
   )
 }

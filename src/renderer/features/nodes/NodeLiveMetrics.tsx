@@ -22,7 +22,7 @@ export function NodeLiveMetrics({ nodeId }: { readonly nodeId: string }) {
             value: `${load.map((each) => each.toFixed(2)).join(', ')} on ${cores} cores`,
           },
         ]),
-    ...swapFact(metrics),
+    ...getSwapFacts(metrics),
     ...(pressure === null
       ? []
       : [
@@ -39,7 +39,7 @@ export function NodeLiveMetrics({ nodeId }: { readonly nodeId: string }) {
   )
 }
 
-function swapFact({ swapUsed, swapTotal }: NodeMetrics) {
+function getSwapFacts({ swapUsed, swapTotal }: NodeMetrics) {
   if (swapUsed === null || swapTotal === null) return []
   const value = swapTotal === 0 ? 'None' : `${formatBytes(swapUsed)} of ${formatBytes(swapTotal)}`
   return [{ label: 'Swap', value }]

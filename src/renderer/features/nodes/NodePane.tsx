@@ -135,15 +135,15 @@ const MAX_ALERTS = 4
 
 function NodeAlerts({ node: { id } }: SectionProps) {
   const { connection } = useCluster()
-  const matching = (useAlerts().value ?? []).filter(({ link }) => link?.id === id).slice(0, MAX_ALERTS)
+  const alerts = (useAlerts().value ?? []).filter(({ link }) => link?.id === id).slice(0, MAX_ALERTS)
   return (
     <section>
       <h3>
         Alerts
         <Link to={address.alerts(connection.id)}>Rules</Link>
       </h3>
-      {matching.length === 0 && <p>No alerts in the last 30 days.</p>}
-      {matching.map(({ id: alertId, text, since, endedAt, severity }) => (
+      {alerts.length === 0 && <p>No alerts in the last 30 days.</p>}
+      {alerts.map(({ id: alertId, text, since, endedAt, severity }) => (
         <p key={alertId} className={classes.alert}>
           <StatusGlyph
             status={endedAt !== null ? 'done' : severity === 'critical' ? 'bad' : 'warn'}

@@ -10,7 +10,12 @@ import { useConnections } from '../../api/cluster.ts'
 import { appInfoQuery } from '../../api/queries.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import type { SubmitHandler } from '../../ui/form/useFormState.ts'
-import { emptyForm, formOf, readForm, type ConnectionForm } from '../connections/connectionForm.ts'
+import {
+  emptyForm,
+  toConnectionForm,
+  validateConnectionForm,
+  type ConnectionForm,
+} from '../connections/connectionForm.ts'
 import { EndpointFields } from '../connections/EndpointFields.tsx'
 import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
 import { describeSecretStorage } from '../connections/secretStorageNote.ts'
@@ -30,7 +35,7 @@ export function NodeRouteDialog({ connectionId, node, link, onClose }: NodeRoute
   const { list } = useConnections()
   const connection = list?.find((each) => each.connection.id === connectionId)?.connection ?? null
   const form = useEndpointForm(initialForm(link.own, connection, node), (values) =>
-    readForm({ ...values, name: node.hostname }, link.own ?? undefined),
+    validateConnectionForm({ ...values, name: node.hostname }, link.own ?? undefined),
   )
   const save: SubmitHandler<ConnectionDraft> = async ({ endpoint }, signal) => {
     await client.nodes.setLink({ connectionId, node: node.id, endpoint }, { signal })
@@ -82,9 +87,11 @@ function initialForm(
   node: SwarmNode,
 ): ConnectionForm {
   const base = { name: node.hostname, readOnly: false }
-  if (custom !== null) return formOf({ ...base, endpoint: custom })
+  if (custom !== null) return toConnectionForm({ ...base, endpoint: custom })
   const form =
-    connection?.endpoint.kind === 'ssh' ? formOf({ ...base, endpoint: connection.endpoint }) : emptyForm()
+    connection?.endpoint.kind === 'ssh'
+      ? toConnectionForm({ ...base, endpoint: connection.endpoint })
+      : emptyForm()
   const host = node.address === '0.0.0.0' ? '' : node.address
   return { ...form, kind: 'ssh', target: { ...form.target, host } }
 }

@@ -24,7 +24,7 @@ export interface PlacementTableProps {
 export function PlacementTable({ placements, collapsed = false }: PlacementTableProps) {
   if (placements.length === 0) return null
   if (!collapsed) return <Table placements={placements} />
-  const tasks = placements.reduce((sum, place) => sum + place.tasks, 0)
+  const tasks = placements.reduce((sum, placement) => sum + placement.tasks, 0)
   return (
     <details className={classes.collapsed}>
       <summary>Where its {tasks === 1 ? 'task goes' : `${formatCount(tasks)} tasks go`}</summary>

@@ -6,12 +6,12 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import classes from './RebalanceDialog.module.css'
 
-type Rebalance = Extract<ActionInput, { readonly kind: 'cluster.rebalance' }>
+type RebalanceAction = Extract<ActionInput, { readonly kind: 'cluster.rebalance' }>
 
 export interface RebalanceDialogProps {
   readonly connectionId: string
   /** The action's `services` are offered as checkboxes, all selected by default. */
-  readonly action: Rebalance
+  readonly action: RebalanceAction
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
@@ -20,7 +20,7 @@ export function RebalanceDialog({ action: requested, ...common }: RebalanceDialo
   const form = useFormState<{ excluded: ReadonlySet<string> }>({ initial: { excluded: new Set() } })
   const { excluded } = form.values
   const { services } = requested
-  const actions = useMemo<readonly [Rebalance]>(
+  const actions = useMemo<readonly [RebalanceAction]>(
     () => [{ ...requested, services: services.filter((each) => !excluded.has(each)) }],
     [requested, services, excluded],
   )

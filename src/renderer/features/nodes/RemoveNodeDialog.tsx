@@ -8,11 +8,11 @@ import { withBulkNodeIds } from './withBulkNodeIds.ts'
 import { PlacementTable } from './PlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
-type Remove = Extract<ActionInput, { readonly kind: 'node.remove' }>
+type RemoveNodeAction = Extract<ActionInput, { readonly kind: 'node.remove' }>
 
 export interface RemoveNodeDialogProps {
   readonly connectionId: string
-  readonly actions: readonly [Remove, ...Remove[]]
+  readonly actions: readonly [RemoveNodeAction, ...RemoveNodeAction[]]
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
@@ -20,7 +20,7 @@ export interface RemoveNodeDialogProps {
 export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDialogProps) {
   const form = useFormState({ initial: { force: requested[0].force ?? false } })
   const { force } = form.values
-  const actions = useMemo<readonly [Remove, ...Remove[]]>(() => {
+  const actions = useMemo<readonly [RemoveNodeAction, ...RemoveNodeAction[]]>(() => {
     const [first, ...rest] = withBulkNodeIds(requested)
     return [{ ...first, force }, ...rest.map((each) => ({ ...each, force }))]
   }, [requested, force])

@@ -8,11 +8,11 @@ import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { createForceSlots } from './ForceCheckbox.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
-type ChangeRole = Extract<ActionInput, { readonly kind: 'node.role' }>
+type ChangeRoleAction = Extract<ActionInput, { readonly kind: 'node.role' }>
 
 export interface RoleDialogProps {
   readonly connectionId: string
-  readonly action: ChangeRole
+  readonly action: ChangeRoleAction
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
@@ -21,7 +21,7 @@ export function RoleDialog({ action: requested, ...common }: RoleDialogProps) {
   const [baseAction, setBaseAction] = useState(requested)
   const form = useFormState({ initial: { force: requested.force ?? false } })
   const { force } = form.values
-  const actions = useMemo<readonly [ChangeRole]>(() => [{ ...baseAction, force }], [baseAction, force])
+  const actions = useMemo<readonly [ChangeRoleAction]>(() => [{ ...baseAction, force }], [baseAction, force])
   const forceSlots = createForceSlots({
     force,
     onChange: form.field('force').onChange,

@@ -39,7 +39,7 @@ const MAX_NAMES = 5
 
 function notifyResult(links: readonly NodeLink[]): void {
   const failed = links.filter(({ state }) => state.state !== 'ready').map(({ hostname }) => hostname)
-  const named = failed.length > MAX_NAMES ? [...failed.slice(0, MAX_NAMES), 'others'] : failed
+  const listedNames = failed.length > MAX_NAMES ? [...failed.slice(0, MAX_NAMES), 'others'] : failed
   const nodes = formatPlural(links.length, 'node')
   notifications.show({
     id: 'nodes.testLinks',
@@ -51,6 +51,6 @@ function notifyResult(links: readonly NodeLink[]): void {
     message:
       failed.length === 0
         ? 'All connections work.'
-        : `Could not connect to ${formatList(named)}. Open a node to see why or to set a custom route.`,
+        : `Could not connect to ${formatList(listedNames)}. Open a node to see why or to set a custom route.`,
   })
 }

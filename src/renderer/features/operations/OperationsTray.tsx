@@ -34,15 +34,15 @@ export function OperationsTray() {
 function Tray({ operations }: { readonly operations: readonly Operation[] }) {
   const [isOpen, { toggle, open, close }] = useDisclosure(false)
   const now = useNow()
-  const strip = selectTrayOperations(operations, now)
-  const finished = operations.filter((each) => each.state !== 'running').length
+  const trayOperations = selectTrayOperations(operations, now)
+  const finishedCount = operations.filter((each) => each.state !== 'running').length
   return (
     <section className={classes.tray} aria-label="Operations">
       {isOpen && <OperationList operations={operations} onCleared={close} />}
       <div className={classes.strip}>
         <div className={classes.live} role="status">
           <ul className={classes.items}>
-            {strip.map((operation) => (
+            {trayOperations.map((operation) => (
               <StripItem
                 key={operation.id}
                 operation={operation}
@@ -53,7 +53,7 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
             ))}
           </ul>
         </div>
-        {finished > 0 && <span className={classes.faint}>{finished} finished</span>}
+        {finishedCount > 0 && <span className={classes.faint}>{finishedCount} finished</span>}
         <Tooltip label={isOpen ? 'Collapse' : 'All operations'}>
           <ActionIcon
             size="xs"
@@ -89,7 +89,7 @@ function StripItem({ operation, now, isCollapsed, onOpen }: StripItemProps) {
   const client = useClient()
   const act = useActionDialog(operation.connectionId)
   const { id, title, state, detail, undo } = operation
-  const result = getDeployedUrl(operation)
+  const deployedUrl = getDeployedUrl(operation)
   const { status, word } = operationStatus(operation)
   const isRunning = state === 'running'
   const step = formatCurrentStep(operation)
@@ -115,9 +115,9 @@ function StripItem({ operation, now, isCollapsed, onOpen }: StripItemProps) {
           </span>
         )}
       </button>
-      {isCollapsed && result !== null && (
-        <Anchor href={result} target="_blank" rel="noreferrer">
-          Open {new URL(result).host}
+      {isCollapsed && deployedUrl !== null && (
+        <Anchor href={deployedUrl} target="_blank" rel="noreferrer">
+          Open {new URL(deployedUrl).host}
         </Anchor>
       )}
       {isCollapsed && !isRunning && undo !== null && (

@@ -9,8 +9,8 @@ import typography from '../../ui/typography.module.css'
 import { healthSentence, reasonAddress, type SentencePart } from './healthSentence.ts'
 import classes from './Overview.module.css'
 
-const HOLD_MS = 5_000
-const weights = { healthy: 0, degraded: 1, critical: 2 } as const
+const MIN_DISPLAY_MS = 5_000
+const severityRanks = { healthy: 0, degraded: 1, critical: 2 } as const
 
 /**
  * Throttles changes to the health headline, so that it stays readable while the cluster changes quickly.
@@ -21,7 +21,7 @@ function useThrottledHealth(health: ClusterHealth | null): ClusterHealth | null 
   const [displayed, setDisplayed] = useState({ health, since: 0 })
   useEffect(() => {
     if (displayed.health === health) return undefined
-    const wait = isWorse(health, displayed.health) ? 0 : displayed.since + HOLD_MS - Date.now()
+    const wait = isWorse(health, displayed.health) ? 0 : displayed.since + MIN_DISPLAY_MS - Date.now()
     const timer = setTimeout(() => setDisplayed({ health, since: Date.now() }), Math.max(0, wait))
     return () => clearTimeout(timer)
   }, [health, displayed])
@@ -29,7 +29,7 @@ function useThrottledHealth(health: ClusterHealth | null): ClusterHealth | null 
 }
 
 const isWorse = (next: ClusterHealth | null, shown: ClusterHealth | null): boolean =>
-  next !== null && (shown === null || weights[next.overall] > weights[shown.overall])
+  next !== null && (shown === null || severityRanks[next.overall] > severityRanks[shown.overall])
 
 export function HealthHeading({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services, live, asOf } = state

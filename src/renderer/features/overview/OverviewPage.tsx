@@ -10,7 +10,7 @@ import timeline from '../activity/Timeline.module.css'
 import { buildTimeline } from '../activity/timeline.ts'
 import { keyOf, TimelineItem, useTimelineRows } from '../activity/Timeline.tsx'
 import { type Events, useEvents } from '../activity/useEvents.ts'
-import { SeriousExposure } from '../exposure/SeriousExposure.tsx'
+import { SeriousFindingsPanel } from '../exposure/SeriousFindingsPanel.tsx'
 import { FirstSteps } from './FirstSteps.tsx'
 import { HealthHeading } from './HealthHeading.tsx'
 import { NodeMap } from './NodeMap.tsx'
@@ -62,7 +62,7 @@ export function OverviewPage() {
         <RecentFailures state={state} events={history.events} />
       </div>
       <NodeMap state={state} />
-      {state.connection.stacks === undefined && <SeriousExposure />}
+      {state.connection.stacks === undefined && <SeriousFindingsPanel />}
       <div className={classes.columns}>
         <LatestEvents connectionId={state.connection.id} history={history} />
         {state.connection.stacks === undefined && <SinglePointsOfFailure state={state} />}

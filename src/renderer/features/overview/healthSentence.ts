@@ -43,13 +43,13 @@ export function healthSentence(
     const objects = [
       ...Map.groupBy([first, ...others], ({ link, kind, subject }) => link?.id ?? subject ?? kind).values(),
     ]
-    const shown = objects.flatMap(([worst]) => (worst?.link ? [worst] : [])).slice(0, MAX_NAMES)
-    const hidden = objects.length - shown.length
-    for (const [index, reason] of shown.entries()) {
-      addText(index === 0 ? ': ' : index === shown.length - 1 && hidden === 0 ? ' and ' : ', ')
+    const listedReasons = objects.flatMap(([worst]) => (worst?.link ? [worst] : [])).slice(0, MAX_NAMES)
+    const omittedCount = objects.length - listedReasons.length
+    for (const [index, reason] of listedReasons.entries()) {
+      addText(index === 0 ? ': ' : index === listedReasons.length - 1 && omittedCount === 0 ? ' and ' : ', ')
       if (reason.link !== null) segments.push(linkTo(reason, reason.link, reason.link.name))
     }
-    if (hidden > 0 && shown.length > 0) addText(` and ${hidden} more`)
+    if (omittedCount > 0 && listedReasons.length > 0) addText(` and ${omittedCount} more`)
   } else {
     // Leave long-lived conditions out of the headline. They still appear under "Needs attention".
     const longLived = ['versionsApart', 'namesShared', 'notBackedUp']
@@ -85,10 +85,10 @@ function interleaveByKind(reasons: readonly HealthReason[]): readonly HealthReas
 /** Returns the URL of the page that has details about a health problem. */
 export function reasonAddress(
   connectionId: string,
-  about: HealthReason['kind'],
+  reasonKind: HealthReason['kind'],
   { kind, id, name }: NonNullable<HealthReason['link']>,
 ): string {
-  if (about === 'networkBroken') return address.networkTest(connectionId)
+  if (reasonKind === 'networkBroken') return address.networkTest(connectionId)
   return kind === 'node' ? address.node(connectionId, id) : address.service(connectionId, name)
 }
 

@@ -15,7 +15,7 @@ import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts
 import { notifyError } from '../connections/notifyError.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
 import type { PaletteCommand, PaletteEntry } from './entryTypes.ts'
-import { paletteEntries } from './paletteEntries.ts'
+import { findPaletteEntries } from './paletteEntries.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 import { takeInitialQuery } from './openPalette.ts'
 import { pressWhenShown } from './pageButtons.ts'
@@ -89,7 +89,7 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
   const volumes = useQuery({ ...volumeNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
   const entries = useMemo(
     () =>
-      paletteEntries(
+      findPaletteEntries(
         states,
         (list ?? []).map((each) => each.connection),
         query,

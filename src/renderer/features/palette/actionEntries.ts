@@ -6,7 +6,7 @@ import { address } from '../../api/addresses.ts'
 import { actionsGroup, type PaletteEffect, type PaletteClusterState, type AddEntry } from './entryTypes.ts'
 import { matchVerb, type VerbMatch } from './matchVerb.ts'
 import { findMatches } from './search.ts'
-import { serviceNames, nodeNames, stackNames, isNameMatch, type SearchItem } from './searchItems.ts'
+import { toServiceItems, toNodeItems, toStackItems, isNameMatch, type SearchItem } from './searchItems.ts'
 import { addTerminalEntries } from './terminalEntries.ts'
 
 /** A command such as "Logs of" or "Edit" that opens a page for a stack, service or node. */
@@ -52,7 +52,7 @@ const pageVerbs: readonly PageVerb[] = [
 ]
 
 /** Keyboard shortcuts by action label. They work on a service's page and on its row in the services table. */
-const actionKeys: Readonly<Record<string, string>> = { Scale: 'S', Restart: 'R' }
+const shortcutsByAction: Readonly<Record<string, string>> = { Scale: 'S', Restart: 'R' }
 
 export function addActionEntries(
   state: PaletteClusterState,
@@ -65,7 +65,7 @@ export function addActionEntries(
   const add = (label: string, effect: PaletteEffect, { rest, distance }: VerbMatch, key?: string): void => {
     // If the query is only an incomplete verb, such as `re`, the user may be typing a name such as `redis`
     // instead. Rank the action lower in that case.
-    const isMatch = rest.length > 0 || label.toLowerCase().startsWith(`${words[0] ?? ''} `)
+    const isClearlyVerb = rest.length > 0 || label.toLowerCase().startsWith(`${words[0] ?? ''} `)
     const entry = {
       id: `${label} ${connectionId}`,
       group: actionsGroup,
@@ -74,56 +74,57 @@ export function addActionEntries(
       status: null,
       effect,
     }
-    addEntry(key === undefined ? entry : { ...entry, keys: [key] }, distance + (isMatch ? 0 : 2))
+    addEntry(key === undefined ? entry : { ...entry, keys: [key] }, distance + (isClearlyVerb ? 0 : 2))
   }
   for (const { label, keywords, key, needsWriteAccess, stack, service, node } of pageVerbs) {
-    const found = isReadOnly && needsWriteAccess === true ? null : matchVerb(words, label, keywords)
-    if (found === null) continue
-    const open = (name: string, to: string, own?: string): void =>
-      add(`${label} ${name}`, { kind: 'open', to }, found, own)
-    const { rest } = found
-    const all = [
-      ...(stack === undefined ? [] : findMatches(stackNames(services), rest)).map(({ item, distance }) => ({
+    const verbMatch = isReadOnly && needsWriteAccess === true ? null : matchVerb(words, label, keywords)
+    if (verbMatch === null) continue
+    const open = (name: string, to: string, shortcut?: string): void =>
+      add(`${label} ${name}`, { kind: 'open', to }, verbMatch, shortcut)
+    const { rest } = verbMatch
+    const candidates = [
+      ...(stack === undefined ? [] : findMatches(toStackItems(services), rest)).map(({ item, distance }) => ({
         distance,
         open: () => open(item.label, stack?.(connectionId, item.value) ?? ''),
       })),
-      ...(service === undefined ? [] : findMatches(serviceNames(services), rest)).map(
+      ...(service === undefined ? [] : findMatches(toServiceItems(services), rest)).map(
         ({ item, distance }) => ({
           distance,
           open: () => open(item.label, service?.(connectionId, item.label) ?? '', key),
         }),
       ),
-      ...(node === undefined ? [] : findMatches(nodeNames(nodes), rest)).map(({ item, distance }) => ({
+      ...(node === undefined ? [] : findMatches(toNodeItems(nodes), rest)).map(({ item, distance }) => ({
         distance,
         open: () => open(item.label, node?.(connectionId, item.value.id) ?? ''),
       })),
     ]
-    for (const each of all.filter(isNameMatch).toSorted((a, b) => a.distance - b.distance)) each.open()
+    for (const each of candidates.filter(isNameMatch).toSorted((a, b) => a.distance - b.distance)) each.open()
   }
   if (isReadOnly) return
   const managers = nodes.filter(({ role }) => role === 'manager').length
   for (const offer of offers) {
-    const found = matchVerb(words, offer.label, offer.keywords)
-    if (found === null) continue
-    const last = found.rest.at(-1) ?? ''
-    const number = found.rest.length > 1 && /^\d+$/.test(last) ? Number(last) : null
-    const names = number === null ? found.rest : found.rest.slice(0, -1)
+    const verbMatch = matchVerb(words, offer.label, offer.keywords)
+    if (verbMatch === null) continue
+    const last = verbMatch.rest.at(-1) ?? ''
+    const number = verbMatch.rest.length > 1 && /^\d+$/.test(last) ? Number(last) : null
+    const names = number === null ? verbMatch.rest : verbMatch.rest.slice(0, -1)
     const context = { number, managers, connectedNode: info?.nodeId ?? null }
-    const act = (name: string, action: ActionInput | null, key?: string): void => {
-      if (action !== null) add(`${offer.label}${name}…`, { kind: 'act', connectionId, action }, found, key)
+    const addAction = (name: string, action: ActionInput | null, key?: string): void => {
+      if (action !== null)
+        add(`${offer.label}${name}…`, { kind: 'act', connectionId, action }, verbMatch, key)
     }
     if (offer.on === 'cluster') {
-      if (names.length === 0) act('', offer.toAction(null, context))
+      if (names.length === 0) addAction('', offer.toAction(null, context))
     } else if (offer.on === 'service') {
       const isApplicable = ({ value }: SearchItem<Service>): boolean =>
         offer.toAction(value, context) !== null
-      for (const { item } of findMatches(serviceNames(services), names, isApplicable).filter(isNameMatch))
-        act(` ${item.label}`, offer.toAction(item.value, context), actionKeys[offer.label])
+      for (const { item } of findMatches(toServiceItems(services), names, isApplicable).filter(isNameMatch))
+        addAction(` ${item.label}`, offer.toAction(item.value, context), shortcutsByAction[offer.label])
     } else {
       const isApplicable = ({ value }: SearchItem<SwarmNode>): boolean =>
         offer.toAction(value, context) !== null
-      for (const { item } of findMatches(nodeNames(nodes), names, isApplicable).filter(isNameMatch))
-        act(` ${item.label}`, offer.toAction(item.value, context))
+      for (const { item } of findMatches(toNodeItems(nodes), names, isApplicable).filter(isNameMatch))
+        addAction(` ${item.label}`, offer.toAction(item.value, context))
     }
   }
   const terminal = matchVerb(words, 'Terminal', 'shell exec console')

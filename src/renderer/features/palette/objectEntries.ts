@@ -4,25 +4,25 @@ import { address } from '../../api/addresses.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
 import type { PaletteClusterState, ExtraObjectNames, AddEntry } from './entryTypes.ts'
 import { findMatches, type Searchable, type SearchMatch } from './search.ts'
-import { toSearchItem, serviceNames, nodeNames, stackNames, type SearchItem } from './searchItems.ts'
+import { toSearchItem, toServiceItems, toNodeItems, toStackItems, type SearchItem } from './searchItems.ts'
 
-type Find = <T extends Searchable>(items: Iterable<T>) => readonly SearchMatch<T>[]
+type FindMatches = <T extends Searchable>(items: Iterable<T>) => readonly SearchMatch<T>[]
 
 export function addObjectEntries(
   state: PaletteClusterState,
-  find: Find,
+  find: FindMatches,
   words: readonly string[],
-  offer: AddEntry,
+  addEntry: AddEntry,
 ): void {
   const { connection, services, nodes, networks, tasksByNode } = state
   const { id } = connection
   const addMatches = <T>(
     group: string,
-    found: readonly SearchMatch<SearchItem<T>>[],
+    matches: readonly SearchMatch<SearchItem<T>>[],
     to: (item: T) => string,
     status: (item: T) => Status | null = () => null,
   ): void => {
-    for (const { item, distance } of found) {
+    for (const { item, distance } of matches) {
       const { value, label, name, traits } = item
       const matchesName = words.every((word) => name.includes(word))
       const matchedTrait = matchesName
@@ -30,22 +30,22 @@ export function addObjectEntries(
         : traits.find((trait) => words.every((word) => trait.toLowerCase().includes(word)))
       const note = matchedTrait === undefined ? connection.name : `${matchedTrait} · ${connection.name}`
       const effect = { kind: 'open', to: to(value) } as const
-      offer({ id: `${group} ${effect.to}`, group, label, note, status: status(value), effect }, distance)
+      addEntry({ id: `${group} ${effect.to}`, group, label, note, status: status(value), effect }, distance)
     }
   }
   addMatches(
     'Services',
-    find(serviceNames(services)),
+    find(toServiceItems(services)),
     ({ name }) => address.service(id, name),
     (service) => serviceStatus(service).status,
   )
   addMatches(
     'Nodes',
-    find(nodeNames(nodes)),
+    find(toNodeItems(nodes)),
     (node) => address.node(id, node.id),
     (node) => nodeStatus(node, tasksByNode.get(node.id)?.length ?? 0).status,
   )
-  addMatches('Stacks', find(stackNames(services)), (stack) => address.stack(id, stack))
+  addMatches('Stacks', find(toStackItems(services)), (stack) => address.stack(id, stack))
   addMatches('Tasks', findMatches(findTaskCandidates(state, words), words), ({ service, task }) =>
     address.task(id, service, task),
   )
@@ -80,7 +80,7 @@ export function addExtraObjectEntries(
   { id, name: note }: Connection,
   { secrets, configs, volumes }: ExtraObjectNames,
   words: readonly string[],
-  offer: AddEntry,
+  addEntry: AddEntry,
 ): void {
   for (const [group, names, to] of [
     ['Secrets', secrets, address.secret],
@@ -92,6 +92,9 @@ export function addExtraObjectEntries(
       words,
     )) {
       const effect = { kind: 'open', to: to(id, item.value) } as const
-      offer({ id: `${group} ${item.value}`, group, label: item.value, note, status: null, effect }, distance)
+      addEntry(
+        { id: `${group} ${item.value}`, group, label: item.value, note, status: null, effect },
+        distance,
+      )
     }
 }

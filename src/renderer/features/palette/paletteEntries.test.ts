@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
 import { change, connection, node, service } from '../../../testing/renderer/apiFixtures.ts'
 import type { PaletteClusterState } from './entryTypes.ts'
-import { paletteEntries } from './paletteEntries.ts'
+import { findPaletteEntries } from './paletteEntries.ts'
 
 const createState = (id: string, readOnly = false): PaletteClusterState => ({
   ...applyChanges(emptySnapshot, [
@@ -23,7 +23,7 @@ const find = (
   states = [createState('prod'), createState('lab')],
   currentId: string | null = 'lab',
 ) =>
-  paletteEntries(
+  findPaletteEntries(
     states,
     states.map((each) => each.connection),
     query,
@@ -167,7 +167,7 @@ describe('finds', () => {
   }
   const others = { secrets: ['db-password'], configs: ['db.conf'], volumes: ['pgdata'] }
   const first = (query: string) => {
-    const [entry] = paletteEntries([busy], [busy.connection], query, 'lab', others)
+    const [entry] = findPaletteEntries([busy], [busy.connection], query, 'lab', others)
     return `${entry?.group}: ${entry?.label} @${entry?.note}`
   }
   test.each([

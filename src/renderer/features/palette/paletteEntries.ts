@@ -40,24 +40,27 @@ const OTHER_CLUSTER_PENALTY = 10
  * @param query the search text. It may combine a verb and a target, as in `scale shop` or `shop restart`.
  * @param currentConnectionId identifies the cluster that is open. Results from this cluster come first.
  */
-export function paletteEntries(
+export function findPaletteEntries(
   states: readonly PaletteClusterState[],
   connections: readonly Connection[],
   query: string,
-  at: string | null,
+  currentConnectionId: string | null,
   extraNames: ExtraObjectNames = { secrets: [], configs: [], volumes: [] },
 ): readonly PaletteEntry[] {
   const words = query.toLowerCase().split(/\s+/).filter(Boolean)
-  const ordered = states.toSorted((a, b) => Number(a.connection.id !== at) - Number(b.connection.id !== at))
-  const current = ordered.find(({ connection }) => connection.id === at)
+  const orderedStates = states.toSorted(
+    (a, b) =>
+      Number(a.connection.id !== currentConnectionId) - Number(b.connection.id !== currentConnectionId),
+  )
+  const current = orderedStates.find(({ connection }) => connection.id === currentConnectionId)
   const groups = new Map<string, { readonly entry: PaletteEntry; readonly distance: number }[]>()
   /** Returns a function that adds one cluster's entries, and ranks them lower if it is not the current cluster. */
   const addEntryFor =
     ({ connection }: PaletteClusterState): AddEntry =>
     (entry, distance) =>
-      offer(entry, distance + (connection.id === at ? 0 : OTHER_CLUSTER_PENALTY))
+      addEntry(entry, distance + (connection.id === currentConnectionId ? 0 : OTHER_CLUSTER_PENALTY))
   const stacks = connections[0]?.stacks
-  const offer: AddEntry = (entry, distance) => {
+  const addEntry: AddEntry = (entry, distance) => {
     if (stacks !== undefined && !isAllowedForStacks(entry.effect, stacks)) return
     const group = groups.get(entry.group) ?? []
     group.push({ entry, distance })
@@ -69,19 +72,19 @@ export function paletteEntries(
     ...(current === undefined ? [] : pageEntries(current.connection)),
   ]
   if (words.length === 0) {
-    for (const { entry } of staticEntries) if (entry.group !== actionsGroup) offer(entry, 0)
+    for (const { entry } of staticEntries) if (entry.group !== actionsGroup) addEntry(entry, 0)
   } else {
-    for (const state of ordered) {
+    for (const state of orderedStates) {
       addActionEntries(state, words, addEntryFor(state))
       addObjectEntries(state, (items) => findMatches(items, words), words, addEntryFor(state))
     }
-    if (current !== undefined) addExtraObjectEntries(current.connection, extraNames, words, offer)
+    if (current !== undefined) addExtraObjectEntries(current.connection, extraNames, words, addEntry)
     const found = findMatches(staticEntries, words)
     for (const { item, distance } of found.length === 0 ? findFuzzyMatches(staticEntries, words) : found)
-      offer(item.entry, distance)
+      addEntry(item.entry, distance)
   }
   if (groups.size === 0) {
-    for (const state of ordered)
+    for (const state of orderedStates)
       addObjectEntries(state, (items) => findFuzzyMatches(items, words), words, addEntryFor(state))
   }
   return [...groups]

@@ -29,32 +29,36 @@ export const toSearchItem = <T>(value: T, label: string, traits: readonly string
  * Caches results by the identity of the argument. Objects and lists in the cluster state are immutable, so a
  * cached result never becomes stale.
  */
-function memoize<Item extends object, Result>(make: (items: Item) => Result): (items: Item) => Result {
+function memoize<Item extends object, Result>(compute: (items: Item) => Result): (items: Item) => Result {
   const cache = new WeakMap<Item, Result>()
   return (items) => {
-    const found = cache.get(items) ?? make(items)
-    cache.set(items, found)
-    return found
+    const result = cache.get(items) ?? compute(items)
+    cache.set(items, result)
+    return result
   }
 }
 
-const labelsOf = (labels: Readonly<Record<string, string>>): readonly string[] =>
+const formatLabels = (labels: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(labels).map(([name, value]) => `label ${name}=${value}`)
 
-const serviceName = memoize((service: Service) =>
+const toServiceItem = memoize((service: Service) =>
   toSearchItem(service, service.name, [
     `image ${service.image.split('@')[0] ?? ''}`,
     ...service.ports.flatMap(({ published }) => (published === null ? [] : `port ${published}`)),
-    ...labelsOf(service.labels),
+    ...formatLabels(service.labels),
   ]),
 )
-export const serviceNames = memoize((services: readonly Service[]) => services.map(serviceName))
-export const nodeNames = memoize((nodes: readonly SwarmNode[]) =>
+export const toServiceItems = memoize((services: readonly Service[]) => services.map(toServiceItem))
+export const toNodeItems = memoize((nodes: readonly SwarmNode[]) =>
   nodes.map((node) =>
-    toSearchItem(node, node.hostname, [`address ${node.address}`, `id ${node.id}`, ...labelsOf(node.labels)]),
+    toSearchItem(node, node.hostname, [
+      `address ${node.address}`,
+      `id ${node.id}`,
+      ...formatLabels(node.labels),
+    ]),
   ),
 )
-export const stackNames = memoize((services: readonly Service[]) =>
+export const toStackItems = memoize((services: readonly Service[]) =>
   [...new Set(services.flatMap(({ stack }) => stack ?? []))].map((stack) => toSearchItem(stack, stack)),
 )
 

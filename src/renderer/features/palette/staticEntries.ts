@@ -16,12 +16,12 @@ const toStaticEntry = (entry: Omit<PaletteEntry, 'status'>, keywords = ''): Stat
   keywords,
 })
 
-export const clusterEntry = ({ id, name, demo, address: at }: Connection): StaticEntry =>
+export const clusterEntry = ({ id, name, demo, address: clusterAddress }: Connection): StaticEntry =>
   toStaticEntry({
     id: `cluster ${id}`,
     group: 'Clusters',
     label: name,
-    note: demo ? 'Demo' : at,
+    note: demo ? 'Demo' : clusterAddress,
     effect: { kind: 'open', to: address.overview(id) },
   })
 

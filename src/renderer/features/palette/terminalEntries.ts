@@ -2,15 +2,15 @@
 import type { TerminalTarget } from '../../../shared/model/terminal.ts'
 import { terminalsGroup, type PaletteEntry, type PaletteClusterState } from './entryTypes.ts'
 import { findMatches } from './search.ts'
-import { toSearchItem, serviceNames, nodeNames, isNameMatch } from './searchItems.ts'
+import { toSearchItem, toServiceItems, toNodeItems, isNameMatch } from './searchItems.ts'
 
 export function addTerminalEntries(
   { connection, services, nodes, tasksByService }: PaletteClusterState,
   words: readonly string[],
-  offer: (entry: PaletteEntry) => void,
+  addEntry: (entry: PaletteEntry) => void,
 ): void {
   const add = (label: string, note: string, target: TerminalTarget): void =>
-    offer({
+    addEntry({
       id: `terminal ${connection.id} ${target.id}`,
       group: terminalsGroup,
       label,
@@ -20,10 +20,10 @@ export function addTerminalEntries(
       keys: ['T'],
     })
   const isRunning = ({ phase }: { readonly phase: string }): boolean => phase === 'running'
-  for (const { item } of findMatches(nodeNames(nodes), words).filter(isNameMatch))
+  for (const { item } of findMatches(toNodeItems(nodes), words).filter(isNameMatch))
     add(`Terminal on ${item.label}`, connection.name, { kind: 'node', id: item.value.id })
   const matchingServices = findMatches(
-    serviceNames(services),
+    toServiceItems(services),
     words.map((word) => word.replace(/\.\d*$/, '')),
     ({ value }) => tasksByService.get(value.id)?.some(isRunning) === true,
   )

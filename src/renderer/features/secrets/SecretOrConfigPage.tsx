@@ -28,7 +28,7 @@ import { labelErrors, labelsOf, sameLabels } from '../nodes/labelPairs.ts'
 import { useLabelEdit } from '../nodes/useLabelEdit.ts'
 import { ConfigContent } from './ConfigContent.tsx'
 import classes from './Secrets.module.css'
-import { addressOf } from './objectColumns.tsx'
+import { addressOf } from './secretAndConfigColumns.tsx'
 import {
   isUsed,
   getRotateDisabledReason,
@@ -39,7 +39,7 @@ import {
   toRemoveAction,
   getRemoveDisabledReason,
   formatVersion,
-} from './objectRows.ts'
+} from './secretAndConfigRows.ts'
 import { openRotate } from './openDialogs.tsx'
 import { useSecretsAndConfigs } from './useSecretsAndConfigs.ts'
 

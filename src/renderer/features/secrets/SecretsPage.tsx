@@ -9,8 +9,14 @@ import { LoadError } from '../../ui/Page.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { addressOf, objectColumns } from './objectColumns.tsx'
-import { isUsed, objectRows, toRemoveAction, getRemoveDisabledReason, type ObjectRow } from './objectRows.ts'
+import { addressOf, objectColumns } from './secretAndConfigColumns.tsx'
+import {
+  isUsed,
+  objectRows,
+  toRemoveAction,
+  getRemoveDisabledReason,
+  type ObjectRow,
+} from './secretAndConfigRows.ts'
 import { openCreate } from './openDialogs.tsx'
 import { useSecretsAndConfigs } from './useSecretsAndConfigs.ts'
 

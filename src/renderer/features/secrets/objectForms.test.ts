@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { versionOf } from '../../../shared/swarm/objectVersion.ts'
 import { configView } from './ConfigContent.tsx'
-import { objectRows, getRemoveDisabledReason, formatVersion } from './objectRows.ts'
+import { objectRows, getRemoveDisabledReason, formatVersion } from './secretAndConfigRows.ts'
 import { emptyValue, parseValue, trimTrailingNewline } from './valueForm.ts'
 
 const object = (name: string, overrides: Partial<SwarmObject> = {}): SwarmObject => ({

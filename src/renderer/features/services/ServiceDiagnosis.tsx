@@ -52,7 +52,7 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
   const finding = state.health?.reasons.find(({ link }) => link?.id === service.id)
   const remedies =
     placement?.remedies ??
-    remediesFor(service, tasks, finding?.action?.action ?? null, subnetRemedy ?? memory?.remedy)
+    getSuggestedFixes(service, tasks, finding?.action?.action ?? null, subnetRemedy ?? memory?.remedy)
   const summary =
     memory === null
       ? reason.plain
@@ -143,7 +143,7 @@ function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
  * Builds the suggested fixes for an unhealthy service: fix the cause, roll back, or scale to 0. Fixes for tasks
  * that cannot be scheduled come from `placementTable` instead.
  */
-function remediesFor(
+function getSuggestedFixes(
   service: Service,
   tasks: readonly Task[] | null,
   action: ActionInput | null,

@@ -39,7 +39,7 @@ import {
   toScaleAction,
   getScaleDisabledReason,
 } from './serviceHelpers.ts'
-import { useServiceKeys } from './useServiceKeys.ts'
+import { useServiceShortcuts } from './useServiceShortcuts.ts'
 import { useStacksBlock } from '../people/useStackScope.ts'
 
 export interface ServiceHeaderProps {
@@ -48,7 +48,7 @@ export interface ServiceHeaderProps {
 }
 
 export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
-  const handleKey = useServiceKeys()
+  const handleKey = useServiceShortcuts()
   usePageKeys(['l', 's', 't', 'r', 'e'], (key) => handleKey(key, service))
   const { status, word } = serviceStatus(service)
   // The time at which the crash loop or the update started, if known.

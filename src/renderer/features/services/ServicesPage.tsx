@@ -16,7 +16,7 @@ import { serviceColumns, serviceReason } from './serviceColumns.tsx'
 import { serviceFacets } from './serviceFacets.tsx'
 import { ServicePane } from './ServicePane.tsx'
 import { toScaleAction } from './serviceHelpers.ts'
-import { useServiceKeys } from './useServiceKeys.ts'
+import { useServiceShortcuts } from './useServiceShortcuts.ts'
 
 const idOf = (service: Service): string => service.id
 const nameOf = (service: Service): string => service.name
@@ -38,7 +38,7 @@ export function ServicesPage() {
     [connection.id, metrics, isReadOnly, act],
   )
   const facets = useMemo(() => serviceFacets({ tasksByService, nodesById }), [tasksByService, nodesById])
-  const onLetter = useServiceKeys()
+  const onLetter = useServiceShortcuts()
   const reason = useCallback((service: Service) => serviceReason(connection.id, service), [connection.id])
   return (
     <ListPage

@@ -21,7 +21,7 @@ export interface TaskTableProps {
 
 const idOf = (task: Task): string => task.id
 const nameOf = (task: Task): string => task.name
-const byState = { column: 'state', descending: false } as const
+const defaultSort = { column: 'state', descending: false } as const
 const noTasks: readonly Task[] = []
 const defaultEmptyText = ['No tasks', 'No tasks are currently running.'] as const
 
@@ -34,8 +34,8 @@ export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEm
     [tasks, replacedTaskIds, showStopped],
   )
   const id = tasks?.[0]?.[of === 'service' ? 'serviceId' : 'nodeId'] ?? null
-  const tasksOf = useMemo(() => (id === null ? null : { kind: of, id }), [of, id])
-  const metrics = useThrottledMetrics(tasksOf)
+  const taskOwner = useMemo(() => (id === null ? null : { kind: of, id }), [of, id])
+  const metrics = useThrottledMetrics(taskOwner)
   const columns = useMemo(
     () =>
       taskColumns({
@@ -45,9 +45,9 @@ export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEm
         past: replacedTaskIds,
         of,
         settled: metrics,
-        tasksOf,
+        tasksOf: taskOwner,
       }),
-    [connection.id, nodesById, servicesById, replacedTaskIds, of, metrics, tasksOf],
+    [connection.id, nodesById, servicesById, replacedTaskIds, of, metrics, taskOwner],
   )
   return (
     <DataTable
@@ -56,7 +56,7 @@ export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEm
       columns={columns}
       rowId={idOf}
       rowName={nameOf}
-      defaultSort={byState}
+      defaultSort={defaultSort}
       quiet={(task) => replacedTaskIds.has(task.id)}
       loading={tasks === null ? 'Loading tasks' : null}
       empty={

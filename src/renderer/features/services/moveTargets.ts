@@ -15,7 +15,7 @@ interface MoveContext {
 export function listMoveTargets(nodes: readonly SwarmNode[], context: MoveContext) {
   return nodes
     .map((node) => {
-      const reason = findObstacle(node, context)
+      const reason = getUnavailableReason(node, context)
       const free = context.freeDisk.get(node.id)
       const space = free === undefined ? '' : `, ${formatPreciseBytes(free)} free`
       const label = `${node.hostname}${reason === null ? space : ` (${reason})`}`
@@ -24,7 +24,10 @@ export function listMoveTargets(nodes: readonly SwarmNode[], context: MoveContex
     .toSorted((a, b) => Number(a.disabled) - Number(b.disabled))
 }
 
-function findObstacle({ id, hostname, state, availability }: SwarmNode, { tasks, draining }: MoveContext) {
+function getUnavailableReason(
+  { id, hostname, state, availability }: SwarmNode,
+  { tasks, draining }: MoveContext,
+) {
   if (tasks.some((task) => task.nodeId === id && task.desiredState === 'running')) return 'current node'
   if (state !== 'ready') return state
   if (availability !== 'active') return availability === 'drain' ? 'drained' : 'paused'

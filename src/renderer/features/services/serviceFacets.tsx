@@ -59,10 +59,10 @@ const glyphs = {
 } as const
 
 function renderStatus(word: string): ReactNode {
-  const known = statusOrder.find((each) => each === word)
+  const knownStatus = statusOrder.find((each) => each === word)
   return (
     <>
-      {known !== undefined && <StatusGlyph status={glyphs[known]} size={13} />}
+      {knownStatus !== undefined && <StatusGlyph status={glyphs[knownStatus]} size={13} />}
       {word}
     </>
   )

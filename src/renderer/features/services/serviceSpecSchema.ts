@@ -2,13 +2,13 @@
 // Field names match ServiceSpec in the Docker Engine API.
 import { z } from 'zod'
 
-const maybe = <S extends z.ZodType>(schema: S) => schema.nullish().catch(undefined)
-const text = maybe(z.string())
-const count = maybe(z.number())
-const flag = maybe(z.boolean())
-const texts = maybe(z.array(z.string()))
-const labels = maybe(z.record(z.string(), z.string()))
-const reference = z.object({ File: maybe(z.object({ Name: text })), SecretName: text, ConfigName: text })
+const lenient = <S extends z.ZodType>(schema: S) => schema.nullish().catch(undefined)
+const text = lenient(z.string())
+const count = lenient(z.number())
+const flag = lenient(z.boolean())
+const texts = lenient(z.array(z.string()))
+const labels = lenient(z.record(z.string(), z.string()))
+const reference = z.object({ File: lenient(z.object({ Name: text })), SecretName: text, ConfigName: text })
 
 const containerSpec = z.object({
   Image: text,
@@ -17,47 +17,47 @@ const containerSpec = z.object({
   Env: texts,
   Groups: texts,
   Hosts: texts,
-  Mounts: maybe(z.array(z.object({ Type: text, Source: text, Target: text, ReadOnly: flag }))),
-  Secrets: maybe(z.array(reference)),
-  Configs: maybe(z.array(reference)),
+  Mounts: lenient(z.array(z.object({ Type: text, Source: text, Target: text, ReadOnly: flag }))),
+  Secrets: lenient(z.array(reference)),
+  Configs: lenient(z.array(reference)),
   CapabilityAdd: texts,
   CapabilityDrop: texts,
   Sysctls: labels,
-  Healthcheck: maybe(z.object({ Test: texts })),
+  Healthcheck: lenient(z.object({ Test: texts })),
 })
 
 /** The response of `GET /services/{id}`. Parsing never throws: an unexpected response becomes `{}`. */
 export const serviceSpecRecord = z
   .object({
-    Spec: maybe(
+    Spec: lenient(
       z.object({
         Name: text,
         Labels: labels,
-        TaskTemplate: maybe(
+        TaskTemplate: lenient(
           z.object({
-            ContainerSpec: maybe(containerSpec),
-            Resources: maybe(z.object({ Limits: maybe(z.object({ MemoryBytes: count })) })),
-            Placement: maybe(
+            ContainerSpec: lenient(containerSpec),
+            Resources: lenient(z.object({ Limits: lenient(z.object({ MemoryBytes: count })) })),
+            Placement: lenient(
               z.object({
                 Constraints: texts,
-                Preferences: maybe(
-                  z.array(z.object({ Spread: maybe(z.object({ SpreadDescriptor: text })) })),
+                Preferences: lenient(
+                  z.array(z.object({ Spread: lenient(z.object({ SpreadDescriptor: text })) })),
                 ),
               }),
             ),
-            Networks: maybe(z.array(z.object({ Target: text, Aliases: texts }))),
-            LogDriver: maybe(z.object({ Name: text, Options: labels })),
+            Networks: lenient(z.array(z.object({ Target: text, Aliases: texts }))),
+            LogDriver: lenient(z.object({ Name: text, Options: labels })),
             ForceUpdate: count,
           }),
         ),
       }),
     ),
-    Endpoint: maybe(
+    Endpoint: lenient(
       z.object({
-        Ports: maybe(
+        Ports: lenient(
           z.array(z.object({ Protocol: text, TargetPort: count, PublishedPort: count, PublishMode: text })),
         ),
-        VirtualIPs: maybe(z.array(z.object({ NetworkID: text, Addr: text }))),
+        VirtualIPs: lenient(z.array(z.object({ NetworkID: text, Addr: text }))),
       }),
     ),
   })

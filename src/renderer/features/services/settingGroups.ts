@@ -36,13 +36,16 @@ export function settingGroups(
     {
       title: 'Container',
       settings: [
-        ...listSetting('Image', container(record)?.Image ? [container(record)?.Image ?? ''] : []),
+        ...listSetting(
+          'Image',
+          getContainerSpec(record)?.Image ? [getContainerSpec(record)?.Image ?? ''] : [],
+        ),
         ...inSection('command', 'container'),
         ...containerSettings(record),
       ],
     },
-    { title: 'Environment', settings: listSetting('Variables', container(record)?.Env) },
-    { title: 'Secrets and configs', settings: objectSettings(record) },
+    { title: 'Environment', settings: listSetting('Variables', getContainerSpec(record)?.Env) },
+    { title: 'Secrets and configs', settings: secretAndConfigSettings(record) },
     { title: 'Health check', settings: [...healthSettings(record), ...inSection('healthcheck')] },
     { title: 'Placement', settings: [...placementSettings(record), ...inSection('placement')] },
     { title: 'Resources', settings: inSection('resources') },
@@ -77,43 +80,43 @@ function settingOf(spec: unknown, field: SingleField): readonly Setting[] {
   ]
 }
 
-const template = (record: ServiceSpecRecord) => record.Spec?.TaskTemplate
-const container = (record: ServiceSpecRecord) => template(record)?.ContainerSpec
+const getTaskTemplate = (record: ServiceSpecRecord) => record.Spec?.TaskTemplate
+const getContainerSpec = (record: ServiceSpecRecord) => getTaskTemplate(record)?.ContainerSpec
 
 /** Container settings that the form cannot edit. */
 function containerSettings(record: ServiceSpecRecord): readonly Setting[] {
-  const spec = container(record)
+  const spec = getContainerSpec(record)
   return [
     ...textSetting('Groups', spec?.Groups?.join(', ')),
     ...listSetting('Hosts', spec?.Hosts),
     ...textSetting('Capabilities added', spec?.CapabilityAdd?.join(', ')),
     ...textSetting('Capabilities dropped', spec?.CapabilityDrop?.join(', ')),
-    ...listSetting('Kernel parameters', pairs(spec?.Sysctls)),
+    ...listSetting('Kernel parameters', formatPairs(spec?.Sysctls)),
   ]
 }
 
-function objectSettings(record: ServiceSpecRecord): readonly Setting[] {
-  const spec = container(record)
+function secretAndConfigSettings(record: ServiceSpecRecord): readonly Setting[] {
+  const spec = getContainerSpec(record)
   return [
     ...listSetting(
       'Secrets',
-      spec?.Secrets?.map((each) => fileOf(each.SecretName, each.File?.Name)),
+      spec?.Secrets?.map((each) => formatFileReference(each.SecretName, each.File?.Name)),
     ),
     ...listSetting(
       'Configs',
-      spec?.Configs?.map((each) => fileOf(each.ConfigName, each.File?.Name)),
+      spec?.Configs?.map((each) => formatFileReference(each.ConfigName, each.File?.Name)),
     ),
   ]
 }
 
 function healthSettings(record: ServiceSpecRecord): readonly Setting[] {
-  const check = container(record)?.Healthcheck
+  const check = getContainerSpec(record)?.Healthcheck
   if (check?.Test?.[0] === 'NONE') return [{ label: 'Check', value: 'turned off' }]
   return listSetting('Check', check?.Test?.length ? [check.Test.join(' ')] : [])
 }
 
 function placementSettings(record: ServiceSpecRecord): readonly Setting[] {
-  const placement = template(record)?.Placement
+  const placement = getTaskTemplate(record)?.Placement
   return [
     ...listSetting('Constraints', placement?.Constraints),
     ...listSetting(
@@ -130,7 +133,7 @@ function networkSettings(
   return [
     ...listSetting(
       'Networks',
-      template(record)?.Networks?.map((each) => {
+      getTaskTemplate(record)?.Networks?.map((each) => {
         const aliases = each.Aliases?.length ? `, as ${each.Aliases.join(', ')}` : ''
         return `${nameOfNetwork(each.Target ?? '')}${aliases}`
       }),
@@ -158,15 +161,15 @@ function labelSettings(record: ServiceSpecRecord): readonly Setting[] {
   return [
     ...listSetting(
       'Service',
-      pairs(record.Spec?.Labels).filter((line) => !line.startsWith(internalLabelPrefix)),
+      formatPairs(record.Spec?.Labels).filter((line) => !line.startsWith(internalLabelPrefix)),
     ),
-    ...listSetting('Container', pairs(container(record)?.Labels)),
+    ...listSetting('Container', formatPairs(getContainerSpec(record)?.Labels)),
   ]
 }
 
 function loggingSettings(record: ServiceSpecRecord): readonly Setting[] {
-  const driver = template(record)?.LogDriver
-  return [...textSetting('Driver', driver?.Name), ...listSetting('Options', pairs(driver?.Options))]
+  const driver = getTaskTemplate(record)?.LogDriver
+  return [...textSetting('Driver', driver?.Name), ...listSetting('Options', formatPairs(driver?.Options))]
 }
 
 const textSetting = (label: string, value: string | null | undefined): readonly Setting[] =>
@@ -175,8 +178,8 @@ const textSetting = (label: string, value: string | null | undefined): readonly 
 const listSetting = (label: string, value: readonly string[] | null | undefined): readonly Setting[] =>
   value === null || value === undefined || value.length === 0 ? [] : [{ label, value }]
 
-const pairs = (record: Readonly<Record<string, string>> | null | undefined): readonly string[] =>
+const formatPairs = (record: Readonly<Record<string, string>> | null | undefined): readonly string[] =>
   Object.entries(record ?? {}).map(([key, value]) => `${key}=${value}`)
 
-const fileOf = (name: string | null | undefined, file: string | null | undefined): string =>
+const formatFileReference = (name: string | null | undefined, file: string | null | undefined): string =>
   `${name ?? '?'}${file ? ` → ${file}` : ''}`

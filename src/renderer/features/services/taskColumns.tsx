@@ -18,7 +18,7 @@ import { taskLoadColumns } from '../metrics/metricColumns.tsx'
 import { slotKeyOf } from '../tasks/resolveTask.ts'
 import { RestartCount } from './RestartCount.tsx'
 import { taskRank } from './taskOrder.ts'
-import { dataReason, taskReason } from './taskReason.ts'
+import { getMissingDataWarning, taskReason } from './taskReason.ts'
 import classes from './TaskTable.module.css'
 
 export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 'servicesById'> {
@@ -33,17 +33,25 @@ export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 's
 }
 
 export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
-  const { connectionId, nodesById, servicesById, past, of, settled, tasksOf } = input
-  const logsOf = (task: Task): string => {
+  const {
+    connectionId,
+    nodesById,
+    servicesById,
+    past: replacedTaskIds,
+    of,
+    settled: sortMetrics,
+    tasksOf,
+  } = input
+  const getLogsUrl = (task: Task): string => {
     const service = servicesById.get(task.serviceId)?.name ?? task.serviceId
     return `${address.service(connectionId, service, 'logs')}?task=${encodeURIComponent(task.id)}`
   }
   // Link to current tasks by slot instead of by ID, so that the URL still works after a task is replaced.
-  const pageOf = (task: Task): string =>
+  const getTaskUrl = (task: Task): string =>
     address.task(
       connectionId,
       servicesById.get(task.serviceId)?.name ?? task.serviceId,
-      past.has(task.id) ? task.id : slotKeyOf(task),
+      replacedTaskIds.has(task.id) ? task.id : slotKeyOf(task),
     )
   const node: Column<Task> = {
     id: 'node',
@@ -82,7 +90,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       id: 'state',
       label: 'State',
       width: 112,
-      sortBy: (task) => taskRank(task, past),
+      sortBy: (task) => taskRank(task, replacedTaskIds),
       cell: (task) => {
         const { status, word } = taskStatus(task)
         return <StatusLabel status={status}>{word}</StatusLabel>
@@ -97,16 +105,16 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       cell: (task) => (
         <RowLink
           className={classes.name}
-          data-past={past.has(task.id) || undefined}
+          data-past={replacedTaskIds.has(task.id) || undefined}
           title={`${task.name}\nID ${task.id}`}
-          to={pageOf(task)}
+          to={getTaskUrl(task)}
         >
           {task.name}
         </RowLink>
       ),
     },
     of === 'service' ? node : service,
-    ...taskLoadColumns(settled, tasksOf),
+    ...taskLoadColumns(sortMetrics, tasksOf),
     {
       id: 'image',
       label: 'Digest',
@@ -145,7 +153,8 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       grow: true,
       wrap: true,
       cell: (task) => {
-        const text = taskReason(task) ?? dataReason(task, servicesById.get(task.serviceId), nodesById)
+        const text =
+          taskReason(task) ?? getMissingDataWarning(task, servicesById.get(task.serviceId), nodesById)
         return text === null ? <Dash label="no reason" /> : <span className={classes.reason}>{text}</span>
       },
     },
@@ -161,7 +170,9 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       label: 'Logs',
       width: 52,
       align: 'right',
-      cell: (task) => <RowButtonLink label={`Logs of ${task.name}`} icon={IconFileText} to={logsOf(task)} />,
+      cell: (task) => (
+        <RowButtonLink label={`Logs of ${task.name}`} icon={IconFileText} to={getLogsUrl(task)} />
+      ),
     },
   ]
 }

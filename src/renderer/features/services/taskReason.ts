@@ -24,7 +24,7 @@ export function taskReason(
  * Returns a warning if the task started with an empty or outdated volume because the service's data is on
  * another node. Otherwise returns null.
  */
-export function dataReason(
+export function getMissingDataWarning(
   { id }: Pick<Task, 'id'>,
   service: Pick<Service, 'withoutData'> | undefined,
   nodes: ReadonlyMap<string, { readonly hostname: string }>,

@@ -19,12 +19,12 @@ export function useSubnetConflict(
 ): PlacementRemedy | undefined {
   const client = useClient()
   const { connection, networks, nodesById } = useCluster()
-  const rejected = isPoolOverlapError(service.reason?.engine ?? '')
+  const rejectedTask = isPoolOverlapError(service.reason?.engine ?? '')
     ? tasks
         ?.toSorted((a, b) => b.since.localeCompare(a.since))
         .find(({ error }) => isPoolOverlapError(error ?? ''))
     : undefined
-  const nodeId = rejected?.nodeId ?? ''
+  const nodeId = rejectedTask?.nodeId ?? ''
   const { data: localNetworks = [] } = useQuery({
     queryKey: ['c', connection.id, 'localNetworks', nodeId],
     queryFn: ({ signal }) => client.networks.local({ connectionId: connection.id, nodeId }, { signal }),

@@ -27,38 +27,41 @@ const NO_CLUSTER_MESSAGE = 'Connect to a cluster first, so that the cluster can 
 
 export function RegistriesPanel() {
   const client = useClient()
-  const logins = useQuery(registriesQuery(client))
+  const credentialsQuery = useQuery(registriesQuery(client))
   const clusters = useConnectedClusters()
   return (
     <Panel
       title="Registries"
-      count={logins.data?.length}
-      flush={(logins.data?.length ?? 0) > 0}
+      count={credentialsQuery.data?.length}
+      flush={(credentialsQuery.data?.length ?? 0) > 0}
       action={
         <DisabledReason reason={clusters.length === 0 ? NO_CLUSTER_MESSAGE : null}>
-          <Button size="xs" variant="default" onClick={() => openLogin(clusters)}>
+          <Button size="xs" variant="default" onClick={() => openLoginDialog(clusters)}>
             Log in…
           </Button>
         </DisabledReason>
       }
     >
-      {logins.isPending && <LoadingRows label="Loading credentials" rows={2} />}
-      {logins.isError && (
-        <ErrorNotice error={errorData(logins.error)} onRetry={() => void logins.refetch()} />
+      {credentialsQuery.isPending && <LoadingRows label="Loading credentials" rows={2} />}
+      {credentialsQuery.isError && (
+        <ErrorNotice
+          error={errorData(credentialsQuery.error)}
+          onRetry={() => void credentialsQuery.refetch()}
+        />
       )}
-      {logins.data?.length === 0 && (
+      {credentialsQuery.data?.length === 0 && (
         <p className={typography.muted}>
           Log in to pull private images. Swarmdeck uses the credentials to look up images. When you deploy a
           stack, it also sends them to the cluster so that every node can pull the images. When you create or
           edit a single service, you choose whether to send them.
         </p>
       )}
-      {(logins.data?.length ?? 0) > 0 && (
+      {(credentialsQuery.data?.length ?? 0) > 0 && (
         <ul className={classes.registries} aria-label="Registry credentials">
-          {logins.data?.map((login) => (
+          {credentialsQuery.data?.map((credentials) => (
             <CredentialsRow
-              key={`${login.source} ${login.server} ${login.from}`}
-              login={login}
+              key={`${credentials.source} ${credentials.server} ${credentials.from}`}
+              login={credentials}
               clusters={clusters}
             />
           ))}
@@ -68,27 +71,27 @@ export function RegistriesPanel() {
   )
 }
 
-const openLogin = (clusters: readonly ClusterRef[], login?: RegistryLogin): void =>
+const openLoginDialog = (clusters: readonly ClusterRef[], credentials?: RegistryLogin): void =>
   openDialog('Log in to a registry', (control) => (
     <RegistryLoginForm
       control={control}
       clusters={clusters}
-      server={login?.server ?? ''}
-      username={login?.username ?? ''}
+      server={credentials?.server ?? ''}
+      username={credentials?.username ?? ''}
     />
   ))
 
 function CredentialsRow({
-  login,
+  login: credentials,
   clusters,
 }: {
   readonly login: RegistryLogin
   readonly clusters: readonly ClusterRef[]
 }) {
   const client = useClient()
-  const [first] = clusters
+  const [firstCluster] = clusters
   const [testResult, setTestResult] = useState<string | null>(null)
-  const { server } = login
+  const { server } = credentials
   const test = useMutation({
     mutationFn: (connectionId: string) => client.registries.test({ connectionId, server }),
     onSuccess: ({ detail }) => setTestResult(detail),
@@ -101,31 +104,31 @@ function CredentialsRow({
     <li className={classes.registry}>
       <div className={classes.registryRow}>
         <div className={classes.registryText}>
-          <strong>{server === '' ? `Credential helper ${login.from}` : server}</strong>
+          <strong>{server === '' ? `Credential helper ${credentials.from}` : server}</strong>
           <span>
-            {login.trouble === null
-              ? describeCredentials(login)
-              : `Could not read credentials: ${login.trouble}`}
+            {credentials.trouble === null
+              ? describeCredentials(credentials)
+              : `Could not read credentials: ${credentials.trouble}`}
           </span>
         </div>
-        {login.trouble !== null && <StatusLabel status="warn">Not usable</StatusLabel>}
+        {credentials.trouble !== null && <StatusLabel status="warn">Not usable</StatusLabel>}
         {testResult !== null && error === null && <StatusLabel status="ok">{testResult}</StatusLabel>}
-        {login.trouble === null && (
-          <DisabledReason reason={first === undefined ? NO_CLUSTER_MESSAGE : null}>
+        {credentials.trouble === null && (
+          <DisabledReason reason={firstCluster === undefined ? NO_CLUSTER_MESSAGE : null}>
             <Button
               size="xs"
               variant="default"
               loading={test.isPending}
-              onClick={() => first !== undefined && test.mutate(first.id)}
+              onClick={() => firstCluster !== undefined && test.mutate(firstCluster.id)}
             >
               Test
             </Button>
           </DisabledReason>
         )}
-        {login.source === 'saved' && (
+        {credentials.source === 'saved' && (
           <>
-            <DisabledReason reason={first === undefined ? NO_CLUSTER_MESSAGE : null}>
-              <Button size="xs" variant="default" onClick={() => openLogin(clusters, login)}>
+            <DisabledReason reason={firstCluster === undefined ? NO_CLUSTER_MESSAGE : null}>
+              <Button size="xs" variant="default" onClick={() => openLoginDialog(clusters, credentials)}>
                 Log in again…
               </Button>
             </DisabledReason>
@@ -140,13 +143,13 @@ function CredentialsRow({
   )
 }
 
-function describeCredentials({ username, source, from, kept, shadowed }: RegistryLogin): string {
+function describeCredentials({ username, source, from, kept: storage, shadowed }: RegistryLogin): string {
   const user = username === '' ? 'A token' : username
   const origin = {
     saved:
-      kept === 'missing'
+      storage === 'missing'
         ? 'saved in Swarmdeck, but can no longer be decrypted; log in again'
-        : kept === 'session'
+        : storage === 'session'
           ? 'kept until Swarmdeck closes'
           : 'saved and encrypted in Swarmdeck',
     dockerConfig: `from Docker on this computer (${from})`,
@@ -205,7 +208,7 @@ interface RegistryLoginFormProps {
 function RegistryLoginForm({ control, clusters, ...initialValues }: RegistryLoginFormProps) {
   const client = useClient()
   const cache = useQueryClient()
-  const kept = useSecretStorageNote()
+  const storage = useSecretStorageNote()
   const form = useFormState({
     initial: { ...initialValues, password: '', connectionId: clusters[0]?.id ?? '' },
     validate: (values) => validate(contract.registries.logIn.input, values),
@@ -214,8 +217,8 @@ function RegistryLoginForm({ control, clusters, ...initialValues }: RegistryLogi
   return (
     <DialogForm
       form={form}
-      onSubmit={async (login) => {
-        await client.registries.logIn(login)
+      onSubmit={async (credentials) => {
+        await client.registries.logIn(credentials)
         void cache.invalidateQueries({ queryKey: keys.registries })
         control.close()
       }}
@@ -234,7 +237,7 @@ function RegistryLoginForm({ control, clusters, ...initialValues }: RegistryLogi
       <TextInput label="User name" {...form.text('username')} {...plainText} />
       <PasswordInput
         label="Password or access token"
-        description={kept}
+        description={storage}
         {...form.text('password')}
         autoComplete="off"
         visibilityToggleButtonProps={{ 'aria-label': 'Show the password' }}

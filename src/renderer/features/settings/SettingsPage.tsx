@@ -31,23 +31,23 @@ const schemes = [
   { value: 'dark', label: 'Dark' },
 ] as const
 
-const hosts = { desktop: 'Desktop window', browser: 'Browser host' } as const
+const hostLabels = { desktop: 'Desktop window', browser: 'Browser host' } as const
 
 export function SettingsPage() {
   usePageTitle('Settings')
   const { data: app } = useQuery(appInfoQuery(useClient()))
   const desktop = useDesktop()
-  const sharedBlock = useGlobalRoleBlock('operator')
+  const credentialsDisabledReason = useGlobalRoleBlock('operator')
   const hasAllStacks = app !== undefined && app.hasAllStacks !== false
-  const [isAdding, setAdding] = useState(false)
+  const [isAddingToken, setAddingToken] = useState(false)
   return (
     <div className={classes.page}>
       <div className={classes.head}>
         <PageHeader title="Settings" />
       </div>
-      {isAdding && (
+      {isAddingToken && (
         <div className={classes.aside}>
-          <NewToken onClose={() => setAdding(false)} />
+          <NewToken onClose={() => setAddingToken(false)} />
         </div>
       )}
       <div className={classes.main}>
@@ -55,12 +55,12 @@ export function SettingsPage() {
         {desktop !== null && <DesktopPanel client={desktop.client} />}
         {useCanAttachHost() && <AlwaysOnPanel />}
         {app?.role === 'admin' && <HeartbeatPanel />}
-        {app?.host === 'browser' && <PeoplePanel onNew={() => setAdding(true)} />}
+        {app?.host === 'browser' && <PeoplePanel onNew={() => setAddingToken(true)} />}
         {app?.host === 'desktop' && (
           <Panel title="People and tokens">The desktop app has a single user.</Panel>
         )}
         {hasAllStacks && (
-          <DisabledFieldset reason={sharedBlock}>
+          <DisabledFieldset reason={credentialsDisabledReason}>
             <RegistriesPanel />
             <GitCredentials />
           </DisabledFieldset>
@@ -101,17 +101,17 @@ function Appearance() {
 function GitCredentials() {
   const client = useClient()
   const cache = useQueryClient()
-  const { data: logins = [] } = useQuery(gitLoginsQuery(client))
+  const { data: credentials = [] } = useQuery(gitLoginsQuery(client))
   const forget = useMutation({
     mutationFn: (server: string) => client.apps.forgetLogin({ server }),
     onError: notifyError,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.gitLogins }),
   })
-  if (logins.length === 0) return null
+  if (credentials.length === 0) return null
   return (
-    <Panel title="Git servers" count={logins.length} flush>
+    <Panel title="Git servers" count={credentials.length} flush>
       <ul className={classes.registries} aria-label="Git credentials">
-        {logins.map(({ server, username }) => (
+        {credentials.map(({ server, username }) => (
           <li key={server} className={classes.registry}>
             <div className={classes.registryRow}>
               <div className={classes.registryText}>
@@ -150,7 +150,7 @@ function About() {
             { label: 'Version', value: `Swarmdeck ${app.data.version}` },
             {
               label: 'Runs as',
-              value: `${hosts[app.data.host]} on ${app.data.platform}, for ${app.data.user}`,
+              value: `${hostLabels[app.data.host]} on ${app.data.platform}, for ${app.data.user}`,
             },
             { label: 'Data folder', value: <code>{app.data.dataDir}</code> },
             { label: 'Passwords and passphrases', value: describeSecretStorage(app.data.secrets) },

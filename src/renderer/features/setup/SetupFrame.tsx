@@ -9,7 +9,7 @@ import { useConnections } from '../../api/cluster.ts'
 import { hexagonPath } from '../../ui/hexagon.ts'
 import { BackendLostBanner } from '../frame/BackendLostBanner.tsx'
 import type { Headline } from './headline.ts'
-import { pageOf, type SetupStepId } from './wizardSteps.ts'
+import { resolveWizardPage, type SetupStepId } from './wizardSteps.ts'
 import type { SetupStoreState } from './setupStore.ts'
 import { useSetup } from './setupContext.ts'
 import classes from './Setup.module.css'
@@ -95,7 +95,7 @@ function Step({ id, number, current, title }: StepProps) {
   const kind = id === current ? 'now' : id === 'machines' ? 'done' : 'ahead'
   // Only the Servers step can be a link. To go forward, the user must click the button in the footer, because
   // that button also saves the server addresses.
-  const canOpen = id === 'machines' && id !== current && pageOf(setup, id) === id
+  const canOpen = id === 'machines' && id !== current && resolveWizardPage(setup, id) === id
   const content = (
     <>
       <svg width="22" height="24" viewBox="0 0 22 24" aria-hidden="true">

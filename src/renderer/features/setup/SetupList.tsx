@@ -22,7 +22,7 @@ import { saveHostInput } from './hostInputStorage.ts'
 import { useAsyncRequest } from './useAsyncRequest.ts'
 import table from './SetupTable.module.css'
 
-const states: Readonly<Record<SetupSummary['state'], LabeledStatus>> = {
+const stateLabels: Readonly<Record<SetupSummary['state'], LabeledStatus>> = {
   draft: { status: 'idle', word: 'Draft' },
   running: { status: 'busy', word: 'Running' },
   stopped: { status: 'hold', word: 'Stopped' },
@@ -57,13 +57,13 @@ export function SetupList() {
         onRetry={() => void setups.refetch()}
       />
     )
-  const shown = setups.data ?? []
-  if (shown.length === 0) return null
+  const setupList = setups.data ?? []
+  if (setupList.length === 0) return null
   return (
-    <Panel title="Setups" count={shown.length} flush>
+    <Panel title="Setups" count={setupList.length} flush>
       <SimpleTable
         label="Setups"
-        rows={shown}
+        rows={setupList}
         rowId={(each) => each.id}
         overflow="nowrap"
         muted
@@ -72,7 +72,9 @@ export function SetupList() {
           { isRowHeader: true, render: (each) => nameOf(each) },
           {
             render: (each) => (
-              <StatusLabel status={states[each.state].status}>{states[each.state].word}</StatusLabel>
+              <StatusLabel status={stateLabels[each.state].status}>
+                {stateLabels[each.state].word}
+              </StatusLabel>
             ),
           },
           {
@@ -88,9 +90,9 @@ export function SetupList() {
                   variant="default"
                   component={Link}
                   to={address.setup(each.id)}
-                  aria-label={`${verbOf(each)} ${nameOf(each)}`}
+                  aria-label={`${getButtonLabel(each)} ${nameOf(each)}`}
                 >
-                  {verbOf(each)}
+                  {getButtonLabel(each)}
                 </Button>
                 {each.state !== 'running' && (
                   <Tooltip label="Delete setup">
@@ -117,10 +119,10 @@ export function SetupList() {
 
 const nameOf = ({ kind, name }: SetupSummary): string => (kind === 'new' ? name : `servers for ${name}`)
 
-const verbOf = ({ state }: SetupSummary): string =>
+const getButtonLabel = ({ state }: SetupSummary): string =>
   state === 'running' || state === 'done' ? 'Show' : 'Continue'
 
-function consequencesOf({ state, holdsKey }: SetupSummary): readonly Consequence[] {
+function getDeleteConsequences({ state, holdsKey }: SetupSummary): readonly Consequence[] {
   const key: Consequence = {
     tone: 'bad',
     text: 'The stored unlock key is deleted.',
@@ -154,7 +156,7 @@ function DeleteDialog({ setup, onClose }: { readonly setup: SetupSummary; readon
     <ConfirmDialog
       opened
       title={`Delete the setup of ${nameOf(setup)}?`}
-      consequences={consequencesOf(setup)}
+      consequences={getDeleteConsequences(setup)}
       typedName={setup.holdsKey ? setup.name : null}
       confirm="Delete setup"
       destructive

@@ -15,7 +15,7 @@ import { usePageTitle } from '../frame/usePageTitle.ts'
 import { CheckPage } from './check/CheckPage.tsx'
 import { machineNames } from './machineNames.ts'
 import { MachinesPage } from './machines/MachinesPage.tsx'
-import { pageOf } from './wizardSteps.ts'
+import { resolveWizardPage } from './wizardSteps.ts'
 import { SetupContext, type SetupContextValue } from './setupContext.ts'
 import { SetupFrame } from './SetupFrame.tsx'
 import { createSetupStore, type SetupStoreState, type SetupStore } from './setupStore.ts'
@@ -67,7 +67,7 @@ function LoadedSetup({ store, state, setup }: LoadedSetupProps) {
   const names = useMemo(() => machineNames(setup), [setup])
   usePageTitle(setup.kind === 'new' ? 'New swarm' : 'Add servers')
   if (setup.state === 'done') return <FinishedSetup setup={setup} />
-  const page = pageOf(setup, requestedStep)
+  const page = resolveWizardPage(setup, requestedStep)
   if (page !== requestedStep) return <Navigate to={address.setup(setup.id, page)} replace />
   const contextValue: SetupContextValue = {
     setup,

@@ -3,7 +3,7 @@ import type { Operation } from '../../../shared/model/operation.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import type { UnknownKey } from './check/hostKeys.ts'
-import { acceptKey, countChecked, machineState } from './check/machineState.ts'
+import { getIgnoredProblemKey, countChecked, machineState } from './check/machineState.ts'
 import type { SecretPrompt } from './check/secretPrompts.ts'
 
 export interface Headline {
@@ -39,29 +39,31 @@ export function checkHeadline(
   const checkedCount = countChecked(setup)
   const isChecking = states.some((each) => each.isChecking)
   const isProbing = setup.reach.some(({ state }) => state === 'waiting' || state === 'probing')
-  const sentence =
+  const description =
     setup.kind === 'new'
       ? 'Swarmdeck applies the selected fixes, then creates the swarm. Deselect any fixes that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
       : 'Swarmdeck applies the selected fixes, then adds the servers. Deselect any fixes that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
-  const headline = (title: string): Headline => ({ title, description: sentence })
-  const checked =
+  const headline = (title: string): Headline => ({ title, description })
+  const checkedText =
     checkedCount === 0 ? '' : total === 1 ? 'Server checked.' : `${checkedCount} of ${total} servers checked.`
-  if (requiredInput !== null) return headline(`${checked} ${requiredInput} to continue.`.trim())
-  if (isChecking) return headline(checkedCount === 0 ? `Checking ${formatPlural(total, 'server')}.` : checked)
+  if (requiredInput !== null) return headline(`${checkedText} ${requiredInput} to continue.`.trim())
+  if (isChecking)
+    return headline(checkedCount === 0 ? `Checking ${formatPlural(total, 'server')}.` : checkedText)
   if (isProbing) return headline('Testing connectivity between the servers.')
-  const blocked = states.filter(({ id, open }) =>
+  const blockedServers = states.filter(({ id, open }) =>
     open.some(
       ({ severity, about }) =>
-        severity === 'blocking' && !setup.choices.accepted.includes(acceptKey(id, about)),
+        severity === 'blocking' && !setup.choices.accepted.includes(getIgnoredProblemKey(id, about)),
     ),
   )
-  if (blocked.length > 0) {
-    const serverNames = blocked.map(({ id }) => names.get(id) ?? id)
+  if (blockedServers.length > 0) {
+    const serverNames = blockedServers.map(({ id }) => names.get(id) ?? id)
     return headline(
       `${serverNames.length > 3 ? formatPlural(serverNames.length, 'server') : formatList(serverNames)} ${serverNames.length === 1 ? 'needs' : 'need'} your attention.`,
     )
   }
-  if (checkedCount < total) return headline(checked === '' ? 'No servers have been checked yet.' : checked)
+  if (checkedCount < total)
+    return headline(checkedText === '' ? 'No servers have been checked yet.' : checkedText)
   const hasOverlap = states.some(({ open }) => open.some(({ about }) => about === 'subnets'))
   const subject = total === 1 ? 'The server' : `All ${total} servers`
   return headline(

@@ -1,11 +1,11 @@
 // Saves the text of the server address field in localStorage, so that the text survives a reload or restart.
 // The saved text is deleted once the user adds those servers to the setup.
 
-const key = (setupId: string): string => `swarmdeck.setup.${setupId}.typed`
+const getStorageKey = (setupId: string): string => `swarmdeck.setup.${setupId}.typed`
 
 export function loadHostInput(setupId: string): string {
   try {
-    return localStorage.getItem(key(setupId)) ?? ''
+    return localStorage.getItem(getStorageKey(setupId)) ?? ''
   } catch {
     return ''
   }
@@ -13,8 +13,8 @@ export function loadHostInput(setupId: string): string {
 
 export function saveHostInput(setupId: string, text: string): void {
   try {
-    if (text === '') localStorage.removeItem(key(setupId))
-    else localStorage.setItem(key(setupId), text)
+    if (text === '') localStorage.removeItem(getStorageKey(setupId))
+    else localStorage.setItem(getStorageKey(setupId), text)
   } catch {
     // Without browser storage, the input lasts only while the page is open.
   }

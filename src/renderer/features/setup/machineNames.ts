@@ -46,7 +46,7 @@ export function machineNames(setup: Setup): ReadonlyMap<string, string> {
 }
 
 /** For example, `deploy@10.40.0.11:2222 through bastion.fra`. */
-export function formatLogin(machine: SetupMachine, shared: SharedLogin): string {
+export function formatSshAddress(machine: SetupMachine, shared: SharedLogin): string {
   const route = machineEndpoint(machine, shared)
   if (route.kind === 'local') return route.socket
   if (route.kind !== 'ssh') return machineHost(machine)
@@ -69,13 +69,13 @@ export function findDuplicates(
   machines: readonly SetupMachine[],
   shared: SharedLogin,
 ): ReadonlyMap<string, string> {
-  const first = new Map<string, string>()
-  const found = new Map<string, string>()
+  const firstIdByKey = new Map<string, string>()
+  const duplicates = new Map<string, string>()
   for (const machine of machines) {
     const key = machineKey(machine, shared)
-    const earlier = first.get(key)
-    if (earlier === undefined) first.set(key, machine.id)
-    else found.set(machine.id, earlier)
+    const earlier = firstIdByKey.get(key)
+    if (earlier === undefined) firstIdByKey.set(key, machine.id)
+    else duplicates.set(machine.id, earlier)
   }
-  return found
+  return duplicates
 }

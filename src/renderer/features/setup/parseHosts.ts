@@ -26,12 +26,12 @@ export interface ParsedHosts {
 export function parseHosts(text: string): ParsedHosts {
   const hosts: ParsedHost[] = []
   const errors: HostError[] = []
-  let section: ReturnType<typeof sectionOf> = null
+  let section: ReturnType<typeof parseSectionHeader> = null
   for (const [index, raw] of text.split(/\r\n|\r|\n/).entries()) {
     const line = index + 1
     const content = cleanLine(raw)
     if (content === '') continue
-    const newSection = sectionOf(content)
+    const newSection = parseSectionHeader(content)
     section = newSection ?? section
     if (newSection !== null || section === 'other') continue
     const parsed = parseLine(content, line)
@@ -55,7 +55,7 @@ function parseLine(content: string, line: number): readonly ParsedHost[] | strin
     const host = parseAddress(content)
     return typeof host === 'string' ? host : [{ ...host, line }]
   }
-  const inventory = inventoryHost(content)
+  const inventory = parseInventoryHost(content)
   if (inventory !== null) {
     const { name, settings } = inventory
     const port = settings.get('port')
@@ -87,7 +87,7 @@ function parseLine(content: string, line: number): readonly ParsedHost[] | strin
  * Classifies an Ansible section header. `[managers]` lists hosts, but `[all:vars]` and `[web:children]` do not.
  * Returns null if the line is not a header.
  */
-function sectionOf(line: string): 'hosts' | 'other' | null {
+function parseSectionHeader(line: string): 'hosts' | 'other' | null {
   const [, name = '', kind] = /^\[([\w.-]+)(?::(vars|children|hosts))?\]$/.exec(line) ?? []
   if (name === '') return null
   return kind === undefined || kind === 'hosts' ? 'hosts' : 'other'
@@ -100,7 +100,7 @@ interface InventoryHost {
 }
 
 /** Parses `fra-1 ansible_host=10.40.0.11 ansible_user=deploy`. Returns null for any other format. */
-function inventoryHost(line: string): InventoryHost | null {
+function parseInventoryHost(line: string): InventoryHost | null {
   const [, name = '', settings = ''] = /^([^\s=]+)((?:\s+\w+=\S+)+)$/.exec(line) ?? []
   if (name === '') return null
   return {

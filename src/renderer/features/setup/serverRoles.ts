@@ -42,14 +42,14 @@ export function summarizeManagers(
   setup: Setup,
   existing: { readonly managers: number; readonly workers: number },
 ): ManagerSummary {
-  const chosen = managersOf(setup)
-  const total = chosen.length + existing.managers
-  const machines = setup.choices.machines.length + existing.managers + existing.workers
+  const managerIds = managersOf(setup)
+  const managerCount = managerIds.length + existing.managers
+  const nodeCount = setup.choices.machines.length + existing.managers + existing.workers
   const { recommendation } = setup
   const isRecommended =
-    chosen.length === recommendation.managers.length &&
-    chosen.every((id) => recommendation.managers.includes(id))
-  if (total === 0)
+    managerIds.length === recommendation.managers.length &&
+    managerIds.every((id) => recommendation.managers.includes(id))
+  if (managerCount === 0)
     return {
       status: 'bad',
       title: 'No manager',
@@ -60,15 +60,15 @@ export function summarizeManagers(
     title,
     description: isRecommended && recommendation.text !== '' ? recommendation.text : sentence,
   })
-  const tolerated = total - majority(total)
+  const tolerated = managerCount - majority(managerCount)
   const title =
     tolerated === 0
       ? 'No fault tolerance'
       : tolerated === 1
         ? 'Tolerates 1 manager failure'
         : `Tolerates ${tolerated} manager failures`
-  if (total === 1)
-    return machines < 3
+  if (managerCount === 1)
+    return nodeCount < 3
       ? summary(
           'idle',
           'One manager',
@@ -79,13 +79,13 @@ export function summarizeManagers(
           title,
           'If the only manager goes down, nothing can be changed or rescheduled. Choose three managers.',
         )
-  if (total % 2 === 0)
+  if (managerCount % 2 === 0)
     return summary(
       'warn',
       title,
-      `${total} managers tolerate no more failures than ${total - 1}. Choose an odd number.`,
+      `${managerCount} managers tolerate no more failures than ${managerCount - 1}. Choose an odd number.`,
     )
-  if (total > 7)
+  if (managerCount > 7)
     return summary(
       'warn',
       title,
@@ -94,8 +94,8 @@ export function summarizeManagers(
   return summary(
     'ok',
     title,
-    machines === total
-      ? `All ${total} servers are managers. They also run services.`
-      : `Changes need a majority (quorum): ${majority(total)} of ${formatPlural(total, 'manager')} must be up.`,
+    nodeCount === managerCount
+      ? `All ${managerCount} servers are managers. They also run services.`
+      : `Changes need a majority (quorum): ${majority(managerCount)} of ${formatPlural(managerCount, 'manager')} must be up.`,
   )
 }

@@ -37,20 +37,22 @@ export function createSetupStore(
   id: string,
 ): SetupStore {
   const value = liveValue<SetupStoreState>({ setup: null, error: null, saving: 'saved', saveError: null })
-  let stored: Setup | null = null
+  let savedSetup: Setup | null = null
   let pending: ChoicesPatch | null = null
   let inFlight: ChoicesPatch | null = null
   let sending: Promise<void> | null = null
 
   const publish = (patch: Partial<SetupStoreState> = {}) => {
     const setup =
-      stored === null ? null : { ...stored, choices: { ...stored.choices, ...inFlight, ...pending } }
+      savedSetup === null
+        ? null
+        : { ...savedSetup, choices: { ...savedSetup.choices, ...inFlight, ...pending } }
     value.set({ ...value.get(), ...patch, setup })
   }
-  const accept = (setup: Setup) => {
+  const receiveSetup = (setup: Setup) => {
     // The setup arrives both in save responses and on the watch stream, in any order. Ignore outdated versions.
-    if (stored !== null && setup.updatedAt < stored.updatedAt) return
-    stored = setup
+    if (savedSetup !== null && setup.updatedAt < savedSetup.updatedAt) return
+    savedSetup = setup
     publish({ error: null })
   }
   const takeBatch = (): ChoicesPatch | null => {
@@ -64,7 +66,7 @@ export function createSetupStore(
       try {
         const response = await client.setup.change({ id, choices: batch })
         inFlight = null
-        accept(response)
+        receiveSetup(response)
       } catch (error) {
         // Queue the failed changes for a retry. Any changes made in the meantime override them.
         pending = { ...batch, ...takeBatch() }
@@ -86,7 +88,7 @@ export function createSetupStore(
       const stopWatching = followStream({
         wire: transport,
         open: (signal) => client.setup.watch({ id }, { signal }),
-        onItem: accept,
+        onItem: receiveSetup,
         onError: (error) => publish({ error }),
       })
       const unsubscribe = transport.subscribe(() => {

@@ -4,7 +4,7 @@ import { noObjects, type ClusterObjects } from '../../api/applyChanges.ts'
 import { useLiveCluster, useLiveValue } from '../../api/cluster.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 
-const none = liveValue(noObjects)
+const emptyCluster = liveValue(noObjects)
 
 /**
  * Returns the nodes of the swarm that the servers are joining, except for nodes that this setup added. Returns
@@ -12,7 +12,7 @@ const none = liveValue(noObjects)
  */
 export function useExistingNodes({ kind, connectionId, inside, places }: Setup): readonly SwarmNode[] {
   const store = useLiveCluster(kind === 'join' ? (connectionId ?? '') : '')
-  const state: LiveValue<ClusterObjects> = store ?? none
+  const state: LiveValue<ClusterObjects> = store ?? emptyCluster
   const { nodes } = useLiveValue(state)
   const addedNames = new Set(inside.map((id) => places[id]?.name))
   return nodes.filter(({ hostname }) => !addedNames.has(hostname))

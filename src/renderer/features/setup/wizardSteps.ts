@@ -7,7 +7,7 @@ export type SetupStepId = 'machines' | 'check'
  * The check page is unavailable until there is at least one server.
  * A URL with a step name from an earlier release opens the check page.
  */
-export function pageOf(
+export function resolveWizardPage(
   { state, choices }: Pick<Setup, 'state' | 'choices'>,
   requestedStep: string | undefined,
 ): SetupStepId {

@@ -14,17 +14,17 @@ import { openWebhook, useWebhookDisabledReason } from '../apps/previews/WebhookD
 import { notifyError } from '../connections/notifyError.ts'
 import { revisionsQuery } from './editor/initialStackSource.ts'
 
-const followDescription =
+const autoDeployDescription =
   'Automatically deploys new commits that change the stack’s files. If a commit is not safe to deploy unattended, you get an alert instead.'
 
-interface FollowBranchState {
+interface GitAutoDeployState {
   /** The stack's auto-deploy rule. Undefined while loading, and null if the stack has no such rule. */
   readonly rule: AutomationState | null | undefined
   readonly busy: boolean
-  readonly set: (follows: boolean) => void
+  readonly set: (enabled: boolean) => void
 }
 
-export function useFollowBranch(connectionId: string, stack: string): FollowBranchState {
+export function useGitAutoDeploy(connectionId: string, stack: string): GitAutoDeployState {
   const client = useClient()
   const { value } = useLatestStreamItem(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
@@ -45,11 +45,11 @@ export function useFollowBranch(connectionId: string, stack: string): FollowBran
   return {
     rule: value === null ? undefined : (rule ?? null),
     busy: change.isPending,
-    set: (follows) => change.mutate(follows),
+    set: (enabled) => change.mutate(enabled),
   }
 }
 
-interface FollowBranchProps {
+interface GitAutoDeployControlsProps {
   readonly connectionId: string
   readonly stack: string
 }
@@ -63,12 +63,12 @@ export function useGitOrigin(connectionId: string, stack: string): GitOrigin | n
 /** Returns false if the ref is a commit hash, because auto-deploy needs a branch to watch. */
 export const isBranch = ({ ref }: Pick<GitOrigin, 'ref'>): boolean => !/^[0-9a-f]{7,40}$/.test(ref)
 
-export function FollowBranch({
+export function GitAutoDeployControls({
   connectionId,
   stack,
   origin,
-}: FollowBranchProps & { readonly origin: GitOrigin }) {
-  const { rule, busy, set } = useFollowBranch(connectionId, stack)
+}: GitAutoDeployControlsProps & { readonly origin: GitOrigin }) {
+  const { rule, busy, set } = useGitAutoDeploy(connectionId, stack)
   const blocked = useBlocked()
   const hasWebhook = useWebhookDisabledReason() === null
   return (
@@ -91,7 +91,7 @@ export function FollowBranch({
         <Switch
           size="xs"
           label="Follow this branch"
-          title={blocked ?? rule?.problem?.text ?? followDescription}
+          title={blocked ?? rule?.problem?.text ?? autoDeployDescription}
           checked={rule?.on === true}
           disabled={busy || blocked !== null}
           onChange={(event) => set(event.currentTarget.checked)}
@@ -111,16 +111,16 @@ export function FollowBranch({
   )
 }
 
-interface FollowBranchCheckboxProps {
+interface AutoDeployCheckboxProps {
   readonly checked: boolean
   readonly onChange: (checked: boolean) => void
 }
 
 /** Shown next to the Deploy button when the files come from Git. */
-export const FollowBranchCheckbox = ({ checked, onChange }: FollowBranchCheckboxProps) => (
+export const AutoDeployCheckbox = ({ checked, onChange }: AutoDeployCheckboxProps) => (
   <Checkbox
     label="Follow this branch"
-    title={followDescription}
+    title={autoDeployDescription}
     checked={checked}
     onChange={(event) => onChange(event.currentTarget.checked)}
   />

@@ -29,7 +29,7 @@ import { DataTable } from '../../ui/table/DataTable.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { openRebuild } from '../backups/rebuild/openRebuild.tsx'
-import { RebuildButton, useRebuildBlock } from '../backups/rebuild/RebuildButton.tsx'
+import { RebuildButton, useRebuildDisabledReason } from '../backups/rebuild/RebuildButton.tsx'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
@@ -40,7 +40,7 @@ import { ServiceBulkActions } from '../services/ServiceBulkActions.tsx'
 import { serviceColumns, serviceReason } from '../services/serviceColumns.tsx'
 import { DriftNotice } from './DriftNotice.tsx'
 import { openExport } from './ExportDialog.tsx'
-import { FollowBranch, useGitOrigin } from './GitAutoDeployControls.tsx'
+import { GitAutoDeployControls, useGitOrigin } from './GitAutoDeployControls.tsx'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
 import { NewTemplateNotice } from './NewTemplateNotice.tsx'
 import { FirstVisitNotice } from './templates/FirstVisitNotice.tsx'
@@ -145,7 +145,7 @@ function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
   const act = useActionDialog()
   const blocked = useBlocked()
   const backUp = useBackUp()
-  const rebuildBlock = useRebuildBlock()
+  const rebuildBlock = useRebuildDisabledReason()
   const scopeBlock = useStacksBlock()
   const status = stack === null ? null : stackStatus(stack)
   return (
@@ -288,7 +288,9 @@ export function StackFacts({ stack, connectionId }: StackSectionProps) {
           : [
               {
                 label: 'From Git',
-                value: <FollowBranch connectionId={connectionId} stack={stack.name} origin={gitOrigin} />,
+                value: (
+                  <GitAutoDeployControls connectionId={connectionId} stack={stack.name} origin={gitOrigin} />
+                ),
               },
             ]),
       ]}

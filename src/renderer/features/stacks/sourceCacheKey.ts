@@ -7,8 +7,8 @@ let lastKey = 0
 
 /** The key depends on object identity, so two sources with equal content get different keys. */
 export function sourceKey(source: StackSource): number {
-  const known = keys.get(source)
-  if (known !== undefined) return known
+  const existingKey = keys.get(source)
+  if (existingKey !== undefined) return existingKey
   lastKey += 1
   keys.set(source, lastKey)
   return lastKey

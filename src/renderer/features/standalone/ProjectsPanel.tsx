@@ -46,12 +46,12 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
   })
   const operation = useProjectOperation(connection.id)
   const composeError = compose.error === null ? null : errorData(compose.error)
-  const reason =
+  const disabledReason =
     blocked ??
     (composeError?.code === 'standalone.noCompose'
       ? 'Compose is not installed on this host'
       : (composeError?.message ?? null))
-  const start = (project?: string) =>
+  const openStartDialog = (project?: string) =>
     openDialog(
       project === undefined ? 'Start a project' : `Update ${project}`,
       (control) => (
@@ -73,8 +73,8 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
           : `${list.length} · ${compose.data.command} ${compose.data.version}${compose.data.version.startsWith('1.') ? ' (Compose v1)' : ''}`
       }
       action={
-        <DisabledReason reason={reason}>
-          <Button size="xs" variant="default" onClick={() => start()}>
+        <DisabledReason reason={disabledReason}>
+          <Button size="xs" variant="default" onClick={() => openStartDialog()}>
             Start a project…
           </Button>
         </DisabledReason>
@@ -97,8 +97,8 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
           <li key={project.name} className={classes.project}>
             <Project
               project={project}
-              reason={reason}
-              onUpdate={() => start(project.name)}
+              reason={disabledReason}
+              onUpdate={() => openStartDialog(project.name)}
               connectionId={connection.id}
             />
           </li>
@@ -124,10 +124,10 @@ interface ProjectProps {
   readonly onUpdate: () => void
 }
 
-function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
+function Project({ project, connectionId, reason: disabledReason, onUpdate }: ProjectProps) {
   const { name, containers, running, folder } = project
   const isFullyRunning = running === containers.length
-  const down = () =>
+  const openTakeDownDialog = () =>
     openDialog(`Take ${name} down`, (control) => (
       <TakeDownDialog connectionId={connectionId} project={name} control={control} />
     ))
@@ -141,13 +141,13 @@ function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
         <span className={classes.folder} title={folder}>
           {folder}
         </span>
-        <DisabledReason reason={reason}>
+        <DisabledReason reason={disabledReason}>
           <Button size="xs" variant="default" aria-label={`Update ${name}…`} onClick={onUpdate}>
             Update…
           </Button>
         </DisabledReason>
-        <DisabledReason reason={reason}>
-          <Button size="xs" variant="default" aria-label={`Take ${name} down…`} onClick={down}>
+        <DisabledReason reason={disabledReason}>
+          <Button size="xs" variant="default" aria-label={`Take ${name} down…`} onClick={openTakeDownDialog}>
             Take down…
           </Button>
         </DisabledReason>
@@ -233,15 +233,15 @@ function TakeDownDialog({ connectionId, project, control }: TakeDownDialogProps)
 
 function ProjectOutput({ operation }: { readonly operation: Operation }) {
   const client = useClient()
-  const lines = useRef<HTMLPreElement>(null)
+  const outputRef = useRef<HTMLPreElement>(null)
   const [stopping, setStopping] = useState(false)
   const { status, word } = operationStatus(operation)
   const isRunning = operation.state === 'running'
   const text = operation.log.map((line) => line.text).join('\n')
   useEffect(() => {
-    const box = lines.current
+    const element = outputRef.current
     // Keep the latest output in view, like a terminal.
-    if (box !== null && text !== '') box.scrollTop = box.scrollHeight
+    if (element !== null && text !== '') element.scrollTop = element.scrollHeight
   }, [text])
   const stop = () => {
     setStopping(true)
@@ -266,7 +266,7 @@ function ProjectOutput({ operation }: { readonly operation: Operation }) {
       </div>
       {operation.error !== null && <ErrorNotice error={operation.error} />}
       {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- a scrollable region must be focusable */}
-      <pre ref={lines} className={classes.lines} tabIndex={0} aria-label="Output">
+      <pre ref={outputRef} className={classes.lines} tabIndex={0} aria-label="Output">
         {text}
       </pre>
     </section>

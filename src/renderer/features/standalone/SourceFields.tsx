@@ -57,9 +57,9 @@ export interface SourceFieldsProps {
 }
 
 export function SourceFields({ form, onChange, onError, kinds, textLabel, placeholder }: SourceFieldsProps) {
-  const loadFiles = async (chosen: readonly ChosenFile[]) => {
+  const loadFiles = async (selectedFiles: readonly ChosenFile[]) => {
     try {
-      const files = await readFiles(chosen)
+      const files = await readFiles(selectedFiles)
       if (files.length > 0) onChange({ files })
     } catch (error) {
       onError(error)

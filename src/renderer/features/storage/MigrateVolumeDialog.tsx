@@ -20,13 +20,13 @@ export interface MigrateVolumeDialogProps {
 }
 
 /** Increments the name's numeric suffix: `data` becomes `data-2`, and `data-2` becomes `data-3`. */
-export function nextName(name: string): string {
+export function suggestVolumeName(name: string): string {
   const [, stem = name, number] = /^(.*?)(?:-(\d+))?$/.exec(name) ?? []
   return `${stem}-${number === undefined ? 2 : Number(number) + 1}`
 }
 
 /** Normalizes the path. Returns null if it contains `.` or `..`, which could point outside the share. */
-function folderPath(input: string): string | null {
+function normalizeFolderPath(input: string): string | null {
   const segments = input.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
   return segments.some((part) => part === '.' || part === '..') ? null : segments.join('/')
 }
@@ -37,7 +37,7 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
   const imageQuery = useQuery(testImageQuery(client, connectionId))
   const form = useFormState({
     initial: {
-      name: nextName(volume.name),
+      name: suggestVolumeName(volume.name),
       to: 'local',
       typedFolder: '',
       mayCreate: true,
@@ -51,7 +51,7 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
   })
   const { name, to, typedFolder, mayCreate, copy, copyFrom, image, stopFirst, removeOld } = form.values
   const profile = profiles.data?.find(({ id }) => id === to) ?? null
-  const folder = profile === null ? '' : folderPath(typedFolder)
+  const folder = profile === null ? '' : normalizeFolderPath(typedFolder)
   const hasFolder = folder !== null && folder !== ''
   const createFolder = hasFolder && mayCreate
   const share =

@@ -136,7 +136,7 @@ interface ExportsProps {
 function Exports({ connectionId, server, onChoose, children }: ExportsProps) {
   const client = useClient()
   const browse = useMutation({ mutationFn: () => client.volumes.exports({ connectionId, server }) })
-  const found = browse.data
+  const exportList = browse.data
   return (
     <>
       <div className={classes.withButton}>
@@ -151,12 +151,13 @@ function Exports({ connectionId, server, onChoose, children }: ExportsProps) {
         </Button>
       </div>
       {browse.isError && <ErrorNotice error={errorData(browse.error)} />}
-      {found !== undefined && (
+      {exportList !== undefined && (
         <div className={classes.exports} role="group" aria-label="Exports of the server">
           <span className={classes.description}>
-            {found.exports.length === 0 ? 'No exports are' : 'Exports'} visible from {found.hostname}:
+            {exportList.exports.length === 0 ? 'No exports are' : 'Exports'} visible from{' '}
+            {exportList.hostname}:
           </span>
-          {found.exports.map(({ path, clients }) => (
+          {exportList.exports.map(({ path, clients }) => (
             <div key={path} className={classes.buttons}>
               <Button size="xs" variant="subtle" onClick={() => onChoose(path)}>
                 {path}

@@ -30,7 +30,7 @@ import {
   formatVolumeKind,
   sizeBytes,
   formatVolumeSize,
-  sourceOf,
+  getVolumeSource,
   formatVolumeUsers,
   volumeStatus,
   describeVolumeProblem,
@@ -63,10 +63,13 @@ const facets: readonly Facet<Volume>[] = [
 export function StoragePage() {
   const connectionId = useConnectionId()
   const hasClusterAccess = useStackScope() === null
-  const [sizes, setSizes] = useState(false)
-  const { reading, isReading, error, again } = useVolumes(connectionId, sizes)
+  const [measureSizes, setMeasureSizes] = useState(false)
+  const { reading, isReading, error, again } = useVolumes(connectionId, measureSizes)
   const hasSpace = reading?.volumes.some(({ space }) => space !== undefined) ?? false
-  const columns = useMemo(() => volumeColumns(connectionId, sizes, hasSpace), [connectionId, sizes, hasSpace])
+  const columns = useMemo(
+    () => volumeColumns(connectionId, measureSizes, hasSpace),
+    [connectionId, measureSizes, hasSpace],
+  )
   const reason = useCallback((volume: Volume) => {
     const text = describeVolumeProblem(volume)
     return text === null ? null : { status: volumeStatus(volume).status, text }
@@ -75,7 +78,7 @@ export function StoragePage() {
   const isInitialLoad = reading === null || (!reading.ended && reading.volumes.length === 0)
   return (
     <ListPage
-      tableKey={sizes ? 'sized' : 'plain'}
+      tableKey={measureSizes ? 'sized' : 'plain'}
       label="Volumes"
       title="Storage"
       tabs={hasClusterAccess && <StorageTabs />}
@@ -99,10 +102,10 @@ export function StoragePage() {
           <Button
             variant="default"
             leftSection={<IconRuler2 size={14} stroke={1.6} aria-hidden />}
-            loading={sizes && isReading}
-            onClick={() => (sizes ? again() : setSizes(true))}
+            loading={measureSizes && isReading}
+            onClick={() => (measureSizes ? again() : setMeasureSizes(true))}
           >
-            {sizes ? 'Measure again' : 'Measure sizes'}
+            {measureSizes ? 'Measure again' : 'Measure sizes'}
           </Button>
           {hasClusterAccess && (
             <Button
@@ -146,15 +149,15 @@ export function StoragePage() {
 }
 
 function BulkActions({ volumes }: { readonly volumes: readonly Volume[] }) {
-  const act = useActionDialog()
+  const openActionDialog = useActionDialog()
   const backUp = useBackUp()
-  const accessBlock = useStacksBlock()
+  const accessDisabledReason = useStacksBlock()
   const blocked = useBlocked()
   const targets = volumes.flatMap(({ name, on }) => on.map(({ nodeId }) => ({ node: nodeId, name })))
   const reason = blocked ?? (targets.length === 0 ? 'None of these volumes is on a reachable node' : null)
   return (
     <>
-      <DisabledReason reason={accessBlock ?? reason}>
+      <DisabledReason reason={accessDisabledReason ?? reason}>
         <Button
           size="xs"
           variant="default"
@@ -168,7 +171,7 @@ function BulkActions({ volumes }: { readonly volumes: readonly Volume[] }) {
           size="xs"
           variant="default"
           color="red"
-          onClick={() => act({ kind: 'volume.remove', volumes: targets })}
+          onClick={() => openActionDialog({ kind: 'volume.remove', volumes: targets })}
         >
           Remove…
         </Button>
@@ -191,7 +194,11 @@ const spaceColumn: Column<Volume> = {
     space === undefined ? <Dash label="not a mounted share" /> : formatBytes(space.freeBytes ?? 0),
 }
 
-function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean): readonly Column<Volume>[] {
+function volumeColumns(
+  connectionId: string,
+  showSizes: boolean,
+  hasSpace: boolean,
+): readonly Column<Volume>[] {
   return [
     {
       id: 'status',
@@ -232,12 +239,12 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       id: 'source',
       label: 'Source',
       width: 170,
-      characters: (volume) => sourceOf(volume)?.length ?? 0,
+      characters: (volume) => getVolumeSource(volume)?.length ?? 0,
       priority: 2,
-      sortBy: sourceOf,
-      text: (volume) => sourceOf(volume) ?? '',
+      sortBy: getVolumeSource,
+      text: (volume) => getVolumeSource(volume) ?? '',
       cell: (volume) => {
-        const source = sourceOf(volume)
+        const source = getVolumeSource(volume)
         return source === null ? (
           <Dash label="local disk" />
         ) : (
@@ -289,7 +296,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       width: 80,
       align: 'right',
       priority: 3,
-      hidden: !sized,
+      hidden: !showSizes,
       sortBy: sizeBytes,
       cell: (volume) => formatVolumeSize(volume) ?? <Dash label="not measured" />,
     },

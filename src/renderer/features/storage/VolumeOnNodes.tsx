@@ -8,7 +8,7 @@ import { formatBytes } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
-import { formatDifferences, freeSpaceLabel } from './volumeLabels.ts'
+import { formatDifferences, formatFreeSpace } from './volumeLabels.ts'
 import classes from './Storage.module.css'
 
 export interface VolumeOnNodesProps {
@@ -37,7 +37,7 @@ export function VolumeOnNodes({
   return (
     <Panel
       title="On nodes"
-      count={differs.length === 0 ? (freeSpaceLabel(volume) ?? on.length) : formatDifferences(differs)}
+      count={differs.length === 0 ? (formatFreeSpace(volume) ?? on.length) : formatDifferences(differs)}
       flush
       action={
         on.length > 0 && (

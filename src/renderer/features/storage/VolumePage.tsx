@@ -34,14 +34,14 @@ import classes from './Storage.module.css'
 import { VolumeOnNodes, type VolumeOnNodesProps } from './VolumeOnNodes.tsx'
 import { useAddToStack } from './useAddToStack.tsx'
 import { useVolumes } from './useVolumes.ts'
-import { formatVolumeKind, sourceOf, volumeStatus } from './volumeLabels.ts'
+import { formatVolumeKind, getVolumeSource, volumeStatus } from './volumeLabels.ts'
 import { useStacksBlock } from '../people/useStackScope.ts'
 
 export function VolumePage() {
   const { volume: name = '' } = useParams()
   const connectionId = useConnectionId()
-  const [sizes, setSizes] = useState(false)
-  const { reading, isReading, error, again } = useVolumes(connectionId, sizes)
+  const [measureSizes, setMeasureSizes] = useState(false)
+  const { reading, isReading, error, again } = useVolumes(connectionId, measureSizes)
   const volume = reading?.volumes.find((each) => each.name === name)
   if (volume === undefined && reading?.ended === true) {
     return (
@@ -100,8 +100,8 @@ export function VolumePage() {
         connectionId={connectionId}
         volume={volume}
         isComplete={reading?.ended ?? false}
-        isMeasuring={sizes && isReading}
-        onMeasure={() => (sizes ? again() : setSizes(true))}
+        isMeasuring={measureSizes && isReading}
+        onMeasure={() => (measureSizes ? again() : setMeasureSizes(true))}
       />
     </DetailPage>
   )
@@ -110,8 +110,8 @@ export function VolumePage() {
 /** Shows a volume's details in the side pane of the volume list. */
 export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
   const connectionId = useConnectionId()
-  const [sizes, setSizes] = useState(false)
-  const { reading, isReading, again } = useVolumes(connectionId, sizes)
+  const [measureSizes, setMeasureSizes] = useState(false)
+  const { reading, isReading, again } = useVolumes(connectionId, measureSizes)
   const volume = reading?.volumes.find(({ name }) => name === row.name) ?? row
   return (
     <PaneFrame
@@ -126,8 +126,8 @@ export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
         connectionId={connectionId}
         volume={volume}
         isComplete={reading?.ended ?? false}
-        isMeasuring={sizes && isReading}
-        onMeasure={() => (sizes ? again() : setSizes(true))}
+        isMeasuring={measureSizes && isReading}
+        onMeasure={() => (measureSizes ? again() : setMeasureSizes(true))}
       />
     </PaneFrame>
   )
@@ -157,7 +157,7 @@ function VolumeHeader({
   volume,
   isComplete,
 }: VolumeHeaderProps & { readonly isComplete: boolean }) {
-  const act = useActionDialog()
+  const openActionDialog = useActionDialog()
   const blocked = useBlocked() ?? (isComplete ? null : 'Volumes are still being loaded from the nodes')
   const { status, word } = volumeStatus(volume)
   const { name, on } = volume
@@ -215,7 +215,10 @@ function VolumeHeader({
               color="red"
               leftSection={<IconTrash size={14} stroke={1.6} aria-hidden />}
               onClick={() =>
-                act({ kind: 'volume.remove', volumes: on.map(({ nodeId }) => ({ node: nodeId, name })) })
+                openActionDialog({
+                  kind: 'volume.remove',
+                  volumes: on.map(({ nodeId }) => ({ node: nodeId, name })),
+                })
               }
             >
               Remove…
@@ -228,7 +231,7 @@ function VolumeHeader({
 }
 
 function Facts({ volume }: { readonly volume: Volume }) {
-  const source = sourceOf(volume)
+  const source = getVolumeSource(volume)
   return (
     <FactStrip
       facts={[
@@ -260,9 +263,9 @@ interface VolumeServicesProps {
 }
 
 function VolumeServices({ connectionId, volume: { name, services } }: VolumeServicesProps) {
-  const act = useActionDialog()
+  const openActionDialog = useActionDialog()
   const blocked = useBlocked()
-  const cannotMount = useBlocked('cluster')
+  const mountDisabledReason = useBlocked('cluster')
   const names = useClusterSelect((state) => state.services).map((service) => service.name)
   const mount = () =>
     openDialog(`Mount ${name} in a service`, (control) => (
@@ -279,7 +282,7 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
       count={services.length}
       flush
       action={
-        <DisabledReason reason={cannotMount}>
+        <DisabledReason reason={mountDisabledReason}>
           <Button size="xs" variant="default" onClick={mount}>
             Mount in a service…
           </Button>
@@ -322,7 +325,11 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
                   variant="default"
                   aria-label={`Unmount… from ${service.name}`}
                   onClick={() =>
-                    act({ kind: 'volume.unmount', service: service.name, target: service.target })
+                    openActionDialog({
+                      kind: 'volume.unmount',
+                      service: service.name,
+                      target: service.target,
+                    })
                   }
                 >
                   Unmount…

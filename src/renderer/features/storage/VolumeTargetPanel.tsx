@@ -167,7 +167,7 @@ function MountInServiceSection({ name, options, profile, disabledReason }: Secti
 
 function CreateOnNodesSection({ name, options, profile, disabledReason }: SectionProps) {
   const { nodes } = useCluster()
-  const act = useActionDialog()
+  const openActionDialog = useActionDialog()
   const blocked = useBlocked('cluster')
   const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
   const selectedNodeIds = nodes.flatMap(({ id }) => (excluded.has(id) ? [] : id))
@@ -200,7 +200,7 @@ function CreateOnNodesSection({ name, options, profile, disabledReason }: Sectio
         <DisabledReason
           reason={blocked ?? disabledReason ?? (selectedNodeIds.length === 0 ? 'Choose a node' : null)}
         >
-          <Button onClick={() => act(action)}>Create on nodes…</Button>
+          <Button onClick={() => openActionDialog(action)}>Create on nodes…</Button>
         </DisabledReason>
       </div>
     </>

@@ -8,7 +8,7 @@ import type { NodeVolume, Volume, VolumeInventory } from '../../../shared/model/
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
 import { pickVisibleResult } from '../../api/useNodeScan.ts'
 import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { nextName } from './MigrateVolumeDialog.tsx'
+import { suggestVolumeName } from './MigrateVolumeDialog.tsx'
 import { NewVolumePage } from './NewVolumePage.tsx'
 import { SharesPage } from './SharesPage.tsx'
 import { StoragePage } from './StoragePage.tsx'
@@ -144,8 +144,8 @@ describe('volume labels', () => {
   })
 
   it('suggest the next name for a migration', () => {
-    expect(nextName('data')).toBe('data-2')
-    expect(nextName('data-2')).toBe('data-3')
+    expect(suggestVolumeName('data')).toBe('data-2')
+    expect(suggestVolumeName('data-2')).toBe('data-3')
   })
 })
 

@@ -28,13 +28,13 @@ const idle: TestState = { testedShare: null, test: null, running: false, stopped
 export function useShareTest(connectionId: string): ShareTestRun {
   const client = useClient()
   const [state, setState] = useState<TestState>(idle)
-  const control = useRef<AbortController | null>(null)
-  useEffect(() => () => control.current?.abort(), [])
+  const abortControllerRef = useRef<AbortController | null>(null)
+  useEffect(() => () => abortControllerRef.current?.abort(), [])
   const start = useCallback<ShareTestRun['start']>(
     ({ share, password, profile, image, createFolder }) => {
-      control.current?.abort()
+      abortControllerRef.current?.abort()
       const controller = new AbortController()
-      control.current = controller
+      abortControllerRef.current = controller
       setState({ ...idle, testedShare: share, running: true })
       const input = {
         connectionId,
@@ -44,9 +44,9 @@ export function useShareTest(connectionId: string): ShareTestRun {
         ...(profile === undefined ? {} : { profile }),
         ...(createFolder === true ? { createFolder } : {}),
       }
-      const lines = client.volumes.test(input, { signal: controller.signal })
-      void follow(
-        lines,
+      const updates = client.volumes.test(input, { signal: controller.signal })
+      void consumeProgress(
+        updates,
         (test) => setState({ testedShare: share, test, running: !test.ended, stopped: false, error: null }),
         (error) => setState((before) => ({ ...before, running: false, error })),
         controller.signal,
@@ -55,20 +55,20 @@ export function useShareTest(connectionId: string): ShareTestRun {
     [client, connectionId],
   )
   const stop = useCallback(() => {
-    control.current?.abort()
+    abortControllerRef.current?.abort()
     setState((before) => ({ ...before, running: false, stopped: true }))
   }, [])
   return { ...state, start, stop }
 }
 
-async function follow(
-  lines: AsyncIterable<ShareTest>,
+async function consumeProgress(
+  updates: AsyncIterable<ShareTest>,
   onProgress: (test: ShareTest) => void,
   onError: (error: AppErrorData) => void,
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    for await (const test of lines) {
+    for await (const test of updates) {
       if (signal.aborted) return
       onProgress(test)
     }

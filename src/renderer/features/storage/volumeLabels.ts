@@ -27,7 +27,7 @@ export function describeVolumeProblem(volume: Volume): string | null {
     const on = first.hostname === null ? '' : ` on ${first.hostname}`
     return `${first.service}${on}: ${first.plain}`
   }
-  if (space !== undefined && isNearlyFull(space)) return `The share has ${freeSpaceLabel(volume)}`
+  if (space !== undefined && isNearlyFull(space)) return `The share has ${formatFreeSpace(volume)}`
   if (differs.length > 0) return capitalize(`${formatDifferences(differs)} between its nodes`)
   if (drifted.length > 0) {
     const other = drifted.every((key) => key === 'password') ? 'a different password' : 'different options'
@@ -59,7 +59,7 @@ export const formatDifferences = (differs: readonly string[]): string => {
 }
 
 /** Returns the address of the share, such as `10.0.0.5:/srv/data`, or null for a plain local volume. */
-export function sourceOf({ on, services }: Volume): string | null {
+export function getVolumeSource({ on, services }: Volume): string | null {
   const options = on[0]?.options ?? services[0]?.options ?? {}
   return shareAddress(options) ?? mountOption(options, 'addr')
 }
@@ -77,7 +77,7 @@ export const getDataLocations = (
 ]
 
 /** Returns text such as `12 GiB of 2 TiB free`, or null if the volume is not a mounted network share. */
-export const freeSpaceLabel = ({ space }: Volume): string | null =>
+export const formatFreeSpace = ({ space }: Volume): string | null =>
   space === undefined
     ? null
     : `${formatBytes(space.freeBytes ?? 0)} of ${formatBytes(space.totalBytes ?? 0)} free`

@@ -9,7 +9,7 @@ import { formatBytes } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import typography from '../../ui/typography.module.css'
 import { contentView } from '../secrets/ConfigContent.tsx'
-import { fetchFile } from './transfer.ts'
+import { fetchFile } from './fileTransfer.ts'
 import classes from './Tasks.module.css'
 
 /** Files above this size are not displayed and can only be downloaded. */
@@ -30,11 +30,11 @@ export function FileView({ connectionId, taskId, path, bytes, onDownload, onClos
   const { data, error, refetch } = useQuery({
     queryKey: ['c', connectionId, 'file', taskId, path],
     queryFn: async ({ signal }) => {
-      const asked = { connectionId, task: taskId, path }
+      const request = { connectionId, task: taskId, path }
       const sizeLimit = new AbortController()
       const combined = AbortSignal.any([signal, sizeLimit.signal])
       try {
-        const { blob } = await fetchFile(client, asked, combined, ({ done }) => {
+        const { blob } = await fetchFile(client, request, combined, ({ done }) => {
           if (done > MAX_PREVIEW_BYTES) sizeLimit.abort()
         })
         return contentView(new Uint8Array(await blob.arrayBuffer()))

@@ -37,7 +37,7 @@ import { notifyError } from '../connections/notifyError.ts'
 import { FileView } from './FileView.tsx'
 import { fileSortKey, formatPermissions } from './fileFormat.ts'
 import { showTransfer } from './showTransfer.tsx'
-import { toUploadFiles, readDroppedFiles, fetchFile, sendFiles, type UploadFile } from './transfer.ts'
+import { toUploadFiles, readDroppedFiles, fetchFile, sendFiles, type UploadFile } from './fileTransfer.ts'
 import classes from './Tasks.module.css'
 
 export interface FilesPaneProps {
@@ -46,7 +46,7 @@ export interface FilesPaneProps {
 }
 
 const nameOf = ({ name }: ContainerFile): string => name
-const none: readonly ContainerFile[] = []
+const NO_FILES: readonly ContainerFile[] = []
 
 export function FilesPane({ connectionId, task }: FilesPaneProps) {
   const client = useClient()
@@ -64,12 +64,12 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
   })
   const text = filter.trim().toLowerCase()
   const files = useMemo(
-    () => (data?.files ?? none).filter(({ name }) => name.toLowerCase().includes(text)),
+    () => (data?.files ?? NO_FILES).filter(({ name }) => name.toLowerCase().includes(text)),
     [data, text],
   )
   const download = useDownload(connectionId, task)
   const upload = useUpload(connectionId, task, path)
-  const onChange = (chosen: FileList | null) => void upload(toUploadFiles(chosen))
+  const onChange = (fileList: FileList | null) => void upload(toUploadFiles(fileList))
   const chooseFiles = useFileDialog({ resetOnOpen: true, onChange })
   const chooseFolder = useFileDialog({ resetOnOpen: true, directory: true, onChange })
   const blocked = useBlocked() ?? (task.phase === 'running' ? null : 'This task is not running')
@@ -100,7 +100,7 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
     [path, setSearch, connectionId, task.id, download],
   )
   const columns = useMemo(() => createColumns(actions), [actions])
-  const drop = (event: DragEvent) => {
+  const handleDrop = (event: DragEvent) => {
     event.preventDefault()
     setDragOver(false)
     if (blocked !== null) return
@@ -123,7 +123,7 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
         const to = event.relatedTarget
         if (!(to instanceof Node && event.currentTarget.contains(to))) setDragOver(false)
       }}
-      onDrop={drop}
+      onDrop={handleDrop}
     >
       <div className={classes.bar}>
         <Tooltip label="Parent folder">
@@ -255,9 +255,9 @@ function useUpload(
         },
       )
     const title = `Uploading ${topLevelNames.length === 1 ? first : formatPlural(files.length, 'file')}`
-    const asked = { connectionId, task: task.id, folder, replace }
+    const request = { connectionId, task: task.id, folder, replace }
     const existing = await showTransfer(title, (signal, onProgress) =>
-      sendFiles(client, asked, files, signal, onProgress),
+      sendFiles(client, request, files, signal, onProgress),
     )
     void queryClient.invalidateQueries({ queryKey: folderKey(connectionId, task.id, folder) })
     if (existing === null || existing.length === 0) return

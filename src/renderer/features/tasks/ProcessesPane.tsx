@@ -12,7 +12,7 @@ import classes from './Tasks.module.css'
 const idOf = ({ pid }: ContainerProcess): string => String(pid)
 const nameOf = ({ pid, command }: ContainerProcess): string => `${pid} ${command}`
 const busiestFirst = { column: 'cpu', descending: true } as const
-const none: readonly ContainerProcess[] = []
+const noProcesses: readonly ContainerProcess[] = []
 
 export interface ProcessesPaneProps {
   /** The task name. */
@@ -29,7 +29,7 @@ export function ProcessesPane({ name, processes }: ProcessesPaneProps) {
       {(error === null || list !== null) && (
         <DataTable
           label={`Processes of ${name}`}
-          rows={list ?? none}
+          rows={list ?? noProcesses}
           columns={columns}
           rowId={idOf}
           rowName={nameOf}

@@ -86,12 +86,12 @@ interface NetworkAddress {
   readonly network: string
   readonly address: string
 }
-const none: readonly NetworkAddress[] = []
+const noAddresses: readonly NetworkAddress[] = []
 
 /** A task's addresses never change, so they are fetched once. */
 function useAddresses(connectionId: string, { id, containerId }: Task): readonly NetworkAddress[] {
   const client = useClient()
-  const { data = none } = useQuery({
+  const { data = noAddresses } = useQuery({
     queryKey: [...keys.connection(connectionId), 'taskAddresses', id],
     queryFn: ({ signal }) => client.tasks.addresses({ connectionId, task: id }, { signal }),
     enabled: containerId !== null,

@@ -23,7 +23,7 @@ import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { RecentTaskExits } from '../services/RecentTaskExits.tsx'
-import { dataReason, taskReason } from '../services/taskReason.ts'
+import { getMissingDataWarning, taskReason } from '../services/taskReason.ts'
 import { TaskTable } from '../services/TaskTable.tsx'
 import { useServiceTasks } from '../services/useServiceTasks.ts'
 import { FilesPane } from './FilesPane.tsx'
@@ -65,10 +65,10 @@ interface TaskLoaderProps {
 }
 
 function TaskLoader({ service, reference, connectionId }: TaskLoaderProps) {
-  const live = useTasksOfService(service.id)
+  const activeTasks = useTasksOfService(service.id)
   const { tasks, error } = useServiceTasks(connectionId, service.id)
   useTerminalOnPage()
-  const task = resolveTask(tasks ?? live, reference)
+  const task = resolveTask(tasks ?? activeTasks, reference)
   if (task !== null) return <Detail service={service} task={task} tasks={tasks} connectionId={connectionId} />
   if (tasks === null && error === null) return <LoadingRows label="Loading task" rows={8} />
   return (
@@ -240,7 +240,7 @@ interface TaskNoticeProps extends HeaderProps {
 /** Explains why the task is not running, and links to its replacement. */
 function TaskNotice({ service, task, slotTasks, connectionId }: TaskNoticeProps) {
   const nodes = useClusterSelect(({ nodesById }) => nodesById)
-  const reason = taskReason(task) ?? dataReason(task, service, nodes)
+  const reason = taskReason(task) ?? getMissingDataWarning(task, service, nodes)
   const current = slotTasks === null ? null : findCurrentTask(slotTasks, slotKeyOf(task))
   const isReplaced = current !== null && current.id !== task.id
   if (reason === null && !isReplaced) return null

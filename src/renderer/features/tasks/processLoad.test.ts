@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { processLoads, withReading, type ProcessReading } from './processLoad.ts'
+import { estimateCpuUsage, appendReading, type ProcessReading } from './processLoad.ts'
 
 const reading = (at: number, cpuSeconds: number, elapsedSeconds: number | null = 1000): ProcessReading => ({
   at,
@@ -7,16 +7,16 @@ const reading = (at: number, cpuSeconds: number, elapsedSeconds: number | null =
 })
 
 test('uses the lifetime average at first, then recent usage', () => {
-  let readings = withReading([], reading(0, 100))
-  expect(processLoads(readings).get(7)).toBe(10)
-  readings = withReading(readings, reading(3_000, 103))
-  expect(processLoads(readings).get(7)).toBeCloseTo(10.3)
-  readings = withReading(readings, reading(10_000, 110))
-  expect(processLoads(readings).get(7)).toBe(100)
-  readings = withReading(readings, reading(30_000, 110))
-  expect(processLoads(readings).get(7)).toBe(0)
+  let readings = appendReading([], reading(0, 100))
+  expect(estimateCpuUsage(readings).get(7)).toBe(10)
+  readings = appendReading(readings, reading(3_000, 103))
+  expect(estimateCpuUsage(readings).get(7)).toBeCloseTo(10.3)
+  readings = appendReading(readings, reading(10_000, 110))
+  expect(estimateCpuUsage(readings).get(7)).toBe(100)
+  readings = appendReading(readings, reading(30_000, 110))
+  expect(estimateCpuUsage(readings).get(7)).toBe(0)
 })
 
 test('returns null if `ps` does not report the elapsed time', () => {
-  expect(processLoads([reading(0, 5, null)]).get(7)).toBeNull()
+  expect(estimateCpuUsage([reading(0, 5, null)]).get(7)).toBeNull()
 })

@@ -14,7 +14,7 @@ const MIN_INTERVAL_MS = 9_000
 export const WINDOW_MS = 20_000
 
 /** Appends a reading and drops readings older than `WINDOW_MS`. */
-export const withReading = (
+export const appendReading = (
   readings: readonly ProcessReading[],
   next: ProcessReading,
 ): readonly ProcessReading[] => [
@@ -23,7 +23,7 @@ export const withReading = (
 ]
 
 /** Returns each PID's CPU usage as a percentage of one core, or null if its usage is unknown. */
-export function processLoads(readings: readonly ProcessReading[]): ReadonlyMap<number, number | null> {
+export function estimateCpuUsage(readings: readonly ProcessReading[]): ReadonlyMap<number, number | null> {
   const last = readings.at(-1)
   return new Map(last?.processes.map((each) => [each.pid, loadOf(each, last.at, readings)]) ?? [])
 }

@@ -5,7 +5,7 @@ import { useLiveValue } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 import { formatBytes } from '../../ui/format.ts'
-import type { OnProgress, Progress } from './transfer.ts'
+import type { OnProgress, Progress } from './fileTransfer.ts'
 import classes from './Tasks.module.css'
 
 let transferCount = 0

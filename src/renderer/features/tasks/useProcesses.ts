@@ -5,7 +5,7 @@ import type { ContainerProcess } from '../../../shared/model/process.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { keys } from '../../api/queries.ts'
-import { processLoads, withReading, type ProcessReading } from './processLoad.ts'
+import { estimateCpuUsage, appendReading, type ProcessReading } from './processLoad.ts'
 
 const POLL_INTERVAL_MS = 3_000
 
@@ -18,24 +18,24 @@ export interface Processes {
   readonly refetch: () => void
 }
 
-const none: readonly ProcessReading[] = []
+const noReadings: readonly ProcessReading[] = []
 
 /** @param shouldPoll if false, the hook stops polling and keeps returning the last result */
-export function useProcesses(connectionId: string, taskId: string, isWatched: boolean): Processes {
+export function useProcesses(connectionId: string, taskId: string, shouldPoll: boolean): Processes {
   const client = useClient()
   const { data, dataUpdatedAt, error, refetch } = useQuery({
     queryKey: [...keys.connection(connectionId), 'processes', taskId],
     queryFn: ({ signal }) => client.tasks.processes({ connectionId, task: taskId }, { signal }),
-    enabled: isWatched,
+    enabled: shouldPoll,
     refetchInterval: POLL_INTERVAL_MS,
     staleTime: 0,
     retry: false,
   })
-  const [readings, setReadings] = useState(none)
+  const [readings, setReadings] = useState(noReadings)
   const last = readings.at(-1)
   if (data !== undefined && last?.at !== dataUpdatedAt)
-    setReadings(withReading(readings, { at: dataUpdatedAt, processes: data }))
-  const loads = useMemo(() => processLoads(readings), [readings])
+    setReadings(appendReading(readings, { at: dataUpdatedAt, processes: data }))
+  const loads = useMemo(() => estimateCpuUsage(readings), [readings])
   return {
     list: data ?? null,
     loads,

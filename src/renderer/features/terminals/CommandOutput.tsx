@@ -5,7 +5,7 @@ import { CopyButton } from '../../ui/CopyButton.tsx'
 import classes from './CommandOutput.module.css'
 
 /** The view scrolls to new output automatically if it is within this distance of the bottom. */
-const FOLLOW_DISTANCE_PX = 24
+const AUTO_SCROLL_THRESHOLD_PX = 24
 
 export function CommandOutput({ results = [] }: { readonly results?: readonly CommandResult[] | undefined }) {
   if (results.length === 0) return null
@@ -21,9 +21,9 @@ export function CommandOutput({ results = [] }: { readonly results?: readonly Co
 function TaskOutput({ result }: { readonly result: CommandResult }) {
   const { task, node, exitCode, output, truncated } = result
   const view = useRef<HTMLPreElement>(null)
-  const isFollowing = useRef(true)
+  const shouldAutoScroll = useRef(true)
   useLayoutEffect(() => {
-    if (output !== '' && view.current !== null && isFollowing.current)
+    if (output !== '' && view.current !== null && shouldAutoScroll.current)
       view.current.scrollTop = view.current.scrollHeight
   }, [output])
   return (
@@ -52,7 +52,7 @@ function TaskOutput({ result }: { readonly result: CommandResult }) {
           // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex
           tabIndex={0}
           onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-            isFollowing.current = scrollHeight - scrollTop - clientHeight < FOLLOW_DISTANCE_PX
+            shouldAutoScroll.current = scrollHeight - scrollTop - clientHeight < AUTO_SCROLL_THRESHOLD_PX
           }}
         >
           {output}

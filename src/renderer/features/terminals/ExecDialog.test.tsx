@@ -13,7 +13,7 @@ import { ActionDialog } from '../actions/useActionDialog.tsx'
 
 afterEach(cleanup)
 
-async function* silence(): AsyncIterable<never> {
+async function* idleStream(): AsyncIterable<never> {
   await new Promise(() => {})
   yield* []
 }
@@ -38,8 +38,8 @@ function open(action: ActionInput) {
   const preview = async () => ({ title: '', consequences: [], confirm: 'Run', typedName: null, asOf: '' })
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
-    connections: { watch: silence },
-    actions: { watch: silence, preview, run },
+    connections: { watch: idleStream },
+    actions: { watch: idleStream, preview, run },
   } as unknown as Client
   render(
     <MantineProvider env="test">

@@ -133,8 +133,8 @@ function ExecResult({ started, onBack, onClose }: ExecResultProps) {
   const client = useClient()
   // Keep a copy of the operation, so that its result stays visible after it is cleared from the operation list.
   const [operation, setOperation] = useState(started)
-  const listed = useOperations().find(({ id }) => id === started.id)
-  if (listed !== undefined && listed !== operation) setOperation(listed)
+  const latestOperation = useOperations().find(({ id }) => id === started.id)
+  if (latestOperation !== undefined && latestOperation !== operation) setOperation(latestOperation)
   const stop = useMutation({
     mutationFn: () => client.actions.detach({ operationId: started.id }),
     onError: notifyError,

@@ -28,7 +28,7 @@ import {
   splitDock,
   terminalOnPage,
 } from './dockState.ts'
-import { getTerminalNumber, isFocusSwitch, isToggle, searchKeys } from './terminalKeys.ts'
+import { getTerminalNumber, isFocusSwitch, isDockToggle, searchKeys } from './terminalKeys.ts'
 import { TerminalPane } from './TerminalPane.tsx'
 import { TerminalSettings } from './TerminalSettings.tsx'
 import { terminalNote, terminalStatus } from './terminalStatus.ts'
@@ -60,9 +60,9 @@ function Dock({ terminals, connectionId }: DockProps) {
   const { list } = useConnections()
   const close = useCloseTerminal(terminals.length === 1)
   const [searchTerminalId, setSearchTerminalId] = useState<string | null>(null)
-  const [focused, setFocused] = useState<string | null>(null)
+  const [focusedId, setFocusedId] = useState<string | null>(null)
   const shown = getVisibleTerminals(terminals, savedIds)
-  const current = shown.find(({ id }) => id === focused) ?? shown[0] ?? null
+  const current = shown.find(({ id }) => id === focusedId) ?? shown[0] ?? null
   const noteOf = (terminal: Terminal): string => {
     const cluster = list?.find(({ connection }) => connection.id === terminal.connectionId)?.connection.name
     const note = terminalNote(terminal)
@@ -164,7 +164,7 @@ function Dock({ terminals, connectionId }: DockProps) {
               terminal={terminal}
               isSearching={searchTerminalId === terminal.id}
               onSearching={(isSearching) => setSearchTerminalId(isSearching ? terminal.id : null)}
-              onFocus={() => setFocused(terminal.id)}
+              onFocus={() => setFocusedId(terminal.id)}
             />
           ))}
         </div>
@@ -224,12 +224,12 @@ export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void 
   const client = useClient()
   const close = async (terminal: Terminal): Promise<void> => {
     const { id, name, state } = terminal
-    const end = () => {
+    const closeNow = () => {
       if (isLast) changeDock({ isOpen: false })
       return client.terminals.close({ id }).catch(reportUnlessClosed)
     }
     const program = state.state === 'running' ? (await client.terminals.program({ id })).name : null
-    if (program === null) return end()
+    if (program === null) return closeNow()
     openDialog(`Close the terminal in ${name}?`, (dialog) => (
       <ConfirmForm
         intro={`${program} is still running. Closing the terminal will stop it.`}
@@ -238,7 +238,7 @@ export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void 
         onClose={dialog.close}
         onConfirm={() => {
           dialog.close()
-          void end()
+          void closeNow()
         }}
       />
     ))
@@ -260,13 +260,13 @@ function useDockKeys(terminals: readonly Terminal[]): void {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     const { isOpen, shown } = dock.get()
     const [first] = getVisibleTerminals(terminals, shown)
-    const chosen = terminals[(getTerminalNumber(event) ?? 0) - 1]
+    const numberedTerminal = terminals[(getTerminalNumber(event) ?? 0) - 1]
     const isInDock = Boolean(document.activeElement?.closest(`.${classes.dock}`))
     const isInTerminal = isInDock || Boolean(document.activeElement?.closest('[data-terminal]'))
-    if (isToggle(event)) {
+    if (isDockToggle(event)) {
       changeDock({ isOpen: !isOpen, focus: isOpen ? null : (first?.id ?? null) })
       if (isOpen && isInDock) focusPage()
-    } else if (chosen !== undefined) showTerminal(chosen.id)
+    } else if (numberedTerminal !== undefined) showTerminal(numberedTerminal.id)
     else if (isFocusSwitch(event) && isInTerminal) focusPage()
     else if (isFocusSwitch(event) && isOpen && first !== undefined) changeDock({ focus: first.id })
     else return

@@ -21,7 +21,7 @@ import { isMac } from '../frame/shortcuts.ts'
 import { changeDock, changeFontSize, dock } from './dockState.ts'
 import { takeBufferedKeys } from './keyBuffer.ts'
 import { getTerminalTheme } from './terminalTheme.ts'
-import { fontStep, isCopy, isDockKey, isPaste, isSearch } from './terminalKeys.ts'
+import { getFontSizeStep, isCopy, isDockKey, isPaste, isSearch } from './terminalKeys.ts'
 import { createInputQueue } from './inputQueue.ts'
 import classes from './Terminals.module.css'
 
@@ -66,7 +66,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       // Do not treat Option as Meta, because many Mac keyboard layouts need it to type |, [, ], {, }, @ or ~.
       macOptionIsMeta: false,
       theme: getTerminalTheme('light'),
-      linkHandler: { activate: (_event, address) => askToOpen(address) },
+      linkHandler: { activate: (_event, address) => confirmAndOpenLink(address) },
     })
     const fit = new FitAddon()
     const searchAddon = new SearchAddon()
@@ -237,7 +237,7 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
  */
 function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): boolean {
   if (isDockKey(event)) return false
-  const step = fontStep(event)
+  const step = getFontSizeStep(event)
   const shortcut =
     step !== null
       ? () => changeFontSize(step)
@@ -264,7 +264,7 @@ function copySelection(xterm: Xterm): void {
 const openLink = (address: string): void => void window.open(address, '_blank', 'noopener,noreferrer')
 
 /** Shows a hyperlink's URL for confirmation before opening it, because the link text can differ from the URL. */
-function askToOpen(address: string): void {
+function confirmAndOpenLink(address: string): void {
   openDialog('Open this link?', ({ close }) => (
     <ConfirmForm
       intro={address}
@@ -298,7 +298,7 @@ function suppressQueryReplies({ parser }: Xterm): void {
  * the backend is lost. A banner already reports a lost connection.
  */
 function reportUnexpectedError(error: unknown): void {
-  const isKnown =
+  const isExpected =
     error instanceof AppError && (error.code === 'rpc.disconnected' || error.code === 'terminal.notFound')
-  if (!isKnown) notifyError(error)
+  if (!isExpected) notifyError(error)
 }

@@ -32,7 +32,7 @@ const storedSize = z.object({
   fontSize: z.number().min(MIN_FONT_PX).max(MAX_FONT_PX).default(DEFAULT_FONT_PX),
 })
 
-function read(): Dock {
+function loadDockState(): Dock {
   const defaults: Dock = { isOpen: false, height: 280, shown: [], fontSize: DEFAULT_FONT_PX, focus: null }
   try {
     const size = storedSize.safeParse(JSON.parse(localStorage.getItem(STORAGE_KEY) ?? 'null'))
@@ -43,13 +43,13 @@ function read(): Dock {
   }
 }
 
-const value = liveValue<Dock>(read())
-export const dock: LiveValue<Dock> = value
+const dockState = liveValue<Dock>(loadDockState())
+export const dock: LiveValue<Dock> = dockState
 
 export function changeDock(change: Partial<Dock>): void {
-  const next = { ...value.get(), ...change }
+  const next = { ...dockState.get(), ...change }
   if (typeof change.focus === 'string') startBufferingKeys()
-  value.set(next)
+  dockState.set(next)
   try {
     const { isOpen, shown, height, fontSize } = next
     localStorage.setItem(STORAGE_KEY, JSON.stringify({ height, fontSize }))
@@ -79,7 +79,7 @@ export function splitDock(ids: readonly string[]): void {
 
 /** @param by 1 to enlarge, -1 to shrink, or 0 to reset */
 export function changeFontSize(by: number): void {
-  const requestedSize = by === 0 ? DEFAULT_FONT_PX : value.get().fontSize + by
+  const requestedSize = by === 0 ? DEFAULT_FONT_PX : dockState.get().fontSize + by
   changeDock({ fontSize: Math.max(MIN_FONT_PX, Math.min(requestedSize, MAX_FONT_PX)) })
 }
 

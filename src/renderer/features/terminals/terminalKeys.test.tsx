@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { getTerminalNumber, fontStep, isCopy, isPaste, isSearch, isShortcut } from './terminalKeys.ts'
+import { getTerminalNumber, getFontSizeStep, isCopy, isPaste, isSearch, isShortcut } from './terminalKeys.ts'
 
 const press = (key: string, more: KeyboardEventInit = {}) =>
   new KeyboardEvent('keydown', { key, code: `Key${key.toUpperCase()}`, ctrlKey: true, ...more })
@@ -12,8 +12,8 @@ test('a terminal intercepts only the copy, paste, search and font size shortcuts
   expect([isSearch(press('f')), isSearch(press('F', { shiftKey: true }))]).toEqual([false, true])
   // Ctrl+_ is the shell's undo shortcut, so it must not change the font size.
   const keys = [press('+'), press('='), press('-'), press('0'), press('_', { shiftKey: true })]
-  expect(keys.map(fontStep)).toEqual([1, 1, -1, 0, null])
-  expect(fontStep(press('+', { ctrlKey: false }))).toBeNull()
+  expect(keys.map(getFontSizeStep)).toEqual([1, 1, -1, 0, null])
+  expect(getFontSizeStep(press('+', { ctrlKey: false }))).toBeNull()
 })
 
 test('Option and AltGr type characters, and ⌘ selects a terminal on a Mac', () => {

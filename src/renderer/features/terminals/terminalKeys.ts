@@ -2,7 +2,7 @@
 
 import { isMac } from '../frame/shortcuts.ts'
 
-export const isToggle = (event: KeyboardEvent): boolean =>
+export const isDockToggle = (event: KeyboardEvent): boolean =>
   event.ctrlKey && !event.altKey && !event.metaKey && event.code === 'Backquote'
 
 /**
@@ -26,7 +26,7 @@ export const isFocusSwitch = (event: KeyboardEvent): boolean => event.key === 'F
  * Returns 1 for Ctrl+plus (larger text), -1 for Ctrl+minus (smaller text), 0 for Ctrl+0 (reset), and null for
  * other keys. On a Mac, the modifier is ⌘.
  */
-export function fontStep(event: KeyboardEvent): number | null {
+export function getFontSizeStep(event: KeyboardEvent): number | null {
   const isCommand = isMac ? event.metaKey && !event.ctrlKey : event.ctrlKey && !event.metaKey
   if (!isCommand || event.altKey) return null
   if (event.key === '+' || event.key === '=') return 1
@@ -55,4 +55,4 @@ export const isPaste = (event: KeyboardEvent): boolean =>
   (event.shiftKey || /windows/i.test(navigator.userAgent))
 
 export const isDockKey = (event: KeyboardEvent): boolean =>
-  isToggle(event) || isFocusSwitch(event) || getTerminalNumber(event) !== null
+  isDockToggle(event) || isFocusSwitch(event) || getTerminalNumber(event) !== null

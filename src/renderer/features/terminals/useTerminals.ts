@@ -29,13 +29,13 @@ export function useTerminals(): readonly Terminal[] | null {
  */
 export async function openTerminal(
   client: Client,
-  asked: { readonly connectionId: string; readonly target: TerminalTarget },
+  request: { readonly connectionId: string; readonly target: TerminalTarget },
   show: (id: string) => void,
 ): Promise<void> {
   startBufferingKeys()
   try {
     // This is only an initial size. The terminal is resized when it renders.
-    const { id } = await client.terminals.open({ ...asked, size: { cols: 100, rows: 24 } })
+    const { id } = await client.terminals.open({ ...request, size: { cols: 100, rows: 24 } })
     show(id)
     if (dock.get().focus === id) return
     // If the user navigated away before the terminal got focus, send the buffered keystrokes to the terminal

@@ -17,15 +17,15 @@ import { fitText } from './fitText.ts'
 import { zoneOf, type MapHighlight, type Topology } from './topology.ts'
 import classes from './Topology.module.css'
 
-export function NodePanel({ group, ...drawing }: MapContext & { readonly group: NodeGroup }) {
-  const { layout, item, topology } = drawing
+export function NodePanel({ group, ...mapContext }: MapContext & { readonly group: NodeGroup }) {
+  const { layout, item, topology } = mapContext
   const { x, width, style } = layout.nodes
   const { header, nodes, zone } = group
   const findNode = (row: Row): SwarmNode | undefined => topology.nodes.find(({ id }) => id === row.id)
   if (style === 'cards') {
     return nodes.map((row) => (
       <Item key={row.id} {...item(row)} x={x} width={width} label={nodeLabel(row, findNode(row), topology)}>
-        <NodeCard row={row} node={findNode(row)} {...drawing} />
+        <NodeCard row={row} node={findNode(row)} {...mapContext} />
       </Item>
     ))
   }
@@ -42,7 +42,7 @@ export function NodePanel({ group, ...drawing }: MapContext & { readonly group: 
       />
       {header !== null && (
         <Item {...item(header)} x={x} width={width} label={zone === '' ? 'No zone' : zone}>
-          <ZoneHead head={header} isOpen={nodes.length > 0} {...drawing} />
+          <ZoneHead head={header} isOpen={nodes.length > 0} {...mapContext} />
         </Item>
       )}
       {nodes.map((row, index) => (
@@ -51,7 +51,7 @@ export function NodePanel({ group, ...drawing }: MapContext & { readonly group: 
             row={row}
             node={findNode(row)}
             zone={index === 0 && header === null ? zone : ''}
-            {...drawing}
+            {...mapContext}
           />
         </Item>
       ))}
@@ -93,11 +93,11 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   const status = node === undefined ? null : nodeStatus(node)
   const top = row.y + (isTall ? row.height / 2 - 13 : row.height / 2 - 3)
   // If one service is selected, show the names of its tasks on this node.
-  const matching =
+  const selectedTasks =
     focus !== null && focus.onlyOnNodes === null && focus.chosen.size === 1
       ? tasks.filter(({ serviceId }) => focus.chosen.has(serviceId))
       : []
-  const hasNames = matching.length > 0 && isTall
+  const hasNames = selectedTasks.length > 0 && isTall
   const cellsHeight = row.height - 16 - (hasNames ? 14 : 0)
   return (
     <>
@@ -149,7 +149,7 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
       {hasNames && (
         <text className={classes.taskNames} x={x + textWidth + 1} y={row.y + row.height - 9}>
           {fitText(
-            matching.map(({ name: full }) => withoutStack(full)).join(', '),
+            selectedTasks.map(({ name: full }) => withoutStack(full)).join(', '),
             width - textWidth - 14,
             11,
             600,
@@ -177,14 +177,14 @@ function NodeLoad({
 }) {
   const metrics = useMetrics().nodes.get(node.id)
   const warnAt = useWarningThresholds(node.id)
-  const shares = (['cpu', 'memory'] as const).flatMap((of) => {
+  const usages = (['cpu', 'memory'] as const).flatMap((of) => {
     const percent = metrics === undefined ? null : nodePercent(metrics, of)
     return percent === null ? [] : [{ of, percent }]
   })
   return (
     <text className={classes.note} x={x} y={y}>
-      {shares.length === 0 && `${formatBytes(node.memoryBytes)} of memory`}
-      {shares.map(({ of, percent }, index) => (
+      {usages.length === 0 && `${formatBytes(node.memoryBytes)} of memory`}
+      {usages.map(({ of, percent }, index) => (
         <tspan key={of} dx={index === 0 ? 0 : isNarrow ? 5 : 8}>
           {of === 'cpu' ? 'CPU ' : isNarrow ? 'Mem ' : 'Memory '}
           <tspan className={classes.share} data-level={getUsageLevel(percent, warnAt[of])}>

@@ -11,8 +11,8 @@ import classes from './Topology.module.css'
 /** Returns the width to reserve for the stack name, which is drawn to the left of the stack's services. */
 const labelWidthOf = (width: number): number => (width < 300 ? 78 : 92)
 
-export function Stack({ box, ...drawing }: MapContext & { readonly box: StackBox }) {
-  const { layout, topology, focus, item } = drawing
+export function Stack({ box, ...mapContext }: MapContext & { readonly box: StackBox }) {
+  const { layout, topology, focus, item } = mapContext
   const { x, width } = layout.services
   const { header, services, stack, isOpen } = box
   const labelWidth = labelWidthOf(width)
@@ -40,7 +40,7 @@ export function Stack({ box, ...drawing }: MapContext & { readonly box: StackBox
           width={width}
           label={`${stack === '' ? 'No stack' : stack}, ${formatPlural(members.length, 'service')}`}
         >
-          <StackHead head={header} members={members} isOpen={isOpen} {...drawing} />
+          <StackHead head={header} members={members} isOpen={isOpen} {...mapContext} />
         </Item>
       )}
       {services.map((row, index) => (
@@ -157,7 +157,8 @@ interface ServiceRowProps {
 
 function ServiceRow({ row, stack, linked, x, end, isSelected, focus }: ServiceRowProps) {
   const middle = row.y + row.height / 2
-  const short = stack !== '' && row.name.startsWith(`${stack}_`) ? row.name.slice(stack.length + 1) : row.name
+  const shortName =
+    stack !== '' && row.name.startsWith(`${stack}_`) ? row.name.slice(stack.length + 1) : row.name
   const isChosen = focus?.chosen.has(row.id) === true
   const state =
     linked === undefined
@@ -188,7 +189,7 @@ function ServiceRow({ row, stack, linked, x, end, isSelected, focus }: ServiceRo
         rx={5}
       />
       <text className={classes.service} data-state={state} x={x + 4} y={middle + 4.5}>
-        {fitText(short, availableWidth - cellsWidth - glyphWidth - 14, 13, 500)}
+        {fitText(shortName, availableWidth - cellsWidth - glyphWidth - 14, 13, 500)}
       </text>
       {glyphWidth > 0 && <Glyph status={status} x={end - cellsWidth - 20} y={middle} />}
       {tasks.length === 0 ? (

@@ -14,8 +14,8 @@ const emphasisOrder: readonly Emphasis[] = ['chosen', 'near', 'plain', 'other']
 
 function emphasisOf({ serviceId, nodeId }: Task, focus: MapHighlight | null): Emphasis {
   if (focus === null) return 'plain'
-  const isNear = focus.related.has(serviceId)
-  if (!focus.chosen.has(serviceId)) return isNear ? 'near' : 'other'
+  const isRelated = focus.related.has(serviceId)
+  if (!focus.chosen.has(serviceId)) return isRelated ? 'near' : 'other'
   return focus.onlyOnNodes === null || (nodeId !== null && focus.onlyOnNodes.has(nodeId)) ? 'chosen' : 'near'
 }
 
@@ -37,12 +37,12 @@ export function TaskCells({ tasks, focus, x, y, width, height, radius, fromRight
   const sizes = [radius, radius * 0.75, 4.4, 3.4].filter((size) => size <= radius)
   // Do not compute a layout if there are clearly too many hexagons for the available space.
   const isTooMany = tasks.length > (width / 6) * Math.max(1, height / 5)
-  const fitting = (isTooMany ? [] : sizes)
+  const bestFit = (isTooMany ? [] : sizes)
     .map((size) => ({ size, layout: layoutHoneycomb(tasks.length, size, width) }))
     .find(({ layout }) => layout.height <= height + 3 && layout.width <= width + 1)
-  if (fitting === undefined)
+  if (bestFit === undefined)
     return <Bar tasks={tasks} focus={focus} x={x} y={y + height / 2 - 3} width={width} />
-  const { size, layout } = fitting
+  const { size, layout } = bestFit
   const left = fromRight ? x - layout.width : x
   const top = y + (height - layout.height) / 2
   return (
@@ -70,9 +70,11 @@ export function TaskCells({ tasks, focus, x, y, width, height, radius, fromRight
 }
 
 function Bar({ tasks, focus, x, y, width }: Pick<TaskCellsProps, 'tasks' | 'focus' | 'x' | 'y' | 'width'>) {
-  const counts =
+  const tasksByEmphasis =
     focus === null ? new Map([['plain', tasks]]) : Map.groupBy(tasks, (task) => emphasisOf(task, focus))
-  const widths = emphasisOrder.map((emphasis) => (width * (counts.get(emphasis)?.length ?? 0)) / tasks.length)
+  const widths = emphasisOrder.map(
+    (emphasis) => (width * (tasksByEmphasis.get(emphasis)?.length ?? 0)) / tasks.length,
+  )
   return (
     <g aria-hidden="true">
       {emphasisOrder.map((emphasis, index) => {

@@ -29,9 +29,9 @@ export interface TopologyMapProps {
 export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
   const { topology, layout, focus, selected, onSelect, onOpen, href, map } = props
   const selectedKey = selected === null ? null : keyOf(selected)
-  const all = layout.order.flat()
+  const allKeys = layout.order.flat()
   const tabStop =
-    selectedKey !== null && all.includes(selectedKey) ? selectedKey : (layout.order[1]?.[0] ?? all[0])
+    selectedKey !== null && allKeys.includes(selectedKey) ? selectedKey : (layout.order[1]?.[0] ?? allKeys[0])
   const shouldMoveFocus = useRef(false)
   // After an arrow key changes the selection, focus the newly selected item.
   useLayoutEffect(() => {
@@ -85,7 +85,7 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
   const { stacks } = topology
   const maxStackTasks = useMemo(() => Math.max(1, ...[...stacks.values()].map(countTasks)), [stacks])
   const visible = cropToViewport(layout, props.from, props.to, tabStop)
-  const drawing: MapContext = { topology, layout, focus, item, maxStackTasks }
+  const mapContext: MapContext = { topology, layout, focus, item, maxStackTasks }
   const tasks = [...topology.tasksByNode.values()].reduce((sum, each) => sum + each.length, 0)
   return (
     <svg
@@ -119,20 +119,20 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
           Tasks
         </text>
       )}
-      <Lines {...drawing} selected={selected} />
+      <Lines {...mapContext} selected={selected} />
       <g role="listbox" aria-label="Networks">
         {visible.networks.rows.map((row) => (
-          <NetworkBox key={row.id} row={row} {...drawing} />
+          <NetworkBox key={row.id} row={row} {...mapContext} />
         ))}
       </g>
       <g role="listbox" aria-label="Services">
         {visible.services.stacks.map((stack) => (
-          <Stack key={`${stack.stack} ${stack.y}`} box={stack} {...drawing} />
+          <Stack key={`${stack.stack} ${stack.y}`} box={stack} {...mapContext} />
         ))}
       </g>
       <g role="listbox" aria-label="Nodes">
         {visible.nodes.groups.map((group, index) => (
-          <NodePanel key={`${group.zone} ${index}`} group={group} {...drawing} />
+          <NodePanel key={`${group.zone} ${index}`} group={group} {...mapContext} />
         ))}
       </g>
     </svg>

@@ -41,7 +41,7 @@ import classes from './Topology.module.css'
 
 const noStack = 'no stack'
 const facetIds = ['stack', 'label', 'state'] as const
-const byStack = { column: 'name', descending: false } as const
+const defaultSort = { column: 'name', descending: false } as const
 
 /** Filters shared by the map and the table. */
 const facetsOf = (nodes: Topology['nodes']): readonly Facet<LinkedService>[] => {
@@ -110,7 +110,7 @@ interface ViewProps {
 
 function MapView({ topology, facets, end }: ViewProps) {
   const connection = useClusterSelect((state) => state.connection)
-  const [state, set] = useTableState(facetIds, byStack, true)
+  const [state, set] = useTableState(facetIds, defaultSort, true)
   const [selectedKey] = state.selected
   const selected = useMemo(() => parseItemKey(selectedKey), [selectedKey])
   const filter: Filter = useMemo(

@@ -1,7 +1,7 @@
 // Exports the map as a standalone SVG, with the styles of the current color scheme inlined.
 import { saveFile } from '../../ui/saveFile.ts'
 
-const styles = [
+const inlinedProperties = [
   'fill',
   'fill-opacity',
   'stroke',
@@ -17,12 +17,12 @@ export function serializeSvg(map: SVGSVGElement): string {
   const copy = map.cloneNode(true)
   if (!(copy instanceof SVGSVGElement)) return ''
   const originals = [map, ...map.querySelectorAll('*')]
-  const copies = [copy, ...copy.querySelectorAll('*')]
-  for (const [index, each] of copies.entries()) {
+  const clonedElements = [copy, ...copy.querySelectorAll('*')]
+  for (const [index, each] of clonedElements.entries()) {
     const from = originals[index]
     if (from === undefined) continue
     const style = getComputedStyle(from)
-    for (const name of styles) {
+    for (const name of inlinedProperties) {
       const value = style.getPropertyValue(name)
       if (value !== '') each.setAttribute(name, value)
     }

@@ -48,15 +48,15 @@ export const createItemOrder = memoize(({ networks, services, nodes }: Topology)
 
 /** Appends the items that are new in `topology`. Returns `previous` itself if there are no new items. */
 export function extendItemOrder(previous: ItemOrder, topology: Topology): ItemOrder {
-  const join = (kept: readonly Slot[], current: readonly Slot[]): readonly Slot[] => {
-    const knownIds = new Set(kept.map(({ id }) => id))
+  const appendNew = (existing: readonly Slot[], current: readonly Slot[]): readonly Slot[] => {
+    const knownIds = new Set(existing.map(({ id }) => id))
     const added = current.filter(({ id }) => !knownIds.has(id))
-    return added.length === 0 ? kept : [...kept, ...added]
+    return added.length === 0 ? existing : [...existing, ...added]
   }
   const current = createItemOrder(topology)
   if (current === previous) return previous
-  const networks = join(previous.networks, current.networks)
-  const nodes = join(previous.nodes, current.nodes)
+  const networks = appendNew(previous.networks, current.networks)
+  const nodes = appendNew(previous.nodes, current.nodes)
   const knownIds = new Set(previous.stacks.flatMap(({ services }) => services.map(({ id }) => id)))
   const added = stacksOf(topology.services.filter(({ service }) => !knownIds.has(service.id)))
   if (networks === previous.networks && nodes === previous.nodes && added.length === 0) return previous

@@ -37,7 +37,7 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
       each.connection.swarmId === connection.swarmId,
   )
   const { status, word } = getClusterStatus(glance)
-  const isLive = useTransportStatus().state === 'open' && link.state === 'connected'
+  const isConnected = useTransportStatus().state === 'open' && link.state === 'connected'
   const hasConnectionError = link.state === 'failed' || link.state === 'reconnecting'
   return (
     <li className={classes.card}>
@@ -92,7 +92,7 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
         </>
       )}
       {totals !== null && problem === null && link.state !== 'idle' && !hasConnectionError && (
-        <div className={isLive ? undefined : classes.stale}>
+        <div className={isConnected ? undefined : classes.stale}>
           <dl className={classes.stats}>
             <Stat label="Nodes" value={formatCount(totals.nodes)} />
             <Stat label="Services" value={formatCount(totals.services)} />
@@ -103,7 +103,7 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
       )}
       {totals !== null && problem === null && link.state !== 'idle' && !hasConnectionError && (
         <div className={classes.comb}>
-          <PhaseComb phases={totals.phases} label={`Tasks of ${connection.name}`} />
+          <TaskPhaseChart phases={totals.phases} label={`Tasks of ${connection.name}`} />
         </div>
       )}
     </li>
@@ -133,7 +133,7 @@ const currentPhases = ['running', 'starting', 'stopping', 'pending', 'failed'] a
 /** With more tasks than this, the hexagons would not fit on the card, so a bar is shown instead. */
 const MAX_CELLS = 200
 
-function PhaseComb({ phases, label }: { readonly phases: PhaseCounts; readonly label: string }) {
+function TaskPhaseChart({ phases, label }: { readonly phases: PhaseCounts; readonly label: string }) {
   const total = currentPhases.reduce((sum, phase) => sum + (phases[phase] ?? 0), 0)
   const tasks = useMemo(
     () =>

@@ -26,7 +26,7 @@ import {
   groupStatus,
   formatHeadline,
   needsAttention,
-  describeRoute,
+  describeConnectionType,
 } from './clusterStatusGroups.ts'
 import { ClusterProblemLine } from './ClusterProblemLine.tsx'
 import classes from './ClusterList.module.css'
@@ -53,7 +53,12 @@ const facets: readonly Facet<SavedConnection>[] = [
       )
     },
   },
-  { id: 'way', label: 'Connection', kind: 'menu', of: ({ connection }) => describeRoute(connection) },
+  {
+    id: 'way',
+    label: 'Connection',
+    kind: 'menu',
+    of: ({ connection }) => describeConnectionType(connection),
+  },
 ]
 
 export function ClusterListPage({ list }: { readonly list: readonly SavedConnection[] }) {
@@ -232,11 +237,11 @@ function ConnectAllButton({ list, onConnect }: ConnectAllButtonProps) {
  * while the list is frozen.
  */
 function getStableDetailRows(
-  shown: ReadonlySet<string> | null,
-  wanted: ReadonlySet<string>,
-  touched: ReadonlySet<string>,
+  frozenIds: ReadonlySet<string> | null,
+  problemIds: ReadonlySet<string>,
+  touchedIds: ReadonlySet<string>,
 ): ReadonlySet<string> {
-  if (shown === null) return wanted
-  const next = new Set([...shown, ...[...wanted].filter((id) => touched.has(id))])
-  return next.size === shown.size ? shown : next
+  if (frozenIds === null) return problemIds
+  const next = new Set([...frozenIds, ...[...problemIds].filter((id) => touchedIds.has(id))])
+  return next.size === frozenIds.size ? frozenIds : next
 }

@@ -29,7 +29,7 @@ export function ClusterMenu({ connection, link, onConnect }: ClusterMenuProps) {
   const { id, name, readOnly } = connection
   const blocked = useGlobalRoleBlock()
   const { role, stacks } = connection
-  const viewerBlock = role === 'viewer' ? formatRequiredRole('operator') : null
+  const viewerDisabledReason = role === 'viewer' ? formatRequiredRole('operator') : null
   const disabledProps = (reason: string | null) => (reason === null ? {} : { disabled: true, title: reason })
   const adminProps = disabledProps(blocked)
   const icon = { size: 15, stroke: 1.6, 'aria-hidden': true } as const
@@ -57,7 +57,7 @@ export function ClusterMenu({ connection, link, onConnect }: ClusterMenuProps) {
         </Menu.Item>
         {link.state === 'idle' ? (
           <Menu.Item
-            {...disabledProps(viewerBlock)}
+            {...disabledProps(viewerDisabledReason)}
             leftSection={<IconPlug {...icon} />}
             onClick={() => {
               onConnect?.(id)
@@ -68,7 +68,9 @@ export function ClusterMenu({ connection, link, onConnect }: ClusterMenuProps) {
           </Menu.Item>
         ) : (
           <Menu.Item
-            {...disabledProps(viewerBlock ?? (stacks === undefined ? null : allStacksRequiredMessage))}
+            {...disabledProps(
+              viewerDisabledReason ?? (stacks === undefined ? null : allStacksRequiredMessage),
+            )}
             leftSection={<IconPlugX {...icon} />}
             onClick={() => void client.connections.disconnect({ id }).catch(notifyError)}
           >

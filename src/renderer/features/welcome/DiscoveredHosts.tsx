@@ -57,9 +57,9 @@ export function DiscoveredHosts() {
 /** The filterable host list, without the surrounding panel. */
 export function DiscoveredHostList() {
   const client = useClient()
-  const found = useQuery(discoveredEndpointsQuery(client))
+  const hostsQuery = useQuery(discoveredEndpointsQuery(client))
   const [filter, setFilter] = useState('')
-  const hosts = found.data ?? []
+  const hosts = hostsQuery.data ?? []
   const groups = groupDiscoveredHosts(hosts, filter)
   return (
     <>
@@ -75,15 +75,15 @@ export function DiscoveredHostList() {
         </div>
       )}
       <div className={classes.list}>
-        {found.isPending && <LoadingRows label="Looking for Docker sockets, contexts and SSH hosts" />}
-        {found.isError && (
+        {hostsQuery.isPending && <LoadingRows label="Looking for Docker sockets, contexts and SSH hosts" />}
+        {hostsQuery.isError && (
           <ErrorNotice
-            error={errorData(found.error)}
+            error={errorData(hostsQuery.error)}
             title="Could not search this computer."
-            onRetry={() => void found.refetch()}
+            onRetry={() => void hostsQuery.refetch()}
           />
         )}
-        {found.isSuccess && groups.length === 0 && (
+        {hostsQuery.isSuccess && groups.length === 0 && (
           <p className={classes.none}>
             {hosts.length === 0
               ? 'No Docker socket, Docker context or SSH host was found on this computer. Add a cluster by its address.'

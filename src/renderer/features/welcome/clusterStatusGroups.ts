@@ -58,7 +58,7 @@ export function formatHeadline(summaries: readonly ConnectionSummary[]): string 
 }
 
 /** Describes the connection type for the Connection filter, such as `TLS` or `SSH through bastion`. */
-export function describeRoute({ endpoint }: Pick<Connection, 'endpoint'>): string {
+export function describeConnectionType({ endpoint }: Pick<Connection, 'endpoint'>): string {
   switch (endpoint.kind) {
     case 'ssh':
       return endpoint.jump.length === 0 ? 'SSH' : `SSH through ${endpoint.jump.at(-1)?.host}`

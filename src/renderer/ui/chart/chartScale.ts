@@ -64,13 +64,13 @@ export interface SeriesStats {
 
 /** Returns null if the series has no values. */
 export function getSeriesStats(values: Values): SeriesStats | null {
-  const known = values.filter((value) => value !== null)
-  if (known.length === 0) return null
+  const measuredValues = values.filter((value) => value !== null)
+  if (measuredValues.length === 0) return null
   return {
     last: values.at(-1) ?? null,
-    lowest: Math.min(...known),
-    mean: known.reduce((sum, value) => sum + value, 0) / known.length,
-    highest: Math.max(...known),
+    lowest: Math.min(...measuredValues),
+    mean: measuredValues.reduce((sum, value) => sum + value, 0) / measuredValues.length,
+    highest: Math.max(...measuredValues),
   }
 }
 

@@ -4,7 +4,7 @@ import { createContext, useContext, type ComponentProps, type MouseEvent } from 
 import { useHref, useNavigate } from 'react-router'
 
 /** The href prefix of in-app links. */
-const Root = createContext('#/')
+const HrefPrefixContext = createContext('#/')
 
 export interface RowLinkProps extends Omit<ComponentProps<'a'>, 'href'> {
   /** An in-app path that starts with a slash. */
@@ -12,7 +12,7 @@ export interface RowLinkProps extends Omit<ComponentProps<'a'>, 'href'> {
 }
 
 export function RowLink({ to, ...props }: RowLinkProps) {
-  const root = useContext(Root)
+  const root = useContext(HrefPrefixContext)
   return <a {...props} href={root + to.slice(1)} />
 }
 
@@ -28,5 +28,5 @@ export function useRowLinks() {
     event.preventDefault()
     void navigate(to.slice(root.length - 1))
   }
-  return { LinkContext: Root, root, onLinkClick }
+  return { LinkContext: HrefPrefixContext, root, onLinkClick }
 }

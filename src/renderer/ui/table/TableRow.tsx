@@ -120,7 +120,7 @@ interface HasRow {
 }
 
 /** Compares rows field by field, because some pages create new row objects on every cluster update. */
-function isSame({ row: oldRow, ...before }: HasRow, { row, ...after }: HasRow): boolean {
+function arePropsEqual({ row: oldRow, ...before }: HasRow, { row, ...after }: HasRow): boolean {
   return shallowEqual(before, after) && shallowEqual(oldRow, row)
 }
 
@@ -128,5 +128,5 @@ function isSame({ row: oldRow, ...before }: HasRow, { row, ...after }: HasRow): 
 function genericMemo<Props extends HasRow>(
   component: (props: Props) => ReactNode,
 ): (props: Props) => ReactNode {
-  return memo(component, isSame)
+  return memo(component, arePropsEqual)
 }

@@ -1,6 +1,6 @@
 // Sizes columns to their content, within the available width.
 import type { Column } from './column.ts'
-import { fittingColumns, widestColumns } from './fittingColumns.ts'
+import { findColumnsThatFit, applyWideVariants } from './responsiveColumns.ts'
 
 type Sized<Row> = Pick<Column<Row>, 'width' | 'grow' | 'characters'>
 
@@ -91,8 +91,8 @@ export function tableLayout<Row>(
         }
       : column,
   )
-  const fitting = fittingColumns(adjustedColumns, available)
-  const shown = widestColumns(adjustedColumns, available).filter(({ id }) => fitting.has(id))
+  const fitting = findColumnsThatFit(adjustedColumns, available)
+  const shown = applyWideVariants(adjustedColumns, available).filter(({ id }) => fitting.has(id))
   const targetWidths = shown.map(({ id, width }) => Math.max(width, requested.get(id) ?? 0))
   return {
     shown,

@@ -19,8 +19,8 @@ export function stableOrder(
 ): readonly string[] {
   if (shown === null || isSame(shown, sorted)) return sorted
   const retained = shown.filter((id) => existing.has(id))
-  const known = new Set(retained)
-  const joined = [...retained, ...sorted.filter((id) => !known.has(id))]
+  const retainedIds = new Set(retained)
+  const joined = [...retained, ...sorted.filter((id) => !retainedIds.has(id))]
   return isSame(joined, sorted) ? sorted : joined
 }
 
@@ -39,8 +39,8 @@ export function useStableOrder(
   )
   const retained = isInUse && last?.queryKey === queryKey ? last.order : null
   const order = stableOrder(retained, sorted, existing)
-  const isSettled = last?.queryKey === queryKey && isSame(last.order, order)
+  const isUnchanged = last?.queryKey === queryKey && isSame(last.order, order)
   // Save the order for the next render. This does not cause a render loop, because `isUnchanged` will be true.
-  if (!isSettled) setLast({ queryKey, order })
-  return isSettled ? last.order : order
+  if (!isUnchanged) setLast({ queryKey, order })
+  return isUnchanged ? last.order : order
 }

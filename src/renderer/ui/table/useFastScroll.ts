@@ -17,14 +17,14 @@ interface ScrollSample {
 }
 
 /** @param samples the recent scroll positions of one gesture, oldest first */
-export function isScrollingFast(steps: readonly ScrollSample[], wasFast: boolean): boolean {
-  const [first, last] = [steps[0], steps.at(-1)]
-  if (first === undefined || last === undefined || steps.length < 3) return wasFast
+export function isScrollingFast(samples: readonly ScrollSample[], wasFast: boolean): boolean {
+  const [first, last] = [samples[0], samples.at(-1)]
+  if (first === undefined || last === undefined || samples.length < 3) return wasFast
   const speed = Math.abs(last.top - first.top) / (last.at - first.at)
   if (wasFast) return speed >= SLOW_PX_PER_MS
   return (
     speed >= FAST_PX_PER_MS &&
-    steps.some(({ at }, index) => at - (steps[index - 1]?.at ?? at) >= DROPPED_FRAME_MS)
+    samples.some(({ at }, index) => at - (samples[index - 1]?.at ?? at) >= DROPPED_FRAME_MS)
   )
 }
 
@@ -34,24 +34,27 @@ export function useFastScroll(scroller: RefObject<HTMLElement | null>): number |
   useEffect(() => {
     const element = scroller.current
     if (element === null) return undefined
-    let steps: readonly ScrollSample[] = []
+    let samples: readonly ScrollSample[] = []
     let idleTimer: ReturnType<typeof setTimeout> | undefined
     let isFast = false
     const onScroll = (): void => {
-      const previousTop = steps.at(-1)?.top ?? 0
-      steps = [...steps.slice(-5), { top: element.scrollTop, at: performance.now() }]
-      if (isScrollingFast(steps, isFast) !== isFast) {
+      const previousTop = samples.at(-1)?.top ?? 0
+      samples = [...samples.slice(-5), { top: element.scrollTop, at: performance.now() }]
+      if (isScrollingFast(samples, isFast) !== isFast) {
         isFast = !isFast
         setStartOffset(isFast ? previousTop : null)
       }
-      const currentSteps = steps
+      const currentSamples = samples
       clearTimeout(idleTimer)
       // A slow frame can delay the next scroll event past the timeout. Wait one more frame before deciding that
       // scrolling has stopped.
-      idleTimer = setTimeout(() => requestAnimationFrame(() => steps === currentSteps && onIdle()), IDLE_MS)
+      idleTimer = setTimeout(
+        () => requestAnimationFrame(() => samples === currentSamples && onIdle()),
+        IDLE_MS,
+      )
     }
     const onIdle = (): void => {
-      steps = []
+      samples = []
       isFast = false
       setStartOffset(null)
     }

@@ -12,7 +12,7 @@ export function useHiddenColumns<Row>(
   columns: readonly Column<Row>[],
 ): readonly [ReadonlySet<string>, (id: string) => void] {
   const key = `swarmdeck.columns.${table}`
-  const [overrides, setOverrides] = useState<ColumnOverrides>(() => read(key, columns))
+  const [overrides, setOverrides] = useState<ColumnOverrides>(() => loadOverrides(key, columns))
   const hidden = useMemo(
     () =>
       new Set(columns.filter(({ id, hidden: byDefault }) => overrides[id] ?? byDefault).map(({ id }) => id)),
@@ -22,7 +22,7 @@ export function useHiddenColumns<Row>(
     (id: string) => {
       const next = { ...overrides, [id]: !hidden.has(id) }
       setOverrides(next)
-      write(key, next)
+      saveOverrides(key, next)
     },
     [overrides, hidden, key],
   )
@@ -32,19 +32,19 @@ export function useHiddenColumns<Row>(
 /** Earlier releases stored only an array of the hidden IDs. */
 const storedSchema = z.union([z.record(z.string(), z.boolean()), z.array(z.string())])
 
-function read(key: string, columns: ReadonlyArray<{ readonly id: string }>): ColumnOverrides {
+function loadOverrides(key: string, columns: ReadonlyArray<{ readonly id: string }>): ColumnOverrides {
   try {
     const value = storedSchema.safeParse(JSON.parse(localStorage.getItem(key) ?? '{}')).data ?? {}
     if (!Array.isArray(value)) return value
     const overrides = Object.fromEntries(columns.map(({ id }) => [id, value.includes(id)]))
-    write(key, overrides)
+    saveOverrides(key, overrides)
     return overrides
   } catch {
     return {}
   }
 }
 
-function write(key: string, overrides: ColumnOverrides): void {
+function saveOverrides(key: string, overrides: ColumnOverrides): void {
   try {
     localStorage.setItem(key, JSON.stringify(overrides))
   } catch {

@@ -32,8 +32,8 @@ export interface RowKeys {
 /** Implements a roving tabindex: Tab reaches only the active row, and the arrow keys move between rows. */
 export function useRowKeys(input: RowKeysInput): RowKeys {
   const { ids, body, scrollTo } = input
-  const [wantedId, setActive] = useState<string | null>(null)
-  const activeId = wantedId !== null && ids.includes(wantedId) ? wantedId : (ids[0] ?? null)
+  const [requestedId, setActive] = useState<string | null>(null)
+  const activeId = requestedId !== null && ids.includes(requestedId) ? requestedId : (ids[0] ?? null)
   const focusPending = useRef(false)
 
   // A row is not in the DOM until it scrolls into view, so keep trying to focus it after each render.
@@ -64,14 +64,14 @@ export function useRowKeys(input: RowKeysInput): RowKeys {
     if (activeId === null || event.defaultPrevented || isEditing(event.target)) return
     const index = ids.indexOf(activeId)
     const isOnRow = event.target instanceof HTMLTableRowElement
-    const act = (run: () => void) => {
+    const handleKey = (run: () => void) => {
       event.preventDefault()
       run()
     }
     const toggleSelection = () =>
-      isOnRow && input.selectable ? act(() => input.onToggle(activeId, event.shiftKey)) : undefined
+      isOnRow && input.selectable ? handleKey(() => input.onToggle(activeId, event.shiftKey)) : undefined
     const step = (to: number) =>
-      act(() => {
+      handleKey(() => {
         moveTo(to)
         const id = ids[Math.max(0, Math.min(ids.length - 1, to))]
         if (event.shiftKey && input.selectable && id !== undefined) input.onToggle(id, true)
@@ -82,25 +82,25 @@ export function useRowKeys(input: RowKeysInput): RowKeys {
       case 'ArrowUp':
         return step(index - 1)
       case 'PageDown':
-        return act(() => moveTo(index + input.pageSize))
+        return handleKey(() => moveTo(index + input.pageSize))
       case 'PageUp':
-        return act(() => moveTo(index - input.pageSize))
+        return handleKey(() => moveTo(index - input.pageSize))
       case 'Home':
-        return act(() => moveTo(0))
+        return handleKey(() => moveTo(0))
       case 'End':
-        return act(() => moveTo(ids.length - 1))
+        return handleKey(() => moveTo(ids.length - 1))
       case 'Escape':
-        return act(input.onEscape)
+        return handleKey(input.onEscape)
       case ' ': {
         const { onPane } = input
-        return onPane === null ? toggleSelection() : isOnRow ? act(() => onPane(activeId)) : undefined
+        return onPane === null ? toggleSelection() : isOnRow ? handleKey(() => onPane(activeId)) : undefined
       }
       case 'x':
         return toggleSelection()
       case 'Enter':
-        return isOnRow ? act(() => input.onOpen(activeId)) : undefined
+        return isOnRow ? handleKey(() => input.onOpen(activeId)) : undefined
       case 'a':
-        return (event.ctrlKey || event.metaKey) && input.selectable ? act(input.onSelectAll) : undefined
+        return (event.ctrlKey || event.metaKey) && input.selectable ? handleKey(input.onSelectAll) : undefined
       default:
         if (/^[a-z]$/.test(event.key) && !event.ctrlKey && !event.metaKey && !event.altKey)
           input.onLetter(event.key, activeId)

@@ -45,9 +45,9 @@ export function useRowSelection(input: RowSelectionInput): RowSelection {
     onChange(next)
   }, [])
 
-  const shown = input.selected.size === 0 ? 0 : input.ids.filter((id) => input.selected.has(id)).length
-  const state = shown === 0 ? 'none' : shown === input.ids.length ? 'all' : 'some'
-  return { toggle, toggleAll, state, shown }
+  const visibleCount = input.selected.size === 0 ? 0 : input.ids.filter((id) => input.selected.has(id)).length
+  const state = visibleCount === 0 ? 'none' : visibleCount === input.ids.length ? 'all' : 'some'
+  return { toggle, toggleAll, state, shown: visibleCount }
 }
 
 function range(ids: readonly string[], from: string, to: string): readonly string[] {

@@ -59,11 +59,11 @@ function requestsOf(desired: ReturnType<typeof stackRequests>): readonly Recorde
   })
   const ids = (
     kind: 'secret' | 'config',
-    own: readonly { readonly name: string }[],
+    declared: readonly { readonly name: string }[],
     external: readonly string[],
   ) =>
     Object.fromEntries(
-      [...own.map(({ name }) => name), ...external].map((name) => [name, `${kind}-id-of-${name}`]),
+      [...declared.map(({ name }) => name), ...external].map((name) => [name, `${kind}-id-of-${name}`]),
     )
   const objectIds = {
     secrets: ids('secret', desired.secrets, desired.externalSecrets),

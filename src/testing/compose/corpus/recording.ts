@@ -92,7 +92,7 @@ const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-const unstable = ['Ports', 'Secrets', 'Configs']
+const unstableListKeys = ['Ports', 'Secrets', 'Configs']
 
 export function sortUnstableLists(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sortUnstableLists)
@@ -100,7 +100,7 @@ export function sortUnstableLists(value: unknown): unknown {
   return Object.fromEntries(
     Object.entries(value).map(([key, inner]) => [
       key,
-      unstable.includes(key) && Array.isArray(inner)
+      unstableListKeys.includes(key) && Array.isArray(inner)
         ? inner
             .map((each: unknown) => JSON.stringify(sortedKeys(each)))
             .toSorted()

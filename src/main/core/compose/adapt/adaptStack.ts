@@ -24,7 +24,7 @@ import { adaptInclude, inlineIncludedVariables } from './topLevel/include.ts'
 import { adaptNetwork } from './topLevel/networks.ts'
 import { adaptVersions } from './topLevel/version.ts'
 import { adaptVolume } from './topLevel/volumes.ts'
-import { yamlReader } from './yamlFile.ts'
+import { createYamlReader } from './yamlFile.ts'
 import { keyOf, mapIn, dropKey, hasKey, textsOf, valueOf } from './yamlNodes.ts'
 
 export interface AdaptResult {
@@ -55,7 +55,7 @@ export function adaptStack(
   { keepsDatabasePorts = false } = {},
 ): AdaptResult {
   const files = new Map(source.files.map((file) => [file.path, file]))
-  const yaml = yamlReader(files)
+  const yaml = createYamlReader(files)
   const main = source.compose.map(yaml).find((file) => file !== null)?.root ?? null
   if (main === null) return { adaptations: [], source, problems: [] }
   const adaptations: Adaptation[] = []
@@ -179,19 +179,20 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
     const name = definition.service ?? ''
     byService.set(name, new Set([...(byService.get(name) ?? []), ...profilesOf(definition)]))
   }
-  const decided = new Map<string, boolean>()
+  const enabledByProfile = new Map<string, boolean>()
   for (const definition of definitions) {
     for (const profile of profilesOf(definition)) {
-      if (decided.has(profile)) continue
+      if (enabledByProfile.has(profile)) continue
       const members = [...byService].flatMap(([name, serviceProfiles]) =>
         serviceProfiles.has(profile) ? [name] : [],
       )
-      decided.set(profile, isProfileEnabled(definition, profile, members.join(', ')))
+      enabledByProfile.set(profile, isProfileEnabled(definition, profile, members.join(', ')))
     }
   }
   const removed = new Set(
     [...byService].flatMap(([name, serviceProfiles]) =>
-      serviceProfiles.size > 0 && ![...serviceProfiles].some((profile) => decided.get(profile) === true)
+      serviceProfiles.size > 0 &&
+      ![...serviceProfiles].some((profile) => enabledByProfile.get(profile) === true)
         ? [name]
         : [],
     ),
@@ -266,8 +267,8 @@ function collectServiceDefinitions({ stack, file, node: root }: RuleContext): re
     // `web: !reset null` counts as a definition, because it removes the service from earlier files.
     const node = !isMap(expanded) && getMergeTag(expanded) === '!reset' ? createResetNode() : expanded
     if (!isMap(node)) return []
-    const at = { path: `services.${service}`, service, node, key: pair.key }
-    const definition = { ...createRuleContext(stack, file, at), service, services, pair }
+    const location = { path: `services.${service}`, service, node, key: pair.key }
+    const definition = { ...createRuleContext(stack, file, location), service, services, pair }
     stack.services.set(service, [...(stack.services.get(service) ?? []), definition])
     return [definition]
   })

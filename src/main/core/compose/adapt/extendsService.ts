@@ -127,12 +127,12 @@ function inherit(child: YAMLMap, base: YAMLMap): void {
     if (mappingKeys.has(key)) mergeMappings(child, base, key)
     else if (isMap(childEntry.value) && isMap(pair.value)) inherit(childEntry.value, pair.value)
     else if (key === 'volumes' && isSeq(childEntry.value) && isSeq(pair.value)) {
-      const taken = new Set(childEntry.value.items.map(targetOf))
-      childEntry.value.items.unshift(...pair.value.items.filter((item) => !taken.has(targetOf(item))))
+      const existing = new Set(childEntry.value.items.map(targetOf))
+      childEntry.value.items.unshift(...pair.value.items.filter((item) => !existing.has(targetOf(item))))
     } else if (concatenatedKeys.has(key) && isSeq(childEntry.value) && isSeq(pair.value)) {
-      const taken = new Set(childEntry.value.items.map((item) => JSON.stringify(plainOf(item))))
+      const existing = new Set(childEntry.value.items.map((item) => JSON.stringify(plainOf(item))))
       childEntry.value.items.unshift(
-        ...pair.value.items.filter((item) => !taken.has(JSON.stringify(plainOf(item)))),
+        ...pair.value.items.filter((item) => !existing.has(JSON.stringify(plainOf(item)))),
       )
     }
   }

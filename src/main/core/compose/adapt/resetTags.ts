@@ -21,7 +21,7 @@ export function adaptResets(context: RuleContext): void {
   const definitions = definitionsOf(context)
   const earlier = definitions.slice(0, definitions.indexOf(context))
   const tag = getMergeTag(context.node)
-  if (tag === null) return resetInside(context, earlier, context.node, [])
+  if (tag === null) return adaptNestedTags(context, earlier, context.node, [])
   context.propose({
     key: 'services',
     idSuffix: 'reset',
@@ -50,7 +50,7 @@ export const findResetServices = (definitions: readonly RuleContext[]): readonly
   })
 
 /** @param keys the key path from the service to `map` */
-function resetInside(
+function adaptNestedTags(
   context: RuleContext,
   earlier: readonly RuleContext[],
   map: YAMLMap,
@@ -61,7 +61,7 @@ function resetInside(
     const path = [...keys, name]
     const tag = getMergeTag(value)
     if (tag === null) {
-      if (isMap(value)) resetInside(context, earlier, value, path)
+      if (isMap(value)) adaptNestedTags(context, earlier, value, path)
       continue
     }
     const overridden = earlier.filter(({ node }) => hasKey(mapIn(node, ...keys), name))
@@ -77,8 +77,8 @@ function resetInside(
     })
     if (!on) continue
     for (const { node, markChanged } of overridden) {
-      const at = mapIn(node, ...keys)
-      if (at !== null) dropKey(at, name)
+      const parent = mapIn(node, ...keys)
+      if (parent !== null) dropKey(parent, name)
       markChanged()
     }
     if (tag === '!reset') dropKey(map, name)

@@ -140,7 +140,7 @@ export const expandPath = ({ stack }: Pick<RuleContext, 'stack'>, text: string):
 export function createRuleContext(
   stack: AdaptContext,
   file: YamlFile,
-  at: {
+  location: {
     readonly path: string
     readonly service: string | null
     readonly node: YAMLMap
@@ -155,12 +155,12 @@ export function createRuleContext(
   return {
     stack,
     file,
-    ...at,
+    ...location,
     markChanged,
     isChanged: () => isChanged,
     propose: (proposal) => {
       const key = proposal.idSuffix ?? proposal.key
-      const id = uniqueId(stack, `${at.path === '' ? '' : `${at.path}.`}${key}`, file)
+      const id = uniqueId(stack, `${location.path === '' ? '' : `${location.path}.`}${key}`, file)
       const userChoice = stack.choices[id] ?? {}
       const switchable = proposal.switchable ?? true
       const ways = proposal.ways ?? []
@@ -178,7 +178,7 @@ export function createRuleContext(
       stack.ids.add(id)
       stack.adaptations.push({
         id,
-        service: at.service,
+        service: location.service,
         key: proposal.key,
         effect: proposal.effect,
         title: resolveText(proposal.title),
@@ -190,7 +190,12 @@ export function createRuleContext(
         switchable,
         ways,
         ...(proposal.build === undefined ? {} : { build: proposal.build(choice) }),
-        place: findPosition(file, [proposal.at, pairOf(at.node, proposal.key)?.key, at.node, at.key]),
+        place: findPosition(file, [
+          proposal.at,
+          pairOf(location.node, proposal.key)?.key,
+          location.node,
+          location.key,
+        ]),
       })
       if (choice.on) markChanged()
       return choice

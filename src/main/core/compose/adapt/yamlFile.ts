@@ -32,7 +32,7 @@ export class YamlFile {
   readonly #crlf: boolean
   /** Any YAML documents after the first. Docker ignores them, so they are written back unchanged. */
   readonly #trailingDocuments: string
-  #nodes = 0
+  #expandedNodeCount = 0
   /** Cached because `Alias.resolve` walks the whole document on every call. */
   readonly #aliasTargets = new Map<Alias, Node>()
 
@@ -104,7 +104,7 @@ export class YamlFile {
 
   /** Returns a copy with aliases and merge keys expanded. Throws a RangeError if the result is too large. */
   expand(node: Node, isInAlias = false): Node {
-    if (isInAlias && ++this.#nodes > MAX_EXPANDED_NODES)
+    if (isInAlias && ++this.#expandedNodeCount > MAX_EXPANDED_NODES)
       throw new RangeError('The YAML aliases expand to too much data.')
     if (isAlias(node)) {
       const target = this.#aliasTargets.get(node)
@@ -152,7 +152,7 @@ export class YamlFile {
  * Returns a function that parses and caches a file. Its result is null if the file is missing or not a
  * mapping.
  */
-export function yamlReader(files: ReadonlyMap<string, StackFile>): (path: string) => YamlFile | null {
+export function createYamlReader(files: ReadonlyMap<string, StackFile>): (path: string) => YamlFile | null {
   const cache = new Map<string, YamlFile>()
   return (path) => {
     const file = files.get(path)

@@ -83,7 +83,10 @@ export function resourcesOf(context: ConvertContext, service: ComposeService): J
       'Reservations',
       reservations && {
         ...convertCpuAndMemory(context, service, reservations, [...path, 'reservations']),
-        ...fieldIfNotEmpty('GenericResources', (reservations.generic_resources ?? []).map(genericOf)),
+        ...fieldIfNotEmpty(
+          'GenericResources',
+          (reservations.generic_resources ?? []).map(convertGenericResource),
+        ),
       },
     ),
   }
@@ -95,7 +98,7 @@ function convertCpuAndMemory(
   resources: ComposeResources,
   path: Path,
 ): Json {
-  const nano = nanoCpus(resources.cpus ?? '')
+  const nano = parseNanoCpus(resources.cpus ?? '')
   if (typeof nano === 'string') {
     context.report(
       [...path, 'cpus'],
@@ -107,7 +110,7 @@ function convertCpuAndMemory(
   return { ...fieldIfNotEmpty('NanoCPUs', nano), ...fieldIfNotEmpty('MemoryBytes', resources.memory) }
 }
 
-const genericOf = ({
+const convertGenericResource = ({
   discrete_resource_spec: spec,
 }: NonNullable<ComposeResources['generic_resources']>[number]): Json =>
   spec === undefined
@@ -123,7 +126,7 @@ const genericOf = ({
  * Converts a value such as `0.5` to billionths of a CPU. For invalid input, returns the end of an error
  * message.
  */
-export function nanoCpus(text: string): number | string {
+export function parseNanoCpus(text: string): number | string {
   if (text === '') return 0
   const [, whole = '', fraction = ''] = /^\+?(\d*)\.?(\d*)$/.exec(text) ?? []
   if (whole + fraction === '') return 'is not a number.'
@@ -142,11 +145,11 @@ export function restartPolicyOf(context: ConvertContext, service: ComposeService
       ...ifDefined('Window', policy.window),
     }
   }
-  return restartOf(context, service)
+  return convertRestartKey(context, service)
 }
 
-function restartOf(context: ConvertContext, service: ComposeService): Json | undefined {
-  const [kind = '', times, ...more] = (service.restart ?? '').split(':')
+function convertRestartKey(context: ConvertContext, service: ComposeService): Json | undefined {
+  const [kind = '', retryCount, ...extraParts] = (service.restart ?? '').split(':')
   const report = (problem: string): undefined => {
     context.report(
       ['services', service.name, 'restart'],
@@ -155,19 +158,19 @@ function restartOf(context: ConvertContext, service: ComposeService): Json | und
     )
     return undefined
   }
-  if (more.length > 0) return report('has more than one number.')
-  if (times !== undefined && !/^(?:[+-]?\d+)?$/.test(times))
+  if (extraParts.length > 0) return report('has more than one number.')
+  if (retryCount !== undefined && !/^(?:[+-]?\d+)?$/.test(retryCount))
     return report('has a retry count that is not a number.')
   switch (kind) {
     case '':
-      return times === undefined ? undefined : report('has no name before the colon.')
+      return retryCount === undefined ? undefined : report('has no name before the colon.')
     case 'no':
       return undefined
     case 'always':
     case 'unless-stopped':
       return { Condition: 'any' }
     case 'on-failure':
-      return { Condition: 'on-failure', MaxAttempts: toUint64(Number(times ?? 0)) }
+      return { Condition: 'on-failure', MaxAttempts: toUint64(Number(retryCount ?? 0)) }
     default:
       return report('is not valid.')
   }

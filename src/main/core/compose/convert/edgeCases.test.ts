@@ -4,7 +4,7 @@ import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import { convertProblems, stackRequests } from '../stackRequests.ts'
 import { textSource } from '../../../../testing/compose/corpus/corpusSource.ts'
 import { loadStack } from '../loadStack.ts'
-import { nanoCpus } from './deploy.ts'
+import { parseNanoCpus } from './deploy.ts'
 import { usedObjects, withObjectIds } from './fileObjects.ts'
 import { imageProblem } from './service.ts'
 
@@ -27,15 +27,15 @@ describe('CPU values', () => {
     ['0.000000001', 1],
     ['', 0],
   ])('converts %s to nano CPUs', (text, nano) => {
-    expect(nanoCpus(text)).toBe(nano)
+    expect(parseNanoCpus(text)).toBe(nano)
   })
 
   it.each(['many', '1/4', '1..2', '0x10', '-'])('rejects %s as not a number', (text) => {
-    expect(nanoCpus(text)).toBe('is not a number.')
+    expect(parseNanoCpus(text)).toBe('is not a number.')
   })
 
   it('rejects more precision than Docker supports', () => {
-    expect(nanoCpus('0.0000000001')).toBe('has more than 9 decimal places.')
+    expect(parseNanoCpus('0.0000000001')).toBe('has more than 9 decimal places.')
   })
 })
 

@@ -63,16 +63,16 @@ export function convertObjectReferences(
   kind: ObjectKind,
 ): Json[] {
   const uses = (kind === 'secret' ? service.secrets : service.configs) ?? []
-  const found: { readonly name: string; readonly entry: Json }[] = uses.flatMap((use) => {
-    const name = nameOf(context, service, kind, use.source, [`${kind}s`])
+  const references: { readonly name: string; readonly entry: Json }[] = uses.flatMap((use) => {
+    const name = resolveObjectName(context, service, kind, use.source, [`${kind}s`])
     return name === null ? [] : [{ name, entry: { File: target(use), ...reference(kind, name) } }]
   })
   rejectDuplicateTargets(context, service, kind, uses)
   const credential = kind === 'config' ? credentialConfig(context, service) : null
   if (credential !== null) {
-    found.push({ name: credential, entry: { Runtime: {}, ...reference('config', credential) } })
+    references.push({ name: credential, entry: { Runtime: {}, ...reference('config', credential) } })
   }
-  return sortedBy(found, ({ name }) => name).map(({ entry }) => entry)
+  return sortedBy(references, ({ name }) => name).map(({ entry }) => entry)
 }
 
 const targetName = (use: ComposeObjectUse): string => nonEmpty(use.target) ?? use.source
@@ -111,7 +111,7 @@ const reference = (kind: ObjectKind, name: string): Json =>
 function credentialConfig(context: ConvertContext, service: ComposeService): string | null {
   const key = nonEmpty(service.credential_spec?.config)
   if (key === undefined) return null
-  const name = nameOf(context, service, 'config', key, ['credential_spec', 'config'])
+  const name = resolveObjectName(context, service, 'config', key, ['credential_spec', 'config'])
   // The Docker CLI looks up the config by its key in the file and ignores its `name`.
   if (name !== null && name !== key && name !== scopedName(context.stack, key)) {
     context.report(
@@ -147,7 +147,7 @@ export function credentialSpec(context: ConvertContext, service: ComposeService)
   }
 }
 
-function nameOf(
+function resolveObjectName(
   context: ConvertContext,
   service: ComposeService,
   kind: ObjectKind,

@@ -18,8 +18,8 @@ const declaredNetwork = ({ file }: ConvertContext, key: string): ComposeNetwork 
 
 /** Falls back to `default` if the service lists no networks. Swarm ignores `network_mode`. */
 const networksOf = (service: ComposeService): readonly string[] => {
-  const named = Object.keys(service.networks ?? {})
-  return named.length === 0 ? ['default'] : named
+  const keys = Object.keys(service.networks ?? {})
+  return keys.length === 0 ? ['default'] : keys
 }
 
 /** Returns the networks that services use. Networks that are declared but unused are ignored. */
@@ -28,12 +28,12 @@ export function usedNetworks(context: ConvertContext): {
   readonly external: readonly string[]
 } {
   const used = new Set(context.file.services.flatMap(networksOf))
-  const inOrder = [...Object.keys(context.file.networks), 'default'].filter(
+  const orderedKeys = [...Object.keys(context.file.networks), 'default'].filter(
     (key, index, all) => used.has(key) && all.indexOf(key) === index,
   )
   const own: { name: string; body: Json }[] = []
   const external: string[] = []
-  for (const key of inOrder) {
+  for (const key of orderedKeys) {
     const network = declaredNetwork(context, key) ?? implicitDefault
     const name = engineName(context.stack, key, network)
     if (network.external === true) external.push(name)
@@ -74,7 +74,7 @@ function ipamOf({ ipam }: ComposeNetwork): Json | null {
 
 /** Builds TaskTemplate.Networks, sorted by name. Docker resolves the names to IDs. */
 export function convertAttachments(context: ConvertContext, service: ComposeService): readonly Json[] {
-  const attached: { Target: string; Aliases?: readonly string[]; DriverOpts?: unknown }[] = []
+  const attachments: { Target: string; Aliases?: readonly string[]; DriverOpts?: unknown }[] = []
   for (const key of networksOf(service)) {
     const network = declaredNetwork(context, key)
     if (network === undefined) {
@@ -85,16 +85,16 @@ export function convertAttachments(context: ConvertContext, service: ComposeServ
       )
       continue
     }
-    const use = service.networks?.[key]
+    const options = service.networks?.[key]
     const target = engineName(context.stack, key, network)
-    const aliases = [...(use?.aliases ?? []), ...(isPredefined(target) ? [] : [service.name])]
-    attached.push({
+    const aliases = [...(options?.aliases ?? []), ...(isPredefined(target) ? [] : [service.name])]
+    attachments.push({
       Target: target,
       ...fieldIfNotEmpty('Aliases', aliases),
-      ...fieldIfNotEmpty('DriverOpts', use?.driver_opts),
+      ...fieldIfNotEmpty('DriverOpts', options?.driver_opts),
     })
   }
-  return sortedBy(attached, ({ Target }) => Target)
+  return sortedBy(attachments, ({ Target }) => Target)
 }
 
 /** Docker's built-in networks do not support aliases. */

@@ -120,10 +120,10 @@ const hostsOf = (hosts: readonly string[]): string[] =>
   hosts.flatMap((entry) => {
     // The CLI replaces the first = with a colon before it splits at the first colon.
     const line = entry.replace('=', ':')
-    const at = line.indexOf(':')
+    const colonIndex = line.indexOf(':')
     // Hosts files do not allow brackets around IPv6 addresses.
-    const address = line.slice(at + 1).replace(/^\[(.+)\]$/, '$1')
-    return at === -1 ? [] : [`${address} ${line.slice(0, at)}`]
+    const address = line.slice(colonIndex + 1).replace(/^\[(.+)\]$/, '$1')
+    return colonIndex === -1 ? [] : [`${address} ${line.slice(0, colonIndex)}`]
   })
 
 const dnsOf = ({ dns, dns_search: search }: ComposeService): Json | undefined =>
@@ -171,16 +171,16 @@ const digestPattern = /^(?:sha256:[0-9a-f]{64}|sha384:[0-9a-f]{96}|sha512:[0-9a-
 export function imageProblem(reference: string): string | null {
   if (reference === '') return 'it is empty.'
   if (reference.trim() !== reference) return 'it starts or ends with whitespace.'
-  const [named = '', digest, ...more] = reference.split('@')
-  if (more.length > 0) return 'it has more than one @.'
+  const [nameAndTag = '', digest, ...extraParts] = reference.split('@')
+  if (extraParts.length > 0) return 'it has more than one @.'
   if (digest !== undefined && !digestPattern.test(digest)) return 'the digest after the @ is not valid.'
-  const slash = named.indexOf('/')
-  const first = slash === -1 ? '' : named.slice(0, slash)
+  const slash = nameAndTag.indexOf('/')
+  const first = slash === -1 ? '' : nameAndTag.slice(0, slash)
   const isHost = /[.:]/.test(first) || first === 'localhost' || first.toLowerCase() !== first
   // A host with an underscore, as in my_registry.lan/app, is parsed as a path component.
   if (isHost && !hostPattern.test(first) && !componentPattern.test(first))
     return `${first} is not a valid registry name.`
-  const rest = isHost ? named.slice(slash + 1) : named
+  const rest = isHost ? nameAndTag.slice(slash + 1) : nameAndTag
   const colon = rest.lastIndexOf(':')
   const tag = colon > rest.lastIndexOf('/') ? rest.slice(colon + 1) : null
   const path = tag === null ? rest : rest.slice(0, colon)
@@ -200,23 +200,23 @@ export function imageProblem(reference: string): string | null {
 const mountsOf = (context: ConvertContext, service: ComposeService): Json[] =>
   (service.volumes ?? []).flatMap((mount, index) => {
     const path = ['services', service.name, 'volumes', index]
-    const problem = problemOf(context, mount)
+    const problem = findMountProblem(context, mount)
     if (problem === null) return [mountOf(context, mount)]
-    context.report(path, `${capitalize(describe(mount))} of ${service.name} ${problem[0]}`, problem[1])
+    context.report(path, `${capitalize(describeMount(mount))} of ${service.name} ${problem[0]}`, problem[1])
     return []
   })
 
-const describe = (mount: ComposeMount): string => `the mount on ${mount.target ?? 'an unnamed path'}`
+const describeMount = (mount: ComposeMount): string => `the mount on ${mount.target ?? 'an unnamed path'}`
 
 const mountTypes = ['volume', 'bind', 'tmpfs', 'npipe', 'cluster', 'image']
-const needSource = ['bind', 'npipe', 'cluster', 'image']
+const typesRequiringSource = ['bind', 'npipe', 'cluster', 'image']
 /**
  * Each mount type has its options under a key of the same name, such as `bind`. A mount must not have
  * options for a different type.
  */
-const options = ['bind', 'volume', 'tmpfs', 'cluster'] as const
+const mountOptionKeys = ['bind', 'volume', 'tmpfs', 'cluster'] as const
 
-function problemOf({ file }: ConvertContext, mount: ComposeMount): readonly [string, string] | null {
+function findMountProblem({ file }: ConvertContext, mount: ComposeMount): readonly [string, string] | null {
   const source = mount.source ?? ''
   if (!mountTypes.includes(mount.type)) {
     return [`has an unknown type: ${mount.type}.`, `Use one of: ${mountTypes.join(', ')}.`]
@@ -224,10 +224,10 @@ function problemOf({ file }: ConvertContext, mount: ComposeMount): readonly [str
   if (mount.type === 'tmpfs' && source !== '') {
     return ['is a tmpfs mount and cannot have a source.', 'Remove the source, or set type to volume or bind.']
   }
-  if (needSource.includes(mount.type) && source === '') {
+  if (typesRequiringSource.includes(mount.type) && source === '') {
     return ['has no source.', 'Set source to the path, volume or image that you want to mount.']
   }
-  const mismatched = options.find((each) => mount[each] !== undefined && each !== mount.type)
+  const mismatched = mountOptionKeys.find((each) => mount[each] !== undefined && each !== mount.type)
   if (mismatched !== undefined) {
     return [`has type ${mount.type} but sets ${mismatched} options.`, `Remove ${mismatched}.`]
   }

@@ -8,8 +8,8 @@ import {
   omitDefault,
   omitKeys,
 } from './exportContext.ts'
-import type { LiveContainer, LiveFileObject } from './liveSchemas.ts'
-import { stripStackPrefix } from './names.ts'
+import type { LiveContainer, LiveFileObject } from './deployedObjectSchemas.ts'
+import { stripStackPrefix } from './keyAllocator.ts'
 
 type Kind = 'secrets' | 'configs'
 
@@ -33,8 +33,8 @@ export function exportObjectReferences(
         gid: omitDefault(file.GID, '0'),
         mode: omitDefault(file.Mode ?? 0o444, 0o444),
       }
-      const isPlain = Object.values(detail).every((value) => value === undefined || value === '')
-      return [isPlain ? key : { source: key, ...detail }]
+      const hasOnlyDefaults = Object.values(detail).every((value) => value === undefined || value === '')
+      return [hasOnlyDefaults ? key : { source: key, ...detail }]
     }),
   )
 }
@@ -74,13 +74,13 @@ function exportObject(
   const external = { external: true, name: key === name ? undefined : name }
   if (object === undefined || stack === null || object.Spec.Labels[namespaceLabel] !== stack) return external
   const { Driver, Templating, Labels, Data } = object.Spec
-  const owned = {
+  const commonFields = {
     name: stripStackPrefix(stack, name) === key ? undefined : name,
     labels: omitEmpty(omitKeys(Labels, namespaceLabel)),
     template_driver: omitDefault(Templating?.Name ?? '', ''),
   }
   if (Driver !== null && Driver !== undefined && Driver.Name !== '') {
-    return { driver: Driver.Name, driver_opts: omitEmpty(Driver.Options), ...owned }
+    return { driver: Driver.Name, driver_opts: omitEmpty(Driver.Options), ...commonFields }
   }
   if (kind === 'secrets') {
     context.notes.push(
@@ -90,5 +90,5 @@ function exportObject(
   }
   const path = `configs/${key}`
   context.files.set(path, Buffer.from(Data ?? '', 'base64'))
-  return { file: `./${path}`, ...owned }
+  return { file: `./${path}`, ...commonFields }
 }

@@ -10,8 +10,8 @@ import {
   omitDefault,
   omitKeys,
 } from './exportContext.ts'
-import type { LiveMount, LiveService } from './liveSchemas.ts'
-import { stripStackPrefix } from './names.ts'
+import type { LiveMount, LiveService } from './deployedObjectSchemas.ts'
+import { stripStackPrefix } from './keyAllocator.ts'
 import { variablePlaceholder, formatComposeBytes } from './formatStackFile.ts'
 
 export const exportMounts = (context: ExportContext, service: LiveService): (string | Tree)[] | undefined =>
@@ -33,7 +33,7 @@ function exportMount(context: ExportContext, service: LiveService, mount: LiveMo
   const propagation = omitDefault(mount.BindOptions?.Propagation ?? '', '')
   const noCopy = source !== undefined && mount.VolumeOptions?.NoCopy === true
   const subpath = source === undefined ? undefined : omitDefault(mount.VolumeOptions?.Subpath ?? '', '')
-  const long = {
+  const longSyntax = {
     type: mount.Type,
     source,
     target: mount.Target,
@@ -42,7 +42,7 @@ function exportMount(context: ExportContext, service: LiveService, mount: LiveMo
     volume: mount.Type === 'volume' ? omitIfUnset({ nocopy: noCopy || undefined, subpath }) : undefined,
     tmpfs: omitIfUnset({ size: omitDefault(mount.TmpfsOptions?.SizeBytes ?? 0, 0) }),
   }
-  return toShortSyntax(mount, source, [noCopy ? 'nocopy' : '', propagation ?? '']) ?? long
+  return toShortSyntax(mount, source, [noCopy ? 'nocopy' : '', propagation ?? '']) ?? longSyntax
 }
 
 /** Returns null if the short syntax would lose information or be ambiguous. */
@@ -71,10 +71,10 @@ function declareVolume(context: ExportContext, mount: LiveMount): string {
   const driver = omitDefault(DriverConfig?.Name ?? '', '')
   const labels = omitEmpty(omitKeys(Labels, namespaceLabel))
   const driverOpts = omitEmpty(withoutPassword(context, mount.Source, DriverConfig?.Options ?? {}))
-  const owned = stack !== null && Labels[namespaceLabel] === stack
+  const belongsToStack = stack !== null && Labels[namespaceLabel] === stack
   // Docker needs the driver, options and labels to create the volume on a node. An external volume cannot
   // have these settings, so a volume that has any of them is not exported as external.
-  const external = !owned && driver === undefined && driverOpts === undefined && labels === undefined
+  const external = !belongsToStack && driver === undefined && driverOpts === undefined && labels === undefined
   const identity = JSON.stringify([mount.Source, external, driver, labels, driverOpts])
   const key = context.keys.volumes.keyFor(mount.Source, identity)
   const isNameImplied = external ? key === mount.Source : stripStackPrefix(stack, mount.Source) === key

@@ -19,10 +19,10 @@ import type {
   LiveResources,
   LiveUpdateConfig,
   LiveContainer,
-} from './liveSchemas.ts'
+} from './deployedObjectSchemas.ts'
 import { containerFields, healthcheckFields } from '../load/serviceFields.ts'
 import { exportMounts } from './exportMounts.ts'
-import { stripStackPrefix } from './names.ts'
+import { stripStackPrefix } from './keyAllocator.ts'
 import { exportCredentialSpec, exportObjectReferences } from './exportFileObjects.ts'
 import { formatComposeBytes, formatNanoCpus } from './formatStackFile.ts'
 
@@ -71,18 +71,20 @@ export function exportService(context: ExportContext, service: LiveService, key:
  * that image instead. Digests that were resolved automatically are omitted.
  */
 function exportImage({ notes, live }: ExportContext, service: LiveService, container: LiveContainer): string {
-  const [running = ''] = container.Image.split('@')
-  const declared = service.Spec.Labels[imageLabel] ?? ''
+  const [runningImage = ''] = container.Image.split('@')
+  const declaredImage = service.Spec.Labels[imageLabel] ?? ''
   if (
-    declared !== '' &&
-    (declared === container.Image || toFamiliarImage(declared).split('@')[0] === running)
+    declaredImage !== '' &&
+    (declaredImage === container.Image || toFamiliarImage(declaredImage).split('@')[0] === runningImage)
   )
-    return declared
-  if (running.includes(':') && container.Image.includes('@')) {
-    if (live.stack === null || declared !== '') {
-      notes.push(`${service.Spec.Name} runs ${container.Image}. The file uses ${running} without the digest.`)
+    return declaredImage
+  if (runningImage.includes(':') && container.Image.includes('@')) {
+    if (live.stack === null || declaredImage !== '') {
+      notes.push(
+        `${service.Spec.Name} runs ${container.Image}. The file uses ${runningImage} without the digest.`,
+      )
     }
-    return running
+    return runningImage
   }
   return container.Image
 }
@@ -93,8 +95,8 @@ function exportImage({ notes, live }: ExportContext, service: LiveService, conta
  */
 function exportEnvironment(lines: readonly string[]): Tree | string[] | undefined {
   const entries = lines.map((line): [string, string | null] => {
-    const at = line.indexOf('=')
-    return at === -1 ? [line, null] : [line.slice(0, at), line.slice(at + 1)]
+    const equalsIndex = line.indexOf('=')
+    return equalsIndex === -1 ? [line, null] : [line.slice(0, equalsIndex), line.slice(equalsIndex + 1)]
   })
   const isMapping = new Set(entries.map(([key]) => key)).size === entries.length
   return isMapping ? omitEmpty(Object.fromEntries(entries)) : [...lines]
@@ -264,28 +266,31 @@ export function exportNetworks(
   service: LiveService,
   key: string,
 ): Tree | string[] | undefined {
-  const uses = service.Spec.TaskTemplate.Networks.map((use) => {
-    const network = findNetwork(context, use.Target)
-    const name = network?.Name ?? use.Target
-    const driverOpts = omitEmpty(use.DriverOpts)
+  const attachments = service.Spec.TaskTemplate.Networks.map((attachment) => {
+    const network = findNetwork(context, attachment.Target)
+    const name = network?.Name ?? attachment.Target
+    const driverOpts = omitEmpty(attachment.DriverOpts)
     if (driverOpts !== undefined) context.requireVersion(13)
     return {
       name,
       key: declareNetwork(context, name, network),
-      detail: omitIfUnset({ aliases: omitEmpty(exportAliases(use.Aliases, key)), driver_opts: driverOpts }),
+      detail: omitIfUnset({
+        aliases: omitEmpty(exportAliases(attachment.Aliases, key)),
+        driver_opts: driverOpts,
+      }),
     }
   })
-  if (uses.length === 0) {
+  if (attachments.length === 0) {
     context.notes.push(
       `${service.Spec.Name} is not attached to a network. Deploying the file attaches it to the stack’s default network.`,
     )
     return undefined
   }
-  const [only] = uses
-  if (uses.length === 1 && only?.key === 'default' && only.detail === undefined) return undefined
-  return uses.every(({ detail }) => detail === undefined)
-    ? uses.map((use) => use.key)
-    : Object.fromEntries(uses.map((use) => [use.key, use.detail ?? null]))
+  const [only] = attachments
+  if (attachments.length === 1 && only?.key === 'default' && only.detail === undefined) return undefined
+  return attachments.every(({ detail }) => detail === undefined)
+    ? attachments.map((attachment) => attachment.key)
+    : Object.fromEntries(attachments.map((attachment) => [attachment.key, attachment.detail ?? null]))
 }
 
 /**
@@ -298,11 +303,11 @@ function exportAliases(aliases: readonly string[], key: string): readonly string
 
 function declareNetwork(context: ExportContext, name: string, network: LiveNetwork | undefined): string {
   const { stack } = context.live
-  const owned = network !== undefined && stack !== null && network.Labels[namespaceLabel] === stack
+  const belongsToStack = network !== undefined && stack !== null && network.Labels[namespaceLabel] === stack
   const key = context.keys.networks.keyFor(name)
   if (Object.hasOwn(context.networks, key)) return key
   const explicitName = stripStackPrefix(stack, name) === key ? undefined : name
-  if (!owned) {
+  if (!belongsToStack) {
     context.networks[key] = { external: true, name: key === name ? undefined : name }
     return key
   }
@@ -326,8 +331,8 @@ function exportIpam({ live, notes }: ExportContext, network: LiveNetwork): Tree 
   const subnets = (network.IPAM?.Config ?? []).flatMap(({ Subnet }) =>
     Subnet === null || Subnet === undefined || Subnet === '' ? [] : [Subnet],
   )
-  const explicit = subnets.filter((subnet) => !isFromPool(subnet, live.pools))
-  for (const subnet of subnets.filter((each) => !explicit.includes(each))) {
+  const explicitSubnets = subnets.filter((subnet) => !isFromPool(subnet, live.pools))
+  for (const subnet of subnets.filter((each) => !explicitSubnets.includes(each))) {
     notes.push(
       `The subnet ${subnet} of ${network.Name} may have been assigned automatically. It is omitted so that Swarm can assign one again.`,
     )
@@ -337,7 +342,7 @@ function exportIpam({ live, notes }: ExportContext, network: LiveNetwork): Tree 
       omitDefault(network.IPAM?.Driver ?? '', '') === 'default'
         ? undefined
         : omitDefault(network.IPAM?.Driver ?? '', ''),
-    config: omitEmpty(explicit.map((subnet) => ({ subnet }))),
+    config: omitEmpty(explicitSubnets.map((subnet) => ({ subnet }))),
   })
 }
 

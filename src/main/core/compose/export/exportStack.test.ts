@@ -1,7 +1,7 @@
 // Tests the exported text and the notes about settings that cannot be exported.
 import { describe, expect, it } from 'vitest'
 import { exportStack } from './exportStack.ts'
-import { liveFileObject, liveNetwork, liveService, type LiveStack } from './liveSchemas.ts'
+import { liveFileObject, liveNetwork, liveService, type LiveStack } from './deployedObjectSchemas.ts'
 import { isFromPool } from './exportService.ts'
 import { formatComposeBytes, formatNanoCpus } from './formatStackFile.ts'
 

@@ -15,7 +15,7 @@ import {
   liveService,
   type LiveService,
   type LiveStack,
-} from './liveSchemas.ts'
+} from './deployedObjectSchemas.ts'
 
 export interface ExportOptions {
   /** Exports the whole stack. */
@@ -70,12 +70,12 @@ export async function readLiveStack(
   const unlistedIds = services
     .flatMap(({ Spec }) => Spec.TaskTemplate.Networks.map(({ Target }) => Target))
     .filter((id) => !networks.some(({ Id }) => Id === id))
-  const read = (raw: unknown): LiveNetwork => parseRecord(liveNetwork, raw, 'a network')
+  const parseNetwork = (raw: unknown): LiveNetwork => parseRecord(liveNetwork, raw, 'a network')
   const isWholeStack = options.service === undefined
   return {
     stack,
     services,
-    networks: [...networks, ...(await readUnlistedNetworks(engine, unlistedIds, read, signal))],
+    networks: [...networks, ...(await readUnlistedNetworks(engine, unlistedIds, parseNetwork, signal))],
     // When exporting a single service, include only the secrets and configs that it uses.
     secrets: isWholeStack ? secrets : secrets.filter(({ ID }) => usedObjectIds(services).has(ID)),
     configs: isWholeStack ? configs : configs.filter(({ ID }) => usedObjectIds(services).has(ID)),
@@ -97,10 +97,10 @@ async function readServices(
   if (stack === undefined) {
     throw new AppError('input.invalid', 'Specify a stack or a service.', { field: 'stack' })
   }
-  const listed = await listObjects(engine, '/services', liveService, signal, {
+  const labeledServices = await listObjects(engine, '/services', liveService, signal, {
     label: [`${stackLabel}=${stack}`],
   })
-  const services = listed.filter(({ Spec }) => stackOf(Spec.Labels) === stack)
+  const services = labeledServices.filter(({ Spec }) => stackOf(Spec.Labels) === stack)
   if (services.length === 0)
     throw new AppError('engine.notFound', `The stack ${stack} does not exist or has no services.`)
   return { stack, services }

@@ -2,7 +2,7 @@
 // differences and no formatting changes.
 import type { StackRequests } from '../stackRequests.ts'
 import { exportStack } from './exportStack.ts'
-import { liveFileObject, liveNetwork, liveService, type LiveStack } from './liveSchemas.ts'
+import { liveFileObject, liveNetwork, liveService, type LiveStack } from './deployedObjectSchemas.ts'
 
 /** `live` and `requests` must describe the same stack. */
 export function renderForDiff(

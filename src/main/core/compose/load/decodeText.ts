@@ -2,7 +2,7 @@
 import type { StackFile } from '../../../../shared/model/stack.ts'
 import { decodeUtf16 } from '../../../../shared/text/utf16.ts'
 import type { Problems } from './problems.ts'
-import { SourceText } from './tree.ts'
+import { SourceText } from './yamlTree.ts'
 
 /** Parsing a larger file would block the process. Real stack files are much smaller. */
 const MAX_FILE_CHARS = 1_000_000
@@ -24,10 +24,10 @@ export function decodeText(file: StackFile, problems: Problems, allowUtf16 = fal
       'Move the data into configs, images or volumes.',
     )
   }
-  const found = file.encoding === 'base64' ? decodeBytes(file, problems, allowUtf16) : file.text
-  if (found === null) return null
+  const decoded = file.encoding === 'base64' ? decodeBytes(file, problems, allowUtf16) : file.text
+  if (decoded === null) return null
   // Classic Mac OS used a lone carriage return as the line ending.
-  const text = (found.startsWith('\uFEFF') ? found.slice(1) : found).replace(/\r(?!\n)/g, '\n')
+  const text = (decoded.startsWith('\uFEFF') ? decoded.slice(1) : decoded).replace(/\r(?!\n)/g, '\n')
   const source = new SourceText(file.path, text)
   // U+FFFD means that the file was decoded from invalid UTF-8, so the original character is lost.
   const replacementIndex = file.encoding === 'utf8' ? text.indexOf('\uFFFD') : -1
@@ -41,12 +41,12 @@ export function decodeText(file: StackFile, problems: Problems, allowUtf16 = fal
     )
     return null
   }
-  const nul = text.indexOf('\0')
-  if (nul !== -1) {
+  const nulIndex = text.indexOf('\0')
+  if (nulIndex !== -1) {
     problems.error(
       'notText',
       [],
-      source.place(nul, nul + 1),
+      source.place(nulIndex, nulIndex + 1),
       'The file contains a NUL byte, which is not valid in text.',
       'Remove it, or save the file as UTF-8.',
     )

@@ -24,7 +24,7 @@ export interface EnvStatement {
  * Called for a dollar sign that cannot be expanded. The argument is the name of the unset variable, or null
  * if no variable name follows.
  */
-type OnStrayDollar = (unknown: string | null) => void
+type OnStrayDollar = (unsetName: string | null) => void
 
 const assignmentPattern =
   /[^\S\n]*(?:export[^\S\n]+)?(?<name>[\p{L}\p{N}_.\-[\]]+)[^\S\n]*(?:(?<sign>[=:])[^\S\n]*|(?=\n|$))/uy
@@ -37,14 +37,14 @@ const quotedPatterns = {
 /** Parses the statement that starts at `offset`, which must be the start of a line. */
 export function parseEnvStatement(
   text: string,
-  at: number,
+  offset: number,
   lookup: EscapedLookup,
   onStrayDollar: OnStrayDollar,
 ): EnvStatement {
-  assignmentPattern.lastIndex = at
+  assignmentPattern.lastIndex = offset
   const { name = null, sign } = assignmentPattern.exec(text)?.groups ?? {}
   if (name === null || sign === undefined) {
-    return { name, value: null, end: lineEnd(text, at), hasBadQuotes: false }
+    return { name, value: null, end: lineEnd(text, offset), hasBadQuotes: false }
   }
   const from = assignmentPattern.lastIndex
   const quote = text[from]
@@ -55,10 +55,11 @@ export function parseEnvStatement(
   }
   const pattern = quotedPatterns[quote]
   pattern.lastIndex = from
-  const inside = pattern.exec(text)?.[1]
-  if (inside === undefined) return { name: null, value: null, end: lineEnd(text, at), hasBadQuotes: true }
+  const quotedText = pattern.exec(text)?.[1]
+  if (quotedText === undefined)
+    return { name: null, value: null, end: lineEnd(text, offset), hasBadQuotes: true }
   const end = lineEnd(text, pattern.lastIndex)
-  const value = inside.replace(/\\([^])/g, (both, each: string) => (each === quote ? each : both))
+  const value = quotedText.replace(/\\([^])/g, (both, each: string) => (each === quote ? each : both))
   return {
     name,
     value: quote === '"' ? expand(decodeEscapes(value), lookup, onStrayDollar) : escapeDollars(value),
@@ -90,49 +91,49 @@ export const escapeDollars = (text: string): string => text.replaceAll('$', () =
 /** Expands `$A`, `${A}`, `${A:-b}` and similar forms, including nested variables. */
 function expand(text: string, lookup: EscapedLookup, onStrayDollar: OnStrayDollar): string {
   const pattern = /\$(?:\$|(?<bare>[_a-z]\w*)|\{(?<braced>[_a-z]\w*)(?<form>:?[-?+])?)/gi
-  let out = ''
-  let at = 0
+  let result = ''
+  let offset = 0
   for (let found = pattern.exec(text); found !== null; found = pattern.exec(text)) {
-    out += plain(at, found.index)
-    const { bare, braced, form = '' } = found.groups ?? {}
+    result += escapeLiteral(offset, found.index)
+    const { bare, braced, form: operator = '' } = found.groups ?? {}
     const name = bare ?? braced
-    at = pattern.lastIndex
-    const end = braced === undefined ? at : findClosingBrace(text, at)
+    offset = pattern.lastIndex
+    const end = braced === undefined ? offset : findClosingBrace(text, offset)
     if (end === null) {
       // Keep an unclosed brace as literal text, although Compose would reject it.
-      out += plain(found.index, at)
+      result += escapeLiteral(found.index, offset)
       continue
     }
     const value = name === undefined ? '$$' : lookup(name)
-    if (name !== undefined && value === undefined && form === '') onStrayDollar(name)
-    if (braced === undefined) out += value ?? ''
+    if (name !== undefined && value === undefined && operator === '') onStrayDollar(name)
+    if (braced === undefined) result += value ?? ''
     else {
-      out += applyOperator(value, form, () => expand(text.slice(at, end), lookup, onStrayDollar))
-      at = end + 1
+      result += applyOperator(value, operator, () => expand(text.slice(offset, end), lookup, onStrayDollar))
+      offset = end + 1
     }
-    pattern.lastIndex = at
+    pattern.lastIndex = offset
   }
-  return out + plain(at, text.length)
+  return result + escapeLiteral(offset, text.length)
 
-  function plain(from: number, to: number): string {
+  function escapeLiteral(from: number, to: number): string {
     const between = text.slice(from, to)
     if (between.includes('$')) onStrayDollar(null)
     return escapeDollars(between)
   }
 }
 
-function applyOperator(value: string | undefined, form: string, operand: () => string): string {
-  const isSet = value !== undefined && (value !== '' || !form.startsWith(':'))
-  if (form.endsWith('+')) return isSet ? operand() : ''
-  return isSet || !form.endsWith('-') ? (value ?? '') : operand()
+function applyOperator(value: string | undefined, operator: string, operand: () => string): string {
+  const isSet = value !== undefined && (value !== '' || !operator.startsWith(':'))
+  if (operator.endsWith('+')) return isSet ? operand() : ''
+  return isSet || !operator.endsWith('-') ? (value ?? '') : operand()
 }
 
 /** Returns the offset of the `}` that closes the brace opened before `from`, or null if there is none. */
 function findClosingBrace(text: string, from: number): number | null {
   let depth = 1
-  for (let at = from; at < text.length; at++) {
-    if (text[at] === '{') depth++
-    else if (text[at] === '}' && --depth === 0) return at
+  for (let offset = from; offset < text.length; offset++) {
+    if (text[offset] === '{') depth++
+    else if (text[offset] === '}' && --depth === 0) return offset
   }
   return null
 }

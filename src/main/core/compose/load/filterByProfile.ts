@@ -2,7 +2,7 @@
 import { interpolate } from './interpolate.ts'
 import { Problems } from './problems.ts'
 import { textOrTextsOf } from './valueReader.ts'
-import { at, entriesOf, type Entry, type MapTree } from './tree.ts'
+import { at, entriesOf, type Entry, type MapTree } from './yamlTree.ts'
 import type { Variables } from './variables.ts'
 
 /**
@@ -11,7 +11,7 @@ import type { Variables } from './variables.ts'
  */
 export function filterByProfile(
   trees: readonly MapTree[],
-  chosen: readonly string[],
+  selectedProfiles: readonly string[],
   variables: Variables,
   problems: Problems,
 ): readonly MapTree[] {
@@ -26,7 +26,11 @@ export function filterByProfile(
   }
   const isEnabled = ({ key }: Entry): boolean => {
     const profiles = profilesByService.get(key) ?? []
-    return profiles.length === 0 || chosen.includes('*') || profiles.some((each) => chosen.includes(each))
+    return (
+      profiles.length === 0 ||
+      selectedProfiles.includes('*') ||
+      profiles.some((each) => selectedProfiles.includes(each))
+    )
   }
   const services = trees.flatMap((tree) => entriesOf(at(tree, 'services')))
   // Fail if no service is enabled, because deploying with `prune` would remove the whole stack.

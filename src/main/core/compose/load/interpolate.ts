@@ -5,8 +5,8 @@ import { joinWithOr, typeLabels } from '../../../../shared/compose/schemaShapes.
 import { parseDecimal } from './units.ts'
 import type { Path, Problems } from './problems.ts'
 import { substitute } from './substituteVariables.ts'
-import type { Entry, Leaf, MapTree, Span, Tree } from './tree.ts'
-import { placeOf } from './tree.ts'
+import type { Entry, Leaf, MapTree, Span, Tree } from './yamlTree.ts'
+import { placeOf } from './yamlTree.ts'
 import type { Variables } from './variables.ts'
 
 export function interpolate(tree: MapTree, variables: Variables, problems: Problems): MapTree {
@@ -51,7 +51,7 @@ function interpolateLeaf(
   variables: Variables,
   problems: Problems,
 ): Leaf {
-  const { text: after, uses, issues, lastValidAt } = substitute(text, variables.lookup)
+  const { text: substituted, uses, issues, lastValidAt } = substitute(text, variables.lookup)
   for (const { name, fallback, required } of uses) {
     const span = spanOf(leaf, name)
     variables.recordUse(name, fallback, placeOf(span))
@@ -127,7 +127,7 @@ function interpolateLeaf(
         break
     }
   }
-  return after === text ? leaf : castLeaf(leaf, after, path, problems)
+  return substituted === text ? leaf : castLeaf(leaf, substituted, path, problems)
 }
 
 function castLeaf(leaf: Leaf, text: string, path: Path, problems: Problems): Leaf {
@@ -147,13 +147,13 @@ function castLeaf(leaf: Leaf, text: string, path: Path, problems: Problems): Lea
     'variableType',
     path,
     leaf.span,
-    `${pathEnd(path)} expands to “${truncate(text)}”, which is not ${joinWithOr(types.map((type) => typeLabels[type]))}.`,
+    `${lastKeyOf(path)} expands to “${truncate(text)}”, which is not ${joinWithOr(types.map((type) => typeLabels[type]))}.`,
     'Change the variable’s value.',
   )
   return { ...leaf, value: null, shown: '', type: 'unknown' }
 }
 
-const pathEnd = (path: Path): string => path.findLast((part) => typeof part === 'string') ?? 'The value'
+const lastKeyOf = (path: Path): string => path.findLast((part) => typeof part === 'string') ?? 'The value'
 const truncate = (text: string): string => (text.length > 40 ? `${text.slice(0, 40)}…` : text)
 
 /** Locates `fragment` in the leaf's source text. Falls back to the whole leaf. */

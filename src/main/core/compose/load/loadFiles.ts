@@ -3,11 +3,11 @@
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { filterByProfile } from './filterByProfile.ts'
 import { decodeText } from './decodeText.ts'
-import { Files } from './files.ts'
+import { Files } from './stackFileLookup.ts'
 import { interpolate } from './interpolate.ts'
 import { Problems } from './problems.ts'
 import { readYaml } from './readYaml.ts'
-import type { MapTree } from './tree.ts'
+import type { MapTree } from './yamlTree.ts'
 import { readEnvFile, Variables } from './variables.ts'
 
 export interface LoadedFiles {
@@ -22,7 +22,7 @@ export interface LoadedFiles {
 export function loadFiles(source: StackSource): LoadedFiles {
   const problems = new Problems()
   const { files, variables } = createLoadContext(source, problems)
-  const read: MapTree[] = []
+  const parsedTrees: MapTree[] = []
   for (const path of source.compose) {
     const file = files.get(path)
     if (file === undefined) {
@@ -37,12 +37,17 @@ export function loadFiles(source: StackSource): LoadedFiles {
     }
     const text = decodeText(file, problems, true)
     const tree = text === null ? null : readYaml(text, problems)
-    if (tree !== null) read.push(tree)
+    if (tree !== null) parsedTrees.push(tree)
   }
   const rawTrees =
     source.choosesProfiles === true
-      ? filterByProfile(read, source.profiles, createLoadContext(source, new Problems()).variables, problems)
-      : read
+      ? filterByProfile(
+          parsedTrees,
+          source.profiles,
+          createLoadContext(source, new Problems()).variables,
+          problems,
+        )
+      : parsedTrees
   const trees = rawTrees.map((tree) => interpolate(tree, variables, problems))
   if (source.readsDotEnv === false) warnAboutIgnoredDotEnv(source, variables, problems)
   return { rawTrees, trees, files, variables, problems }
@@ -72,19 +77,27 @@ function createLoadContext(
   problems: Problems,
 ): Pick<LoadedFiles, 'files' | 'variables'> {
   const { origin } = source
-  const given = origin === undefined ? source.env : { PWD: origin.folder, HOME: origin.home, ...source.env }
+  const explicitVariables =
+    origin === undefined ? source.env : { PWD: origin.folder, HOME: origin.home, ...source.env }
   // The CLI resolves paths from the Compose file's folder, regardless of the shell's working directory.
-  const files = new Files(source, origin?.folder ?? given['PWD'] ?? null)
-  return { files, variables: new Variables(given, envFileOf(given, files, problems)) }
+  const files = new Files(source, origin?.folder ?? explicitVariables['PWD'] ?? null)
+  return {
+    files,
+    variables: new Variables(explicitVariables, readDotEnv(explicitVariables, files, problems)),
+  }
 }
 
 /** Parses `.env`. Its values can refer to the variables in `source.env`. */
 export const dotEnvOf = (source: StackSource): ReadonlyMap<string, string> =>
-  envFileOf(source.env, new Files(source, null), new Problems())
+  readDotEnv(source.env, new Files(source, null), new Problems())
 
-function envFileOf(given: StackSource['env'], files: Files, problems: Problems): ReadonlyMap<string, string> {
+function readDotEnv(
+  explicitVariables: StackSource['env'],
+  files: Files,
+  problems: Problems,
+): ReadonlyMap<string, string> {
   const file = files.dotEnv
   const text = file === undefined ? null : decodeText(file, problems)
   if (file === undefined || text === null) return new Map()
-  return readEnvFile(text, given, problems)
+  return readEnvFile(text, explicitVariables, problems)
 }

@@ -17,14 +17,15 @@ export function parseMount(spec: string): ComposeMount | { readonly fault: strin
 }
 
 function optionsOf(text: string): Pick<ComposeMount, 'read_only' | 'volume' | 'bind'> {
-  let found: Pick<ComposeMount, 'read_only' | 'volume' | 'bind'> = {}
+  let parsedOptions: Pick<ComposeMount, 'read_only' | 'volume' | 'bind'> = {}
   for (const option of text.split(',')) {
-    if (option === 'ro') found = { ...found, read_only: true }
-    else if (option === 'rw') found = { ...found, read_only: false }
-    else if (option === 'nocopy') found = { ...found, volume: { nocopy: true } }
-    else if (propagations.includes(option)) found = { ...found, bind: { propagation: option } }
+    if (option === 'ro') parsedOptions = { ...parsedOptions, read_only: true }
+    else if (option === 'rw') parsedOptions = { ...parsedOptions, read_only: false }
+    else if (option === 'nocopy') parsedOptions = { ...parsedOptions, volume: { nocopy: true } }
+    else if (propagations.includes(option))
+      parsedOptions = { ...parsedOptions, bind: { propagation: option } }
   }
-  return found
+  return parsedOptions
 }
 
 /** Splits on colons, except after a Windows drive letter. */

@@ -1,6 +1,6 @@
 // Collects errors, warnings and notes about stack files.
 import type { ComposeLocation, ComposeProblem } from '../../../../shared/model/stack.ts'
-import { placeOf, type Span } from './tree.ts'
+import { placeOf, type Span } from './yamlTree.ts'
 
 export type Path = readonly (string | number)[]
 

@@ -1,7 +1,7 @@
 // Parses YAML into a tree as the Docker CLI does, and reports each error with its position.
 import { type Document, isNode, visit, type Node, Scalar } from 'yaml'
 import type { Problems } from './problems.ts'
-import type { MapTree, SourceText } from './tree.ts'
+import type { MapTree, SourceText } from './yamlTree.ts'
 import { TreeReader } from './treeReader.ts'
 import { type YamlDocument, parseYamlDocument } from './yamlDocument.ts'
 import { describeYamlError } from './yamlErrors.ts'
@@ -38,11 +38,11 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
   const document = parseOrReport(source, problems)
   if (document === null) return null
   const reader = new TreeReader(source, problems)
-  const before = problems.errors
+  const errorCountBefore = problems.errors
   const contents = document.contents
   const tree = contents === null ? null : reader.read(contents)
   if (tree?.kind === 'map') return tree
-  if (problems.errors === before) {
+  if (problems.errors === errorCountBefore) {
     const empty = tree === null || (tree.kind === 'leaf' && tree.type === 'nothing')
     problems.error(
       empty ? 'empty' : 'notMapping',
@@ -56,9 +56,9 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
 }
 
 function parseOrReport(source: SourceText, problems: Problems): Document | null {
-  let read: YamlDocument
+  let parsed: YamlDocument
   try {
-    read = parseYamlDocument(source.text)
+    parsed = parseYamlDocument(source.text)
   } catch {
     problems.error(
       'yaml',
@@ -69,14 +69,14 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
     )
     return null
   }
-  const { document, nextAt } = read
-  const bad = document.warnings.some(({ code }) => code === 'BAD_DIRECTIVE')
+  const { document, nextAt } = parsed
+  const hasBadDirective = document.warnings.some(({ code }) => code === 'BAD_DIRECTIVE')
   for (const { code, message, pos } of document.warnings) {
     if (code !== 'BAD_DIRECTIVE') continue
     const [sentence, hint] = describeYamlError(code, message)
     problems.error('yaml', [], source.place(...pos), sentence, hint)
   }
-  if (bad) return null
+  if (hasBadDirective) return null
   const { explicit, version } = document.directives?.yaml ?? {}
   if (explicit === true && version !== '1.1') {
     const from = source.text.indexOf('%YAML')
@@ -92,8 +92,8 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
   const [error] = document.errors
   const artifact = error === undefined ? null : findPasteArtifact(source.text, error.pos[0])
   if (artifact !== null) {
-    const { at, message, hint } = artifact
-    problems.error('yaml', [], source.place(at, at + 1), message, hint)
+    const { at: offset, message, hint } = artifact
+    problems.error('yaml', [], source.place(offset, offset + 1), message, hint)
     return null
   }
   // An unclosed bracket or a tab causes follow-up errors, so report only the cause.
@@ -115,12 +115,12 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
     )
   }
   if (document.errors.length > 0) return null
-  const at = findMultilineKey(source.text, document)
-  if (at === -1) return document
+  const offset = findMultilineKey(source.text, document)
+  if (offset === -1) return document
   problems.error(
     'yaml',
     [],
-    source.place(at, at + 1),
+    source.place(offset, offset + 1),
     'Inside braces, a key and its colon must be on one line.',
     'Put them on one line, or add the missing comma.',
   )
@@ -129,18 +129,18 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
 
 /** Returns the offset of a multiline key in a flow mapping, or -1. Such a key usually means a missing comma. */
 function findMultilineKey(text: string, document: Document): number {
-  let found = -1
+  let foundOffset = -1
   visit(document, {
     Map: (_, { flow, items }) => {
       if (flow !== true) return undefined
       for (const { key } of items) {
         const [from, to] = (isNode(key) ? key.range : null) ?? [0, 0]
-        if (text.slice(from, to).includes('\n')) found = from
+        if (text.slice(from, to).includes('\n')) foundOffset = from
       }
-      return found === -1 ? undefined : visit.BREAK
+      return foundOffset === -1 ? undefined : visit.BREAK
     },
   })
-  return found
+  return foundOffset
 }
 
 /** Finds the start of an unclosed quote or bracket. The parser reports the error at a much later position. */
@@ -152,11 +152,11 @@ function findOpeningDelimiter(
 ): readonly [number, number] {
   const quote = /closing ['"]quote/.test(message)
   if (!quote && !/end with a [\]}]/.test(message)) return [from, to]
-  let found = -1
+  let foundOffset = -1
   const consider = (node: Node): void => {
     const start = node.range?.[0] ?? Infinity
     const end = node.range?.[2] ?? 0
-    if (start <= from && end >= from && start > found) found = start
+    if (start <= from && end >= from && start > foundOffset) foundOffset = start
   }
   visit(document, {
     Scalar: (_, node) => {
@@ -167,7 +167,7 @@ function findOpeningDelimiter(
       if (!quote && node.flow === true && /[[{]/.test(text.charAt(node.range?.[0] ?? 0))) consider(node)
     },
   })
-  return found === -1 ? [from, to] : [found, found + 1]
+  return foundOffset === -1 ? [from, to] : [foundOffset, foundOffset + 1]
 }
 
 /**
@@ -177,11 +177,11 @@ function findOpeningDelimiter(
 function findExcessiveNesting(text: string): number {
   let depth = 0
   let dashes = 0
-  for (let at = 0; at < text.length; at++) {
-    switch (text.charCodeAt(at)) {
+  for (let offset = 0; offset < text.length; offset++) {
+    switch (text.charCodeAt(offset)) {
       case 0x5b: // [
       case 0x7b: // {
-        if (++depth > MAX_NESTING_DEPTH) return at
+        if (++depth > MAX_NESTING_DEPTH) return offset
         break
       case 0x5d: // ]
       case 0x7d: // }
@@ -189,7 +189,8 @@ function findExcessiveNesting(text: string): number {
         break
       case 0x2d: // -
       case 0x3f: // ?
-        if (++dashes > MAX_NESTING_DEPTH && (text[at + 1] === ' ' || text[at + 1] === '\t')) return at
+        if (++dashes > MAX_NESTING_DEPTH && (text[offset + 1] === ' ' || text[offset + 1] === '\t'))
+          return offset
         break
       case 0x20: // space
       case 0x09:
@@ -210,7 +211,7 @@ interface PasteArtifact {
 }
 
 /** `errorOffset` is the position of the first parser error. Lines after that position are not searched. */
-function findPasteArtifact(text: string, until: number): PasteArtifact | null {
+function findPasteArtifact(text: string, errorOffset: number): PasteArtifact | null {
   const fence = /^\s*(```|~~~)/.exec(text)
   if (fence !== null) {
     return {
@@ -219,12 +220,12 @@ function findPasteArtifact(text: string, until: number): PasteArtifact | null {
       hint: `Remove the lines that begin with ${fence[1]}.`,
     }
   }
-  const lineEnd = text.indexOf('\n', until)
-  const at = text.slice(0, lineEnd === -1 ? undefined : lineEnd).search(/[\u00A0\u2007\u202F]/)
-  return at === -1
+  const lineEnd = text.indexOf('\n', errorOffset)
+  const offset = text.slice(0, lineEnd === -1 ? undefined : lineEnd).search(/[\u00A0\u2007\u202F]/)
+  return offset === -1
     ? null
     : {
-        at,
+        at: offset,
         message: 'There is a no-break space here. It looks like a space, but YAML does not treat it as one.',
         hint: 'Replace it with a regular space.',
       }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { plainLeaf } from './scalars.ts'
-import { SourceText } from './tree.ts'
+import { SourceText } from './yamlTree.ts'
 
 const span = { source: new SourceText('f', ''), from: 0, to: 0 }
 

@@ -1,6 +1,6 @@
 // Determines the type of unquoted YAML values in the same way as yaml.v3, the Docker CLI's parser. For
 // example, `yes` is a string, `0440` is an octal number and `1_000` is a number.
-import type { Leaf, Span } from './tree.ts'
+import type { Leaf, Span } from './yamlTree.ts'
 
 type ResolvedScalar = Pick<Leaf, 'value' | 'shown' | 'type' | 'legacyBoolean'>
 

@@ -7,7 +7,7 @@ import type {
   ComposeObjectUse,
   ComposeService,
 } from '../composeFile.ts'
-import type { Files } from './files.ts'
+import type { Files } from './stackFileLookup.ts'
 import { isAbsolute, parseMount } from './mountSpec.ts'
 import type { Path } from './problems.ts'
 import {
@@ -20,7 +20,7 @@ import {
   textOf,
   textsOf,
 } from './valueReader.ts'
-import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
+import { at, entriesOf, itemsOf, type Tree } from './yamlTree.ts'
 import type { Lookup } from './variables.ts'
 
 export function portsOf(
@@ -31,7 +31,7 @@ export function portsOf(
   if (tree?.kind !== 'list') return undefined
   return tree.items.flatMap((item, index) => {
     const itemPath = [...path, index]
-    if (item.kind === 'map') return [longPort(reader, item, itemPath)]
+    if (item.kind === 'map') return [parseLongPort(reader, item, itemPath)]
     if (item.kind !== 'leaf') return []
     if (item.type === 'float') {
       reader.problems.error(
@@ -68,7 +68,7 @@ export function portsOf(
 }
 
 /** If the mode or protocol is unset, the Docker CLI sends an empty string and Docker applies the default. */
-function longPort(reader: ValueReader, tree: Tree, path: Path): ComposePort {
+function parseLongPort(reader: ValueReader, tree: Tree, path: Path): ComposePort {
   return {
     mode: textOf(at(tree, 'mode')) ?? '',
     target: reader.count(...child(tree, path, 'target'), 2 ** 32 - 1) ?? 0,
@@ -91,12 +91,13 @@ export function mountsOf(
   if (tree?.kind !== 'list') return undefined
   return tree.items.flatMap((item, index) => {
     const itemPath = [...path, index]
-    const mount = item.kind === 'map' ? longMount(reader, item, itemPath) : shortMount(reader, item, itemPath)
+    const mount =
+      item.kind === 'map' ? parseLongMount(reader, item, itemPath) : parseShortMount(reader, item, itemPath)
     return mount === null ? [] : [resolveBindSource(reader, context, mount, item, itemPath)]
   })
 }
 
-function shortMount(reader: ValueReader, tree: Tree, path: Path): ComposeMount | null {
+function parseShortMount(reader: ValueReader, tree: Tree, path: Path): ComposeMount | null {
   const spec = textOf(tree)
   if (spec === undefined) return null
   const parsed = parseMount(spec)
@@ -111,7 +112,7 @@ function shortMount(reader: ValueReader, tree: Tree, path: Path): ComposeMount |
   return null
 }
 
-function longMount(reader: ValueReader, tree: Tree, path: Path): ComposeMount {
+function parseLongMount(reader: ValueReader, tree: Tree, path: Path): ComposeMount {
   const [bind, volume, tmpfs] = [at(tree, 'bind'), at(tree, 'volume'), at(tree, 'tmpfs')]
   return {
     type: textOf(at(tree, 'type')) ?? '',
@@ -237,7 +238,7 @@ interface Range {
 export function parsePorts(text: string): ParsedPorts {
   const [front = '', protocolText = ''] = text.split('/')
   const protocol = protocolText === '' ? 'tcp' : protocolText.toLowerCase()
-  const segments = split(front)
+  const segments = splitPortSpec(front)
   if (segments === null) return { fault: 'an IPv6 address must be in brackets' }
   const { address, published, target } = segments
   if (target === '') return { fault: 'the container port is missing' }
@@ -271,20 +272,20 @@ function expandRanges(
   })
   if (targetRange.from === targetRange.to) {
     if (publishedRange === null) return [toPort(targetRange.from, 0)]
-    return numbers(publishedRange).map((published) => toPort(targetRange.from, published))
+    return listPorts(publishedRange).map((published) => toPort(targetRange.from, published))
   }
-  return numbers(targetRange)
+  return listPorts(targetRange)
     .map((target) =>
       toPort(target, publishedRange === null ? 0 : publishedRange.from + target - targetRange.from),
     )
     .toSorted((a, b) => compare(`${a.target}/${protocol}`, `${b.target}/${protocol}`))
 }
 
-const numbers = ({ from, to }: Range): readonly number[] =>
+const listPorts = ({ from, to }: Range): readonly number[] =>
   Array.from({ length: to - from + 1 }, (_, index) => from + index)
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
-function split(
+function splitPortSpec(
   text: string,
 ): { readonly address: string; readonly published: string; readonly target: string } | null {
   const segments = text.split(':')

@@ -3,10 +3,10 @@
 import type { ComposeLocation } from '../../../../shared/model/stack.ts'
 import type { NullableMapping } from '../composeFile.ts'
 import { decodeText } from './decodeText.ts'
-import type { Files } from './files.ts'
+import type { Files } from './stackFileLookup.ts'
 import type { Path, Problems } from './problems.ts'
 import { nullableMappingOf, setOwn, textOf, textOrTextsOf } from './valueReader.ts'
-import { at, entriesOf, itemsOf, placeOf, type SourceText, type Span, type Tree } from './tree.ts'
+import { at, entriesOf, itemsOf, placeOf, type SourceText, type Span, type Tree } from './yamlTree.ts'
 import type { Lookup } from './variables.ts'
 
 export interface EnvironmentContext {

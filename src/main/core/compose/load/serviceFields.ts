@@ -28,7 +28,7 @@ import {
   textOrTextsOf,
   textsOf,
 } from './valueReader.ts'
-import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
+import { at, entriesOf, itemsOf, type Tree } from './yamlTree.ts'
 import { mountsOf, serviceNetworksOf, objectReferencesOf, portsOf } from './serviceAttachments.ts'
 
 interface ReadContext {
@@ -147,7 +147,7 @@ const mergeIfBoth =
   (base, override) =>
     base === undefined ? override : override === undefined ? base : merge(base, override)
 
-const nonEmpty: Merge<readonly string[]> = (base, override) =>
+const lastNonEmptyList: Merge<readonly string[]> = (base, override) =>
   override === undefined || (base !== undefined && override.length === 0) ? base : override
 
 const append = <T>(base: readonly T[] | undefined, override: readonly T[] | undefined) =>
@@ -197,7 +197,7 @@ const count: FieldRule<number> = {
 const texts: FieldRule<readonly string[]> = { read: ({ tree }) => textsOf(tree), merge: append }
 const textOrTexts: FieldRule<readonly string[]> = { read: ({ tree }) => textOrTextsOf(tree), merge: append }
 const mapping: FieldRule<Mapping> = { read: ({ tree }) => mappingOf(tree), merge: mergeShallow }
-const command: FieldRule<readonly string[]> = { read: commandOf, merge: nonEmpty }
+const command: FieldRule<readonly string[]> = { read: commandOf, merge: lastNonEmptyList }
 
 const map = <T extends object>(rules: FieldRules<T>): FieldRule<Partial<T>> => ({
   read: (input) => (input.tree?.kind === 'map' ? readFields(rules, input) : undefined),
@@ -219,7 +219,7 @@ const resources = map<ComposeResources>({
   pids: { read: ({ reader, tree }) => reader.integer(tree), merge: lastNonEmpty },
   generic_resources: {
     read: ({ reader, tree }) =>
-      tree?.kind === 'list' ? itemsOf(tree).map((each) => genericOf(reader, each)) : undefined,
+      tree?.kind === 'list' ? itemsOf(tree).map((each) => readGenericResource(reader, each)) : undefined,
     merge: append,
   },
 })
@@ -401,11 +401,11 @@ function ulimitsOf({ reader, tree, path }: ReadContext): ComposeService['ulimits
   const result: Record<string, { readonly soft: number; readonly hard: number }> = {}
   for (const { key, value } of tree.entries.values()) {
     // Unlike other integer keys, ulimits do not accept 1e3 or 1.0.
-    const whole = (part: Tree | undefined) =>
+    const readInteger = (part: Tree | undefined) =>
       part?.kind === 'leaf' && part.type === 'whole' ? reader.integer(part) : undefined
-    const single = whole(value)
-    const soft = single ?? whole(at(value, 'soft'))
-    const hard = single ?? whole(at(value, 'hard'))
+    const single = readInteger(value)
+    const soft = single ?? readInteger(at(value, 'soft'))
+    const hard = single ?? readInteger(at(value, 'hard'))
     if (soft === undefined || hard === undefined) {
       reader.problems.error(
         'type',
@@ -419,7 +419,7 @@ function ulimitsOf({ reader, tree, path }: ReadContext): ComposeService['ulimits
   return result
 }
 
-function genericOf(
+function readGenericResource(
   reader: ValueReader,
   tree: Tree,
 ): NonNullable<ComposeResources['generic_resources']>[number] {

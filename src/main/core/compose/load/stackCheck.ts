@@ -4,7 +4,7 @@ import type { StackCheck } from '../../../../shared/model/stack.ts'
 import type { ComposeFile } from '../composeFile.ts'
 import type { LoadedFiles } from './loadFiles.ts'
 import { textOf, textsOf } from './valueReader.ts'
-import { at, entriesOf, placeOf, type Tree } from './tree.ts'
+import { at, entriesOf, placeOf, type Tree } from './yamlTree.ts'
 
 /** `file` is null if loading failed. The summary is then built from the YAML files that could be parsed. */
 export function buildStackCheck(
@@ -30,16 +30,20 @@ export function buildStackCheck(
 }
 
 function servicesOf(trees: readonly Tree[], file: ComposeFile | null): StackCheck['services'] {
-  const found = new Map<string, StackCheck['services'][number]>()
+  const servicesByName = new Map<string, StackCheck['services'][number]>()
   for (const entry of trees.flatMap((tree) => entriesOf(at(tree, 'services')))) {
-    const before = found.get(entry.key)
-    const image = textOf(at(entry.value, 'image')) ?? before?.image ?? ''
-    found.set(entry.key, { name: entry.key, image, place: before?.place ?? placeOf(entry.keySpan) })
+    const previous = servicesByName.get(entry.key)
+    const image = textOf(at(entry.value, 'image')) ?? previous?.image ?? ''
+    servicesByName.set(entry.key, {
+      name: entry.key,
+      image,
+      place: previous?.place ?? placeOf(entry.keySpan),
+    })
   }
-  const merged = new Map(file?.services.map((service) => [service.name, service.image]))
-  return [...found.values()].map((service) => ({
+  const mergedImages = new Map(file?.services.map((service) => [service.name, service.image]))
+  return [...servicesByName.values()].map((service) => ({
     ...service,
-    image: merged.get(service.name) ?? service.image,
+    image: mergedImages.get(service.name) ?? service.image,
   }))
 }
 

@@ -50,7 +50,7 @@ export function substitute(text: string, lookup: Lookup): Substitution {
   const uses: VariableUse[] = []
   const issues: TemplateIssue[] = []
   let lastValidAt = -1
-  const out = text.replace(pattern, (written: string, ...rest: readonly unknown[]) => {
+  const result = text.replace(pattern, (written: string, ...rest: readonly unknown[]) => {
     const groups = groupsOf(rest.at(-1))
     const offset = rest.at(-3)
     const at = typeof offset === 'number' ? offset : 0
@@ -75,7 +75,7 @@ export function substitute(text: string, lookup: Lookup): Substitution {
     } else if (!expansion.foreign) lastValidAt = at
     return expansion.text
   })
-  return { text: out, uses, issues, lastValidAt }
+  return { text: result, uses, issues, lastValidAt }
 }
 
 /** Returns the start of an invalid variable reference, to quote in an error message. */
@@ -101,22 +101,26 @@ function expand(expression: string, lookup: Lookup): Expansion {
   // In `${A+text}`, any `-` or `?` in the text is literal and must not be read as an operator.
   const alternative = /^[_a-zA-Z0-9]+:?\+/.test(expression)
   const operator = operators.find((each) => each.endsWith('+') === alternative && expression.includes(each))
-  const cut = operator === undefined ? expression.length : expression.indexOf(operator)
-  const name = expression.slice(0, cut)
-  const rest = expression.slice(cut + (operator?.length ?? 0))
+  const operatorIndex = operator === undefined ? expression.length : expression.indexOf(operator)
+  const name = expression.slice(0, operatorIndex)
+  const rest = expression.slice(operatorIndex + (operator?.length ?? 0))
   const value = lookup(name)
   const unset = value === undefined || (operator?.startsWith(':') === true && value === '')
-  const plain = { reason: null, empty: value === '', foreign: false }
+  const defaults = { reason: null, empty: value === '', foreign: false }
   switch (operator) {
     case undefined:
-      return { ...plain, text: value ?? '', use: { name, fallback: null, required: false } }
+      return { ...defaults, text: value ?? '', use: { name, fallback: null, required: false } }
     case ':-':
     case '-':
-      return { ...plain, text: unset ? rest : (value ?? ''), use: { name, fallback: rest, required: false } }
+      return {
+        ...defaults,
+        text: unset ? rest : (value ?? ''),
+        use: { name, fallback: rest, required: false },
+      }
     case ':?':
     case '?':
       return {
-        ...plain,
+        ...defaults,
         text: value ?? '',
         use: { name, fallback: null, required: true },
         reason: unset ? rest : null,
@@ -124,7 +128,7 @@ function expand(expression: string, lookup: Lookup): Expansion {
     case ':+':
     case '+':
       return {
-        ...plain,
+        ...defaults,
         text: unset ? '' : rest,
         use: { name, fallback: '', required: false },
         foreign: true,

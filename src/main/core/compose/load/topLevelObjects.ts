@@ -1,9 +1,9 @@
 // Parses the top-level `networks`, `volumes`, `secrets` and `configs` sections.
 import type { ComposeFileObject, ComposeNetwork, ComposeVolume, Mapping } from '../composeFile.ts'
 import { bytesOf } from './decodeText.ts'
-import type { Files } from './files.ts'
+import type { Files } from './stackFileLookup.ts'
 import { flagOf, optionalField, mappingOf, type ValueReader, setOwn, textOf } from './valueReader.ts'
-import { at, entriesOf, isNullOrMissing, type Tree } from './tree.ts'
+import { at, entriesOf, isNullOrMissing, type Tree } from './yamlTree.ts'
 
 type Kind = 'network' | 'volume' | 'secret' | 'config'
 

@@ -10,7 +10,7 @@ import {
   type Span,
   textLeaf,
   type Tree,
-} from './tree.ts'
+} from './yamlTree.ts'
 
 /** Limits the number of YAML nodes after alias expansion, to prevent a billion laughs attack. */
 const MAX_EXPANDED_NODES = 200_000
@@ -21,7 +21,7 @@ export class TreeReader {
   /** A later anchor replaces an earlier one with the same name. */
   readonly #anchors = new Map<string, Node>()
   readonly #problems: Problems
-  readonly #done = new Map<Node, { readonly tree: Tree; readonly nodeCount: number }>()
+  readonly #resolvedAnchors = new Map<Node, { readonly tree: Tree; readonly nodeCount: number }>()
   readonly #inProgress = new Set<Node>()
   #nodeCount = 0
   #limitExceeded = false
@@ -33,17 +33,18 @@ export class TreeReader {
 
   read(node: Node): Tree {
     this.#nodeCount += 1
-    if (isAlias(node)) return this.#alias(node)
-    const before = this.#nodeCount
+    if (isAlias(node)) return this.#readAlias(node)
+    const countBefore = this.#nodeCount
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, node)
     this.#inProgress.add(node)
     const tree = this.#readValue(node)
     this.#inProgress.delete(node)
-    if (node.anchor !== undefined) this.#done.set(node, { tree, nodeCount: this.#nodeCount - before + 1 })
+    if (node.anchor !== undefined)
+      this.#resolvedAnchors.set(node, { tree, nodeCount: this.#nodeCount - countBefore + 1 })
     return tree
   }
 
-  #alias(node: Alias): Tree {
+  #readAlias(node: Alias): Tree {
     const span = this.#span(node)
     const target = this.#anchors.get(node.source)
     if (target === undefined) {
@@ -66,9 +67,9 @@ export class TreeReader {
       )
       return invalidLeaf(span)
     }
-    const done = this.#done.get(target)
-    if (done === undefined) return this.read(target)
-    this.#nodeCount += done.nodeCount
+    const resolved = this.#resolvedAnchors.get(target)
+    if (resolved === undefined) return this.read(target)
+    this.#nodeCount += resolved.nodeCount
     if (this.#nodeCount > MAX_EXPANDED_NODES) {
       if (!this.#limitExceeded) {
         this.#problems.error(
@@ -82,14 +83,14 @@ export class TreeReader {
       this.#limitExceeded = true
       return invalidLeaf(span)
     }
-    return done.tree
+    return resolved.tree
   }
 
   #readValue(node: Node): Tree {
     const span = this.#span(node)
-    if (isScalar(node)) return this.#scalar(node, span)
+    if (isScalar(node)) return this.#readScalar(node, span)
     if (isSeq(node)) return { kind: 'list', items: node.items.map((each) => this.#child(each, span)), span }
-    if (isMap(node)) return this.#map(node, span)
+    if (isMap(node)) return this.#readMap(node, span)
     return nullLeaf(span)
   }
 
@@ -97,7 +98,7 @@ export class TreeReader {
     return isNode(value) ? this.read(value) : nullLeaf(span)
   }
 
-  #scalar(node: Scalar, span: Span): Leaf {
+  #readScalar(node: Scalar, span: Span): Leaf {
     const text = typeof node.value === 'string' ? node.value : (node.source ?? '')
     const tag = node.tag === '!' ? null : (node.tag?.replace('tag:yaml.org,2002:', '') ?? null)
     if (tag === null ? node.type !== Scalar.PLAIN : isStringTag(tag)) {
@@ -130,22 +131,22 @@ export class TreeReader {
     return block && range?.[1] === text.length && text.slice(text.lastIndexOf('\n') + 1).trim() !== ''
   }
 
-  #map(node: YAMLMap, span: Span): MapTree {
+  #readMap(node: YAMLMap, span: Span): MapTree {
     const entries = new Map<string, Entry>()
     const merged: MapTree[] = []
-    let merges = 0
+    let mergeKeyCount = 0
     for (const { key, value } of node.items) {
       const keySpan = isNode(key) ? this.#span(key) : span
       const name = this.#keyOf(key, keySpan)
       if (name === null) continue
       if (name === '<<' && isScalar(key) && key.type === Scalar.PLAIN) {
-        merges += 1
-        if (merges > 1) this.#duplicate('<<', keySpan)
-        merged.push(...this.#toMerge(this.#child(value, keySpan), keySpan))
+        mergeKeyCount += 1
+        if (mergeKeyCount > 1) this.#reportDuplicateKey('<<', keySpan)
+        merged.push(...this.#getMapsToMerge(this.#child(value, keySpan), keySpan))
         continue
       }
       if (entries.has(name)) {
-        this.#duplicate(name, keySpan)
+        this.#reportDuplicateKey(name, keySpan)
         continue
       }
       entries.set(name, { key: name, keySpan, value: this.#child(value, keySpan) })
@@ -157,7 +158,7 @@ export class TreeReader {
     return { kind: 'map', entries, span }
   }
 
-  #duplicate(name: string, span: Span): void {
+  #reportDuplicateKey(name: string, span: Span): void {
     this.#problems.error('duplicateKey', [], span, `The key ${name} is defined twice.`, 'Keep one of them.')
   }
 
@@ -175,7 +176,7 @@ export class TreeReader {
     return null
   }
 
-  #toMerge(tree: Tree, span: Span): readonly MapTree[] {
+  #getMapsToMerge(tree: Tree, span: Span): readonly MapTree[] {
     const trees = tree.kind === 'list' ? tree.items : [tree]
     const maps = trees.filter((each) => each.kind === 'map')
     if (maps.length < trees.length) {

@@ -2,7 +2,7 @@
 import type { Mapping, NullableMapping } from '../composeFile.ts'
 import { parseGoDuration, ramInBytes } from './units.ts'
 import type { Path, Problems } from './problems.ts'
-import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
+import { at, entriesOf, itemsOf, type Tree } from './yamlTree.ts'
 
 /** Returns `{ key: value }`, or `{}` if the value is undefined. */
 export const optionalField = <K extends string, V>(

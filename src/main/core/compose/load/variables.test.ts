@@ -1,7 +1,7 @@
 // The expected values match `docker compose config` 2.26 and 2.40.
 import { describe, expect, it } from 'vitest'
 import { Problems } from './problems.ts'
-import { SourceText } from './tree.ts'
+import { SourceText } from './yamlTree.ts'
 import { readEnvFile } from './variables.ts'
 
 const read = (text: string, given: Readonly<Record<string, string>> = {}) => {

@@ -3,7 +3,7 @@ import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { ComposeLocation, StackCheck } from '../../../../shared/model/stack.ts'
 import { escapeDollars, parseEnvStatement, type EscapedLookup } from './envStatement.ts'
 import type { Problems } from './problems.ts'
-import type { SourceText } from './tree.ts'
+import type { SourceText } from './yamlTree.ts'
 
 export type Lookup = (name: string) => string | undefined
 
@@ -11,26 +11,26 @@ type VariableInfo = StackCheck['variables'][number]
 
 /** Looks up variables and records where they are used. */
 export class Variables {
-  readonly #given: Readonly<Record<string, string>>
+  readonly #explicit: Readonly<Record<string, string>>
   readonly #fromFile: ReadonlyMap<string, string>
   readonly #uses = new Map<string, { fallback: string | null; places: ComposeLocation[] }>()
   readonly #referenced = new Set<string>()
 
-  constructor(given: Readonly<Record<string, string>>, fromFile: ReadonlyMap<string, string>) {
-    this.#given = given
+  constructor(explicitVariables: Readonly<Record<string, string>>, fromFile: ReadonlyMap<string, string>) {
+    this.#explicit = explicitVariables
     this.#fromFile = fromFile
   }
 
   readonly lookup: Lookup = (name) => {
     this.#referenced.add(name)
-    return Object.hasOwn(this.#given, name) ? this.#given[name] : this.#fromFile.get(name)
+    return Object.hasOwn(this.#explicit, name) ? this.#explicit[name] : this.#fromFile.get(name)
   }
 
   /** Looks up a variable without using `.env`. Variables defined only in `.env` are not marked as referenced. */
   readonly lookupGiven: Lookup = (name) => {
-    const isGiven = Object.hasOwn(this.#given, name)
+    const isGiven = Object.hasOwn(this.#explicit, name)
     if (isGiven || !this.#fromFile.has(name)) this.#referenced.add(name)
-    return isGiven ? this.#given[name] : undefined
+    return isGiven ? this.#explicit[name] : undefined
   }
 
   /** All names that were looked up, whether or not they are set. */
@@ -48,14 +48,14 @@ export class Variables {
   get list(): readonly VariableInfo[] {
     return [...this.#uses].map(([name, { fallback, places }]) => {
       const found = this.lookup(name)
-      const from = this.#from(name, fallback)
+      const from = this.#sourceOf(name, fallback)
       const value = found ?? fallback
       return { name, value: mayBeSecret(name, value ?? '') ? null : value, from, places }
     })
   }
 
-  #from(name: string, fallback: string | null): VariableInfo['from'] {
-    if (Object.hasOwn(this.#given, name)) return 'given'
+  #sourceOf(name: string, fallback: string | null): VariableInfo['from'] {
+    if (Object.hasOwn(this.#explicit, name)) return 'given'
     if (this.#fromFile.has(name)) return 'envFile'
     return fallback === null ? 'missing' : 'default'
   }
@@ -67,22 +67,22 @@ export class Variables {
  */
 export function readEnvFile(
   source: SourceText,
-  given: Readonly<Record<string, string>>,
+  explicitVariables: Readonly<Record<string, string>>,
   problems: Problems,
 ): ReadonlyMap<string, string> {
   const { text } = source
   const values = new Map<string, string>()
   const find: EscapedLookup = (name) => {
-    const value = Object.hasOwn(given, name) ? given[name] : values.get(name)
+    const value = Object.hasOwn(explicitVariables, name) ? explicitVariables[name] : values.get(name)
     return value === undefined ? undefined : escapeDollars(value)
   }
-  for (let at = 0; at < text.length;) {
-    const from = at
-    let hasUnknown = false
-    const { name, value, end, hasBadQuotes } = parseEnvStatement(text, from, find, (unknown) => {
-      hasUnknown ||= unknown !== null
+  for (let offset = 0; offset < text.length;) {
+    const from = offset
+    let usesUnsetVariable = false
+    const { name, value, end, hasBadQuotes } = parseEnvStatement(text, from, find, (unsetName) => {
+      usesUnsetVariable ||= unsetName !== null
     })
-    at = end + 1
+    offset = end + 1
     const raw = text.slice(from, end)
     const place = source.place(from, from + raw.trimEnd().length)
     if (name !== null && value !== null) {
@@ -92,7 +92,7 @@ export function readEnvFile(
       )
       // Keep the value and the referenced variable name out of the message, because either may be part of a
       // password.
-      if (hasUnknown) {
+      if (usesUnsetVariable) {
         problems.warning(
           'envSign',
           [],

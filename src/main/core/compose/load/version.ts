@@ -2,7 +2,7 @@
 import type { ComposeLocation } from '../../../../shared/model/stack.ts'
 import { LATEST_MINOR_VERSION } from '../../../../shared/compose/composeKeys.ts'
 import type { Problems } from './problems.ts'
-import { at, type MapTree, placeOf } from './tree.ts'
+import { at, type MapTree, placeOf } from './yamlTree.ts'
 
 export interface FormatVersion {
   /** Empty if the file has no version. */

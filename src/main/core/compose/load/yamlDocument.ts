@@ -60,19 +60,19 @@ function* tokens(text: string, lines: LineCounter): Generator<CST.Token> {
  * as plain text, because no space follows them. The `yaml` package would read them as list items and a key.
  */
 function* lexemes(text: string): Generator<string> {
-  const all = [...new Lexer().lex(text)]
-  for (let at = 0; at < all.length; at++) {
-    const lexeme = all[at] ?? ''
+  const allLexemes = [...new Lexer().lex(text)]
+  for (let index = 0; index < allLexemes.length; index++) {
+    const lexeme = allLexemes[index] ?? ''
     if (lexeme === CST.SCALAR) {
-      let plain = all[++at] ?? ''
-      while (all[at + 1] === ':' && lengthAsText(all, at + 1) > 0) {
+      let plain = allLexemes[++index] ?? ''
+      while (allLexemes[index + 1] === ':' && lengthAsText(allLexemes, index + 1) > 0) {
         plain += ':'
-        at += lengthAsText(all, at + 1)
+        index += lengthAsText(allLexemes, index + 1)
       }
       yield CST.SCALAR
       yield plain
-    } else if (lexeme === '-' && lengthAsText(all, at) > 0) {
-      at += lengthAsText(all, at) - 1
+    } else if (lexeme === '-' && lengthAsText(allLexemes, index) > 0) {
+      index += lengthAsText(allLexemes, index) - 1
       yield CST.SCALAR
       yield lexeme
     } else {
@@ -85,10 +85,10 @@ function* lexemes(text: string): Generator<string> {
  * Checks whether the dash or colon at `index` is plain text, which is the case if a comma or bracket follows
  * it directly. Returns the number of lexemes to consume, or 0 if the character is YAML syntax.
  */
-function lengthAsText(all: readonly string[], at: number): number {
+function lengthAsText(allLexemes: readonly string[], index: number): number {
   // Before a comma, the lexer emits an extra empty scalar.
-  if (all[at + 1] === CST.SCALAR && all[at + 2] === '') return 3
-  return /^[[\]{}]/.test(all[at + 1] ?? '') ? 1 : 0
+  if (allLexemes[index + 1] === CST.SCALAR && allLexemes[index + 2] === '') return 3
+  return /^[[\]{}]/.test(allLexemes[index + 1] ?? '') ? 1 : 0
 }
 
 /**

@@ -4,10 +4,10 @@ import { joinWithOr } from '../../../../shared/compose/schemaShapes.ts'
 import { constraint } from '../../../../shared/model/serviceSpec.ts'
 import { isImageId } from '../../docker/imageReference.ts'
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
-import { nanoCpus } from '../convert/deploy.ts'
+import { parseNanoCpus } from '../convert/deploy.ts'
 import { isAbsolute } from '../load/mountSpec.ts'
 import type { Path, Problems } from '../load/problems.ts'
-import type { Span } from '../load/tree.ts'
+import type { Span } from '../load/yamlTree.ts'
 
 /** `path` is the key path of the rejected setting within its service or network. */
 type Rejection = readonly [path: Path, message: string, hint: string]
@@ -122,7 +122,7 @@ function* checkDeploy({ name, deploy = {}, ports = [] }: ComposeService): Genera
   }
   for (const key of ['limits', 'reservations'] as const) {
     const { cpus = '', memory = 0 } = resources?.[key] ?? {}
-    const nano = nanoCpus(cpus)
+    const nano = parseNanoCpus(cpus)
     if (typeof nano === 'number' && nano !== 0 && nano < 1e6) {
       yield [
         ['deploy', 'resources', key, 'cpus'],

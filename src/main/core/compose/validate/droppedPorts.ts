@@ -2,7 +2,7 @@
 // check warns about the entries that are lost.
 import type { ComposeFile, ComposePort } from '../composeFile.ts'
 import type { Path, Problems } from '../load/problems.ts'
-import type { Span } from '../load/tree.ts'
+import type { Span } from '../load/yamlTree.ts'
 
 /** Compares the ports in the original `files` with the ports that are left in `merged`. */
 export function warnAboutDroppedPorts(
@@ -12,16 +12,16 @@ export function warnAboutDroppedPorts(
   problems: Problems,
 ): void {
   for (const { name, ports = [] } of merged.services) {
-    const kept = new Set(ports.map(formatPort))
+    const mergedPorts = new Set(ports.map(formatPort))
     const declared = files.flatMap(({ services }) => services.find((each) => each.name === name)?.ports ?? [])
     const path = ['services', name, 'ports']
-    for (const lost of new Set(declared.map(formatPort))) {
-      if (kept.has(lost)) continue
+    for (const port of new Set(declared.map(formatPort))) {
+      if (mergedPorts.has(port)) continue
       problems.warning(
         'portLost',
         path,
         spanAt(path),
-        `The port ${lost} of ${name} is dropped. When files are merged, only the last entry for each published port is kept. Of the entries with no published port, only the last is kept.`,
+        `The port ${port} of ${name} is dropped. When files are merged, only the last entry for each published port is kept. Of the entries with no published port, only the last is kept.`,
         'docker stack deploy also drops this port. Define the service in a single file to keep all its ports.',
       )
     }

@@ -1,8 +1,8 @@
 // Checks that referenced networks, volumes, secrets and configs are declared, and that published ports are unique.
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import type { Path, Problems } from '../load/problems.ts'
-import type { Span } from '../load/tree.ts'
-import { findClosest } from './suggest.ts'
+import type { Span } from '../load/yamlTree.ts'
+import { findClosest } from './typoSuggestions.ts'
 
 /** `spanAt` returns the source position of a key path, or null if no file contains that key. */
 export function checkReferences(
@@ -10,8 +10,13 @@ export function checkReferences(
   spanAt: (path: Path) => Span | null,
   problems: Problems,
 ): void {
-  const reportUndefined = (path: Path, kind: string, name: string, known: readonly string[]): void => {
-    const suggestion = findClosest(name, known)
+  const reportUndefined = (
+    path: Path,
+    kind: string,
+    name: string,
+    declaredNames: readonly string[],
+  ): void => {
+    const suggestion = findClosest(name, declaredNames)
     const hint =
       suggestion === null
         ? `Declare ${name} under ${kind}s, with “external: true” if it exists already.`
@@ -63,19 +68,19 @@ function checkPorts(
   spanAt: (path: Path) => Span | null,
   problems: Problems,
 ): void {
-  const taken = new Map<string, string>()
+  const serviceByPort = new Map<string, string>()
   for (const service of services) {
     for (const port of service.ports ?? []) {
       if (port.published === 0 || port.mode === 'host') continue
       const protocol = port.protocol === '' ? 'tcp' : port.protocol
       const key = `${port.published}/${protocol}`
-      const other = taken.get(key)
+      const otherService = serviceByPort.get(key)
       const path = ['services', service.name, 'ports']
-      if (other !== undefined) {
+      if (otherService !== undefined) {
         const message =
-          other === service.name
+          otherService === service.name
             ? `${service.name} publishes port ${key} twice, which Swarm will reject.`
-            : `${service.name} and ${other} both publish port ${key}, which Swarm will reject.`
+            : `${service.name} and ${otherService} both publish port ${key}, which Swarm will reject.`
         problems.warning(
           'duplicatePort',
           path,
@@ -84,7 +89,7 @@ function checkPorts(
           'A published port can route to only one service. Choose a different port.',
         )
       }
-      taken.set(key, service.name)
+      serviceByPort.set(key, service.name)
     }
   }
 }

@@ -8,7 +8,7 @@ import {
 } from '../../../../shared/compose/schemaShapes.ts'
 import { assertNever } from '../../../../shared/errors.ts'
 import { type Path, formatKeyPath } from '../load/problems.ts'
-import type { Leaf, Tree } from '../load/tree.ts'
+import type { Leaf, Tree } from '../load/yamlTree.ts'
 
 /** Checks only the value's own type. The items of a list or mapping are validated separately. */
 export function matchesShape(tree: Tree, shape: Shape): boolean {
@@ -59,8 +59,8 @@ export const describeLeaf = ({ type, shown }: Leaf): string =>
 
 /** Shortens a key path for use in a message: `services.web.ports[0]` becomes `ports[0]`. */
 export function nameOf(path: Path): string {
-  const at = path.findLastIndex((part) => typeof part === 'string')
-  return at === -1 ? 'The file' : formatKeyPath(path.slice(at))
+  const lastKeyIndex = path.findLastIndex((part) => typeof part === 'string')
+  return lastKeyIndex === -1 ? 'The file' : formatKeyPath(path.slice(lastKeyIndex))
 }
 
 export const truncate = (text: string): string => (text.length > 60 ? `${text.slice(0, 60)}…` : text)

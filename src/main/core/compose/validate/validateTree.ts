@@ -11,10 +11,10 @@ import {
 import { assertNever } from '../../../../shared/errors.ts'
 import { parseGoDuration } from '../load/units.ts'
 import { type Path, formatKeyPath, type Problems } from '../load/problems.ts'
-import type { Entry, ListTree, MapTree, Tree } from '../load/tree.ts'
+import type { Entry, ListTree, MapTree, Tree } from '../load/yamlTree.ts'
 import { misplacedKeyHint, matchesShape, hintFor, describeLeaf, nameOf, truncate } from './typeChecks.ts'
-import { composeOnlyKeyHint, composeOnlySyntaxHint } from './composeOnly.ts'
-import { findClosest } from './suggest.ts'
+import { composeOnlyKeyHint, composeOnlySyntaxHint } from './composeOnlyHints.ts'
+import { findClosest } from './typoSuggestions.ts'
 
 export interface ValidationResult {
   /** The number of keys that Compose accepts but Swarm rejects. */
@@ -51,9 +51,9 @@ class Checker {
         const options = shape.of.filter((each) => this.#isSupported(each))
         const option = options.find((each) => matchesShape(tree, each))
         if (option !== undefined) return this.check(tree, option, path)
-        const later = shape.of.find((each) => !this.#isSupported(each) && matchesShape(tree, each))
-        if (later === undefined) return this.#reportWrongType(tree, shape, path)
-        this.#reportTooNew(tree, `The long form of ${nameOf(path)}`, later.since ?? 0, path)
+        const newerShape = shape.of.find((each) => !this.#isSupported(each) && matchesShape(tree, each))
+        if (newerShape === undefined) return this.#reportWrongType(tree, shape, path)
+        this.#reportTooNew(tree, `The long form of ${nameOf(path)}`, newerShape.since ?? 0, path)
         return
       }
       default:
@@ -66,15 +66,15 @@ class Checker {
   }
 
   #reportWrongType(tree: Tree, shape: Shape, path: Path): void {
-    const form = composeOnlySyntaxHint(path, tree.kind)
-    if (form !== null) {
+    const composeHint = composeOnlySyntaxHint(path, tree.kind)
+    if (composeHint !== null) {
       this.composeOnlyCount += 1
       this.#problems.error(
         'notForSwarm',
         path,
         tree.span,
         `This form of ${nameOf(path)} is only for Docker Compose. Swarm does not support it.`,
-        form,
+        composeHint,
       )
       return
     }
@@ -138,7 +138,7 @@ class Checker {
     for (const [index, item] of tree.items.entries()) {
       this.check(item, shape.of, [...path, index])
       if (shape.unique !== true) continue
-      const text = canonical(item)
+      const text = toCanonicalString(item)
       if (seen.has(text)) {
         this.#problems.error(
           'duplicate',
@@ -170,9 +170,10 @@ class Checker {
   #entry(entry: Entry, shape: MapShape, path: Path): void {
     const { key, value } = entry
     const keyPath = [...path, key]
-    const known = shape.keys.find((each) => each.name === key)
+    const keySchema = shape.keys.find((each) => each.name === key)
     const extension = key.startsWith('x-') && shape.extensions !== undefined
-    if (known !== undefined && this.#isSupported(known.shape)) return this.check(value, known.shape, keyPath)
+    if (keySchema !== undefined && this.#isSupported(keySchema.shape))
+      return this.check(value, keySchema.shape, keyPath)
     if (extension) {
       if (this.#minor < (shape.extensions ?? 0)) this.#reportTooNewKey(entry, shape.extensions ?? 0, keyPath)
       return
@@ -183,7 +184,7 @@ class Checker {
       (shape.allowsUnknownSince !== undefined && shape.allowsUnknownSince <= this.#minor)
     )
       return
-    if (known !== undefined) return this.#reportTooNewKey(entry, known.shape.since ?? 0, keyPath)
+    if (keySchema !== undefined) return this.#reportTooNewKey(entry, keySchema.shape.since ?? 0, keyPath)
     this.#reportUnknownKey(entry, shape, path)
   }
 
@@ -248,15 +249,15 @@ class Checker {
 }
 
 /** Serializes a value so that duplicates can be detected. The order of mapping keys does not matter. */
-function canonical(tree: Tree): string {
+function toCanonicalString(tree: Tree): string {
   switch (tree.kind) {
     case 'leaf':
       return JSON.stringify(tree.value)
     case 'list':
-      return `[${tree.items.map(canonical).join(',')}]`
+      return `[${tree.items.map(toCanonicalString).join(',')}]`
     case 'map':
       return `{${[...tree.entries.values()]
-        .map(({ key, value }) => `${JSON.stringify(key)}:${canonical(value)}`)
+        .map(({ key, value }) => `${JSON.stringify(key)}:${toCanonicalString(value)}`)
         .toSorted()
         .join(',')}}`
     default:

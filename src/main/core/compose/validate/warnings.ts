@@ -1,7 +1,7 @@
 // Warns about no-break spaces and about keys that Swarm accepts but ignores.
 import { serviceKeys } from '../../../../shared/compose/serviceKeys.ts'
 import type { Problems } from '../load/problems.ts'
-import { at, entriesOf, type MapTree } from '../load/tree.ts'
+import { at, entriesOf, type MapTree } from '../load/yamlTree.ts'
 
 /** These characters look like spaces but do not separate the arguments of a command. */
 const noBreakSpace = /[\u00A0\u2007\u202F]/
@@ -31,27 +31,27 @@ export function warnAboutNoBreakSpaces(tree: MapTree, problems: Problems): void 
 export function warnAboutIgnoredKeys(tree: MapTree, problems: Problems): void {
   for (const { key: name, value } of entriesOf(at(tree, 'services'))) {
     for (const entry of entriesOf(value)) {
-      const known = serviceKeys.find((each) => each.name === entry.key)
-      if (known === undefined || known.ignored === '' || entry.key === 'restart') continue
+      const keySchema = serviceKeys.find((each) => each.name === entry.key)
+      if (keySchema === undefined || keySchema.ignored === '' || entry.key === 'restart') continue
       problems.warning(
         'ignored',
         ['services', name, entry.key],
         entry.keySpan,
         `${entry.key} of ${name} is ignored.`,
-        known.ignored,
+        keySchema.ignored,
       )
     }
     const restart = value.kind === 'map' ? value.entries.get('restart') : undefined
     if (restart !== undefined) {
-      const policy = at(value, 'deploy', 'restart_policy') !== undefined
+      const hasRestartPolicy = at(value, 'deploy', 'restart_policy') !== undefined
       problems.warning(
         'ignored',
         ['services', name, 'restart'],
         restart.keySpan,
-        policy
+        hasRestartPolicy
           ? `The restart setting of ${name} is ignored.`
           : `The restart setting of ${name} becomes a restart policy.`,
-        policy
+        hasRestartPolicy
           ? 'deploy.restart_policy takes precedence.'
           : 'Use deploy.restart_policy instead, which has more options.',
       )

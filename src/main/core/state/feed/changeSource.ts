@@ -13,33 +13,33 @@ export type Subscribe = (listener: (change: ClusterChange) => void) => () => voi
  * @param signal ends the stream without an error
  */
 export function changeSource(
-  first: () => ClusterChange,
+  getFullState: () => ClusterChange,
   subscribe: Subscribe,
   signal: AbortSignal,
 ): CoalescedSource<ClusterChange> {
   return {
     merge: mergeChanges,
     split: splitChange,
-    [Symbol.asyncIterator]: () => iterate(first, subscribe, signal),
+    [Symbol.asyncIterator]: () => iterate(getFullState, subscribe, signal),
   }
 }
 
 async function* iterate(
-  first: () => ClusterChange,
+  getFullState: () => ClusterChange,
   subscribe: Subscribe,
   signal: AbortSignal,
 ): AsyncGenerator<ClusterChange, void, undefined> {
-  const pulse = new WakeableTimer()
-  let waiting: ClusterChange | null = first()
+  const timer = new WakeableTimer()
+  let pending: ClusterChange | null = getFullState()
   const unsubscribe = subscribe((change) => {
-    waiting = waiting === null ? change : mergeChanges(waiting, change)
-    pulse.wake()
+    pending = pending === null ? change : mergeChanges(pending, change)
+    timer.wake()
   })
   try {
     while (!signal.aborted) {
-      const change: ClusterChange | null = waiting
-      waiting = null
-      if (change === null) await pulse.wait(60_000, signal)
+      const change: ClusterChange | null = pending
+      pending = null
+      if (change === null) await timer.wait(60_000, signal)
       else yield change
     }
   } finally {

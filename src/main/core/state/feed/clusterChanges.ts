@@ -102,15 +102,15 @@ export function splitChange(change: ClusterChange): readonly [ClusterChange, Clu
   if (nodes.length + services.length + networks.length + tasks.length <= MAX_OBJECTS_PER_CHANGE)
     return [change, null]
   let capacity = MAX_OBJECTS_PER_CHANGE
-  const cut = <T>(list: readonly T[]): readonly [T[], T[]] => {
+  const splitList = <T>(list: readonly T[]): readonly [T[], T[]] => {
     const count = Math.min(capacity, list.length)
     capacity -= count
     return [list.slice(0, count), list.slice(count)]
   }
-  const [nodesNow, nodesLater] = cut(nodes)
-  const [servicesNow, servicesLater] = cut(services)
-  const [networksNow, networksLater] = cut(networks)
-  const [tasksNow, tasksLater] = cut(tasks)
+  const [nodesNow, nodesLater] = splitList(nodes)
+  const [servicesNow, servicesLater] = splitList(services)
+  const [networksNow, networksLater] = splitList(networks)
+  const [tasksNow, tasksLater] = splitList(tasks)
   return [
     {
       ...rest,

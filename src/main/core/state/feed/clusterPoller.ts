@@ -48,18 +48,23 @@ export class ClusterPoller {
   #nodesResponse: Buffer = Buffer.alloc(0)
   #servicesAt = 0
   #nodesAt = 0
-  #restAt = 0
+  #networksAndInfoAt = 0
   #requested: PollRequest = { services: false, nodes: false, rest: false }
   /** The start time (from `performance.now()`) and duration of the last service poll, in milliseconds. */
   #lastPoll: { readonly began: number; readonly took: number }
   /** When an event or a caller last requested a poll. */
   #requestedAt = 0
 
-  constructor(engine: Engine, scheduler: TaskPollScheduler, marks: ReadonlyMap<string, string>, now: number) {
+  constructor(
+    engine: Engine,
+    scheduler: TaskPollScheduler,
+    fingerprints: ReadonlyMap<string, string>,
+    now: number,
+  ) {
     this.#engine = engine
     this.#scheduler = scheduler
-    this.#fingerprints = marks
-    this.#servicesAt = this.#nodesAt = this.#restAt = now
+    this.#fingerprints = fingerprints
+    this.#servicesAt = this.#nodesAt = this.#networksAndInfoAt = now
     this.#lastPoll = { began: performance.now(), took: 0 }
   }
 
@@ -70,9 +75,10 @@ export class ClusterPoller {
    * @param moment from `performance.now()`
    */
   isCurrent(moment: number): boolean {
-    const { began, took } = this.#lastPoll
+    const { began: startedAt, took: durationMs } = this.#lastPoll
     return (
-      began >= moment || (this.#requestedAt < began && performance.now() - began <= MAX_AGE_FACTOR * took)
+      startedAt >= moment ||
+      (this.#requestedAt < startedAt && performance.now() - startedAt <= MAX_AGE_FACTOR * durationMs)
     )
   }
 
@@ -95,22 +101,24 @@ export class ClusterPoller {
     signal: AbortSignal,
   ): Promise<void> {
     const now = Date.now()
-    const began = performance.now()
+    const startedAt = performance.now()
     const requested = this.#requested
     this.#requested = { services: false, nodes: false, rest: false }
     const readNodes = requested.nodes || now - this.#nodesAt >= NODES_INTERVAL_MS
     const readServices = requested.services || now - this.#servicesAt >= SERVICES_INTERVAL_MS
-    const readRest = requested.rest || now - this.#restAt >= NETWORKS_AND_INFO_INTERVAL_MS
+    const readNetworksAndInfo =
+      requested.rest || now - this.#networksAndInfoAt >= NETWORKS_AND_INFO_INTERVAL_MS
     const [raw, nodes, networks, info] = await Promise.all([
       readServices ? this.#fetchServices(signal) : null,
       readNodes ? this.#fetchNodes(signal) : null,
-      readRest ? listNetworks(this.#engine, signal) : null,
-      readRest ? readClusterInfo(this.#engine, signal) : null,
+      readNetworksAndInfo ? listNetworks(this.#engine, signal) : null,
+      readNetworksAndInfo ? readClusterInfo(this.#engine, signal) : null,
     ])
-    if (nodes !== null && current().state.partial === true) await this.#touchLost(current(), nodes, signal)
+    if (nodes !== null && current().state.partial === true)
+      await this.#scheduleServicesOnDownNodes(current(), nodes, signal)
     if (raw !== null) this.#servicesAt = now
     if (readNodes) this.#nodesAt = now
-    if (networks !== null) this.#restAt = now
+    if (networks !== null) this.#networksAndInfoAt = now
     let snapshot = current()
     if (nodes !== null) snapshot = this.#applyNodes(snapshot, nodes)
     if (raw !== null) snapshot = this.#applyServices(snapshot, raw, now)
@@ -123,15 +131,15 @@ export class ClusterPoller {
     }
     apply(snapshot)
     await this.#readTasks(current, apply, signal)
-    if (raw !== null) this.#lastPoll = { began, took: performance.now() - began }
+    if (raw !== null) this.#lastPoll = { began: startedAt, took: performance.now() - startedAt }
   }
 
   /** Null if the nodes are unchanged. */
   async #fetchNodes(signal: AbortSignal): Promise<readonly SwarmNode[] | null> {
-    const repeated = new ResponseComparer(this.#nodesResponse)
-    const nodes = await listNodes(this.#engine, signal, repeated)
-    if (repeated.isSame) return null
-    this.#nodesResponse = repeated.body
+    const comparer = new ResponseComparer(this.#nodesResponse)
+    const nodes = await listNodes(this.#engine, signal, comparer)
+    if (comparer.isSame) return null
+    this.#nodesResponse = comparer.body
     return nodes
   }
 
@@ -139,23 +147,29 @@ export class ClusterPoller {
    * Schedules a task poll for the services on any node that just went down. Their replica counts do not reveal
    * the outage, because Docker still counts those tasks as running.
    */
-  async #touchLost({ state }: FeedSnapshot, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
-    const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')
-    for (const id of await findServicesOnNodes(this.#engine, lost, signal))
+  async #scheduleServicesOnDownNodes(
+    { state }: FeedSnapshot,
+    nodes: readonly SwarmNode[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const downNodes = nodes.filter(
+      (node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down',
+    )
+    for (const id of await findServicesOnNodes(this.#engine, downNodes, signal))
       this.#scheduler.touch(id, Date.now())
   }
 
   #applyNodes(snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): FeedSnapshot {
     const next = withNodes(snapshot, nodes)
     const now = Date.now()
-    const moved = new Set<string>()
+    const changedNodeIds = new Set<string>()
     for (const [id, node] of next.state.nodes) {
       const before = snapshot.state.nodes.get(id)
       if (before === undefined || before.state !== node.state || before.availability !== node.availability) {
-        moved.add(id)
+        changedNodeIds.add(id)
       }
     }
-    if (moved.size > 0) this.touchNodes(next, moved, now)
+    if (changedNodeIds.size > 0) this.touchNodes(next, changedNodeIds, now)
     return next
   }
 
@@ -173,25 +187,29 @@ export class ClusterPoller {
 
   /** Skips parsing if the response is unchanged. Otherwise normalizes only the services that changed. */
   async #fetchServices(signal: AbortSignal): Promise<ServicesRead> {
-    const marks = new Map<string, string>()
+    const fingerprints = new Map<string, string>()
     const changed: Service[] = []
-    const repeated = new ResponseComparer(this.#servicesResponse)
-    for await (const items of await streamRawServices(this.#engine, signal, repeated))
+    const comparer = new ResponseComparer(this.#servicesResponse)
+    for await (const items of await streamRawServices(this.#engine, signal, comparer))
       for (const item of items) {
-        const { id, mark } = getServiceFingerprint(item)
-        marks.set(id, mark)
-        if (this.#fingerprints.get(id) !== mark) changed.push(normalizeService(item))
+        const { id, mark: fingerprint } = getServiceFingerprint(item)
+        fingerprints.set(id, fingerprint)
+        if (this.#fingerprints.get(id) !== fingerprint) changed.push(normalizeService(item))
       }
-    if (repeated.isSame) return { marks: this.#fingerprints, changed }
-    this.#servicesResponse = repeated.body
-    return { marks, changed }
+    if (comparer.isSame) return { marks: this.#fingerprints, changed }
+    this.#servicesResponse = comparer.body
+    return { marks: fingerprints, changed }
   }
 
-  #applyServices(snapshot: FeedSnapshot, { marks, changed }: ServicesRead, now: number): FeedSnapshot {
+  #applyServices(
+    snapshot: FeedSnapshot,
+    { marks: fingerprints, changed }: ServicesRead,
+    now: number,
+  ): FeedSnapshot {
     for (const { id } of changed) this.#scheduler.touch(id, now)
-    for (const id of this.#fingerprints.keys()) if (!marks.has(id)) this.#scheduler.forget(id)
-    this.#fingerprints = marks
-    return withServices(snapshot, changed, marks, now)
+    for (const id of this.#fingerprints.keys()) if (!fingerprints.has(id)) this.#scheduler.forget(id)
+    this.#fingerprints = fingerprints
+    return withServices(snapshot, changed, fingerprints, now)
   }
 
   async #readTasks(
@@ -203,10 +221,10 @@ export class ClusterPoller {
     const ids = this.#scheduler.next(before.state.services, (id) => before.tasksOf.get(id), Date.now())
     const services = ids.map((id) => before.state.services.get(id)).filter((each) => each !== undefined)
     if (services.length === 0) return
-    const read = await listTasksOf(this.#engine, services, before.state.nodes, signal)
+    const polledTasks = await listTasksOf(this.#engine, services, before.state.nodes, signal)
     const now = Date.now()
-    const { snapshot, changed } = withTasks(current(), read, now)
-    for (const id of read.keys()) this.#scheduler.done(id, now, changed.has(id))
+    const { snapshot, changed } = withTasks(current(), polledTasks, now)
+    for (const id of polledTasks.keys()) this.#scheduler.done(id, now, changed.has(id))
     apply(snapshot)
   }
 }

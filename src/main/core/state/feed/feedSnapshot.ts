@@ -36,15 +36,15 @@ export function withServices(
   now: number,
 ): FeedSnapshot {
   const before = snapshot.state.services
-  const gone = present === null ? [] : [...before.keys()].filter((id) => !present.has(id))
+  const removedIds = present === null ? [] : [...before.keys()].filter((id) => !present.has(id))
   const updated = changed
     .map((service) => reuseIfEqual(before.get(service.id), withHealth(snapshot, service, now)))
     .filter((service) => service !== before.get(service.id))
-  if (updated.length === 0 && gone.length === 0) return snapshot
+  if (updated.length === 0 && removedIds.length === 0) return snapshot
   const services = new Map(before)
   for (const service of updated) services.set(service.id, service)
-  for (const id of gone) services.delete(id)
-  return withoutTasks(withState(snapshot, { services }), gone)
+  for (const id of removedIds) services.delete(id)
+  return withoutTasks(withState(snapshot, { services }), removedIds)
 }
 
 /**
@@ -54,7 +54,7 @@ export function withServices(
  */
 export function withTasks(
   snapshot: FeedSnapshot,
-  read: ReadonlyMap<string, readonly Task[]>,
+  polledTasks: ReadonlyMap<string, readonly Task[]>,
   now: number,
   all?: ReadonlyMap<string, readonly Task[]>,
 ): { readonly snapshot: FeedSnapshot; readonly changed: ReadonlySet<string> } {
@@ -63,10 +63,10 @@ export function withTasks(
   const { nodes, info } = snapshot.state
   const history = info?.taskHistory ?? 5
   const present = function* (): Iterable<Task> {
-    for (const task of snapshot.state.tasks.values()) if (!read.has(task.serviceId)) yield task
-    for (const list of (all ?? read).values()) yield* list
+    for (const task of snapshot.state.tasks.values()) if (!polledTasks.has(task.serviceId)) yield task
+    for (const list of (all ?? polledTasks).values()) yield* list
   }
-  for (const [id, newest] of read) {
+  for (const [id, newest] of polledTasks) {
     const before = snapshot.tasksOf.get(id)
     const list = withStartTimes(newest, before)
     const service = snapshot.state.services.get(id)
@@ -86,7 +86,7 @@ export function withTasks(
     known = withRetainedTasks({ ...snapshot, tasksOf, exitsOf }, changed, snapshot.tasksOf)
   }
   // Reevaluate unchanged services too, because "starting" and "crash looping" depend on the time.
-  const affected = [...read.keys()]
+  const affected = [...polledTasks.keys()]
     .map((id) => known.state.services.get(id))
     .filter((service) => service !== undefined)
   return { snapshot: withServices(known, affected, null, now), changed }
@@ -124,9 +124,9 @@ function withRetainedTasks(
   return withState(snapshot, { tasks, taskStates })
 }
 
-function withoutTasks(snapshot: FeedSnapshot, gone: readonly string[]): FeedSnapshot {
-  if (gone.length === 0) return snapshot
-  const ids = new Set(gone)
+function withoutTasks(snapshot: FeedSnapshot, removedIds: readonly string[]): FeedSnapshot {
+  if (removedIds.length === 0) return snapshot
+  const ids = new Set(removedIds)
   const without = <T>(map: ReadonlyMap<string, T>): Map<string, T> =>
     new Map([...map].filter(([id]) => !ids.has(id)))
   const tasks = omitServiceTasks(snapshot.state.tasks, ids, snapshot.tasksOf)
@@ -140,9 +140,9 @@ function omitServiceTasks(
   services: Iterable<string>,
   tasksOf: FeedSnapshot['tasksOf'],
 ): Map<string, Task> {
-  const left = new Map(tasks)
-  for (const id of services) for (const task of tasksOf.get(id) ?? []) left.delete(task.id)
-  return left
+  const remaining = new Map(tasks)
+  for (const id of services) for (const task of tasksOf.get(id) ?? []) remaining.delete(task.id)
+  return remaining
 }
 
 /** Computes the service's health. Uses Docker's replica counts until the tasks are loaded. */

@@ -64,7 +64,7 @@ export async function readCluster(
   const earlyTasks = info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
   // Prevents an unhandled rejection until the promise is awaited below.
   earlyTasks?.catch(() => {})
-  const [nodes, { services, marks }, networks] = await Promise.all([
+  const [nodes, { services, marks: fingerprints }, networks] = await Promise.all([
     listNodes(engine, signal),
     readServices(engine, signal),
     listNetworks(engine, signal),
@@ -77,27 +77,27 @@ export async function readCluster(
   }
   const base = withServices(withNetworks(withNodes(empty, nodes), networks), services, null, now)
   const publishPreview = async (): Promise<void> => {
-    const unsettled = services.filter(({ health }) => health !== 'running').slice(0, MAX_BATCHED_SERVICES)
-    const read = await listTasksOf(engine, unsettled, base.state.nodes, signal)
+    const unhealthy = services.filter(({ health }) => health !== 'running').slice(0, MAX_BATCHED_SERVICES)
+    const read = await listTasksOf(engine, unhealthy, base.state.nodes, signal)
     preview(withTasks(base, read, now).snapshot)
   }
   const isSlow = services.reduce((sum, { desired }) => sum + desired, 0) > LARGE_SWARM_TASKS
-  const suspectTasks =
+  const unstableTasks =
     isSlow && earlyTasks === null && !needsAll() ? await readUnstableServiceTasks(engine, base, signal) : null
-  if (suspectTasks !== null) {
-    const snapshot = await runInSlices(withAllTasks(base, suspectTasks, now))
-    return { snapshot: { ...snapshot, state: { ...snapshot.state, partial: true } }, marks }
+  if (unstableTasks !== null) {
+    const snapshot = await runInSlices(withAllTasks(base, unstableTasks, now))
+    return { snapshot: { ...snapshot, state: { ...snapshot.state, partial: true } }, marks: fingerprints }
   }
   if (isSlow) await publishPreview()
-  const asked = earlyTasks ?? requestAllTasks(engine, signal)
-  const reading = asked.then((items) => tasksByService(items, base.state.services, base.state.nodes))
+  const tasksResponse = earlyTasks ?? requestAllTasks(engine, signal)
+  const reading = tasksResponse.then((items) => tasksByService(items, base.state.services, base.state.nodes))
   reading.catch(() => {})
   const isLate = await Promise.race([
     reading.then(() => false),
     pause(PREVIEW_DELAY_MS, signal).then(() => true),
   ])
   if (isLate && !isSlow && !signal.aborted) await publishPreview()
-  return { snapshot: await runInSlices(withAllTasks(base, await reading, now)), marks }
+  return { snapshot: await runInSlices(withAllTasks(base, await reading, now)), marks: fingerprints }
 }
 
 /**
@@ -111,12 +111,12 @@ async function readUnstableServiceTasks(
 ): Promise<FeedSnapshot['tasksOf'] | null> {
   const down = [...nodes.values()].filter(({ state }) => state === 'down')
   if (down.length > nodes.size * MAX_UNSTABLE_RATIO) return null
-  const onLost = await findServicesOnNodes(engine, down, signal)
-  const suspect = [...services.values()].filter(
-    ({ id, health }) => health !== 'running' || exitsOf.has(id) || onLost.has(id),
+  const onDownNodes = await findServicesOnNodes(engine, down, signal)
+  const unstable = [...services.values()].filter(
+    ({ id, health }) => health !== 'running' || exitsOf.has(id) || onDownNodes.has(id),
   )
-  if (suspect.length > services.size * MAX_UNSTABLE_RATIO) return null
-  return listTasksOf(engine, suspect, nodes, signal, Infinity)
+  if (unstable.length > services.size * MAX_UNSTABLE_RATIO) return null
+  return listTasksOf(engine, unstable, nodes, signal, Infinity)
 }
 
 function* withAllTasks(
@@ -162,12 +162,12 @@ async function readServices(
   signal: AbortSignal,
 ): Promise<{ readonly services: readonly Service[]; readonly marks: ReadonlyMap<string, string> }> {
   const services: Service[] = []
-  const marks = new Map<string, string>()
+  const fingerprints = new Map<string, string>()
   for await (const items of await streamRawServices(engine, signal))
     for (const item of items) {
-      const { id, mark } = getServiceFingerprint(item)
-      marks.set(id, mark)
+      const { id, mark: fingerprint } = getServiceFingerprint(item)
+      fingerprints.set(id, fingerprint)
       services.push(normalizeService(item))
     }
-  return { services, marks }
+  return { services, marks: fingerprints }
 }

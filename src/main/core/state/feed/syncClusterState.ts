@@ -71,9 +71,9 @@ export async function syncClusterState(
     const listening = rejectionOf(listen(engine, sink, deps, signal))
     const { link } = deps.current().state
     const reading = readCluster(engine, { ...deps, link }, signal)
-    const { snapshot, marks } = await Promise.race([reading, listening])
+    const { snapshot, marks: fingerprints } = await Promise.race([reading, listening])
     if (outer.aborted) return
-    const poller = new ClusterPoller(engine, deps.scheduler, marks, Date.now())
+    const poller = new ClusterPoller(engine, deps.scheduler, fingerprints, Date.now())
     sink.poller = poller
     deps.onSynced(snapshot, poller)
     if (sink.hasEarlyEvents) poller.request({ services: true, nodes: true, rest: true })
@@ -97,12 +97,16 @@ async function pollLoop(
     }
     await poller.poll(() => deps.current(), publish, signal)
     deps.onPolled()
-    const took = Date.now() - startedAt
+    const durationMs = Date.now() - startedAt
     const baseIntervalMs = deps.isWatched() ? IDLE_POLL_MS : UNWATCHED_POLL_MS
     const idleIntervalMs = Math.max(baseIntervalMs, deps.current().state.services.size * POLL_MS_PER_SERVICE)
     const intervalMs = deps.scheduler.isBusy(Date.now()) ? BUSY_POLL_MS : idleIntervalMs
     const { services, nodes, tasks } = deps.current().state
-    const { waitMs, pauseMs } = delayAfterPoll(took, intervalMs, services.size + nodes.size + tasks.size)
+    const { waitMs, pauseMs } = delayAfterPoll(
+      durationMs,
+      intervalMs,
+      services.size + nodes.size + tasks.size,
+    )
     await deps.pulse.wait(waitMs, signal)
     if (!isSufficient()) return
     // Debounces events, and keeps an expensive poll from repeating immediately.
@@ -135,30 +139,30 @@ async function listen(
   deps: SyncClusterStateDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  let last: string | undefined
+  let lastEventAt: string | undefined
   for (let shortStreams = 0, isRetry = false; !signal.aborted; isRetry = true) {
-    let opened: number | null = null
+    let openedAt: number | null = null
     const onOpen = (): void => {
-      opened = performance.now()
-      if (isRetry) catchUp(sink, deps, last)
+      openedAt = performance.now()
+      if (isRetry) catchUp(sink, deps, lastEventAt)
     }
     try {
-      for await (const event of streamEvents(engine, signal, { since: last, onOpen })) {
-        last = event.at
+      for await (const event of streamEvents(engine, signal, { since: lastEventAt, onOpen })) {
+        lastEventAt = event.at
         handleEvent(event, sink, deps)
       }
     } catch (error) {
       // If the stream never opened, Docker itself has a problem. Rethrow, so that the caller starts a new sync.
-      if (signal.aborted || opened === null) throw error
+      if (signal.aborted || openedAt === null) throw error
     }
-    const openMs = performance.now() - (opened ?? 0)
+    const openMs = performance.now() - (openedAt ?? 0)
     shortStreams = openMs >= STABLE_STREAM_MS ? 0 : shortStreams + 1
     await pause(Math.min(BASE_BACKOFF_MS * 2 ** shortStreams, MAX_BACKOFF_MS), signal)
   }
 }
 
-function catchUp(sink: EventSink, deps: SyncClusterStateDeps, last: string | undefined): void {
-  if (last === undefined) deps.onEventsMissed()
+function catchUp(sink: EventSink, deps: SyncClusterStateDeps, lastEventAt: string | undefined): void {
+  if (lastEventAt === undefined) deps.onEventsMissed()
   if (sink.poller === null) sink.hasEarlyEvents = true
   sink.poller?.request({ services: true, nodes: true, rest: true })
   deps.pulse.wake()

@@ -27,7 +27,7 @@ interface Entry {
 
 export class TaskPollScheduler {
   readonly #entries = new Map<string, Entry>()
-  readonly #held = new Map<string, number>()
+  readonly #watchCounts = new Map<string, number>()
 
   /** Marks a service as changed: it is polled now, and frequently for a while. Times are in milliseconds. */
   touch(id: string, now: number): void {
@@ -40,13 +40,13 @@ export class TaskPollScheduler {
 
   /** Includes a watched service in every poll. Each call needs a matching `release`. */
   hold(id: string): void {
-    this.#held.set(id, (this.#held.get(id) ?? 0) + 1)
+    this.#watchCounts.set(id, (this.#watchCounts.get(id) ?? 0) + 1)
   }
 
   release(id: string): void {
-    const left = (this.#held.get(id) ?? 0) - 1
-    if (left > 0) this.#held.set(id, left)
-    else this.#held.delete(id)
+    const remaining = (this.#watchCounts.get(id) ?? 0) - 1
+    if (remaining > 0) this.#watchCounts.set(id, remaining)
+    else this.#watchCounts.delete(id)
   }
 
   /** Records a finished poll. */
@@ -73,7 +73,7 @@ export class TaskPollScheduler {
       const { id } = service
       const entry = this.#entry(id)
       const { readAt } = entry
-      if (this.#held.has(id) || entry.isDirty || entry.fastPollUntil > now) due.push({ id, readAt })
+      if (this.#watchCounts.has(id) || entry.isDirty || entry.fastPollUntil > now) due.push({ id, readAt })
       else if (isUnstable(service, tasksOf(id))) {
         if (now - readAt >= getBackoffMs(entry.unchangedPolls)) due.push({ id, readAt })
       } else if (stable === null || readAt < stable.readAt) stable = { id, readAt }
@@ -85,14 +85,14 @@ export class TaskPollScheduler {
 
   /** Whether any service needs fast polling. */
   isBusy(now: number): boolean {
-    if (this.#held.size > 0) return true
+    if (this.#watchCounts.size > 0) return true
     for (const entry of this.#entries.values()) if (entry.fastPollUntil > now) return true
     return false
   }
 
   #entry(id: string): Entry {
-    const known = this.#entries.get(id)
-    if (known !== undefined) return known
+    const existing = this.#entries.get(id)
+    if (existing !== undefined) return existing
     const entry = { readAt: 0, unchangedPolls: 0, fastPollUntil: 0, isDirty: false }
     this.#entries.set(id, entry)
     return entry

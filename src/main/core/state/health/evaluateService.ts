@@ -95,28 +95,32 @@ function countReplicas(service: Service, tasks: readonly Task[], context: Evalua
   const slots = new Map(
     [...Map.groupBy(tasks, getSlotKey)].map(([slot, slotTasks]) => [slot, newestFirst(slotTasks)]),
   )
-  const done = new Set(findCompletedTasks(service, tasks).map(getSlotKey))
-  const isWanted = (slotTasks: readonly Task[]): boolean => isNodeWanted(slotTasks, context)
-  const completed = mode.kind === 'replicated' ? Math.min(done.size, mode.replicas) : done.size
-  const open = [...slots].filter(
+  const completedEntries = new Set(findCompletedTasks(service, tasks).map(getSlotKey))
+  const isWanted = (slotTasks: readonly Task[]): boolean => shouldRunOnNode(slotTasks, context)
+  const completed =
+    mode.kind === 'replicated' ? Math.min(completedEntries.size, mode.replicas) : completedEntries.size
+  const desiredSlots = [...slots].filter(
     ([slot, slotTasks]) =>
-      !done.has(slot) && (mode.kind === 'global' ? isWanted(slotTasks) : !isScaledAway(slotTasks)),
+      !completedEntries.has(slot) &&
+      (mode.kind === 'global' ? isWanted(slotTasks) : !isScaledAway(slotTasks)),
   )
-  const desired = mode.kind === 'replicated' ? mode.replicas - completed : open.length
+  const desired = mode.kind === 'replicated' ? mode.replicas - completed : desiredSlots.length
   const runs = ([, slotTasks]: readonly [string, readonly Task[]]): boolean =>
     slotTasks.some((task) => task.phase === 'running')
-  const running = Math.min(desired, open.filter(runs).length)
+  const running = Math.min(desired, desiredSlots.filter(runs).length)
   const missing = desired - running
-  const late = open.filter((slot) => !runs(slot) && isOverdue(slot[1], service, context)).length
+  const overdueCount = desiredSlots.filter(
+    (slot) => !runs(slot) && isOverdue(slot[1], service, context),
+  ).length
   // If Docker has not created a replica's task yet, measure the wait from the last service update.
-  const slotsWithoutTask = Math.max(0, missing - open.filter((slot) => !runs(slot)).length)
+  const slotsWithoutTask = Math.max(0, missing - desiredSlots.filter((slot) => !runs(slot)).length)
   const isTaskCreationOverdue = context.now - Date.parse(service.updatedAt) > START_GRACE_MS
   return {
     ...service,
     running,
     desired,
     completed,
-    overdue: Math.min(missing, late + (isTaskCreationOverdue ? slotsWithoutTask : 0)),
+    overdue: Math.min(missing, overdueCount + (isTaskCreationOverdue ? slotsWithoutTask : 0)),
   }
 }
 
@@ -130,7 +134,7 @@ const newestFirst = (tasks: readonly Task[]): readonly Task[] =>
 const isScaledAway = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
 
 /** Whether a global service should still run on the node that these tasks were assigned to. */
-function isNodeWanted(tasks: readonly Task[], { nodes }: EvaluationContext): boolean {
+function shouldRunOnNode(tasks: readonly Task[], { nodes }: EvaluationContext): boolean {
   if (tasks.some(({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending'))
     return true
   const [newest] = tasks
@@ -177,15 +181,18 @@ function countOverdueJobTasks(
   now: number,
 ): number {
   const missing = Math.max(0, desired - running)
-  const done = tasks.filter(({ phase }) => phase === 'complete').map(({ since }) => Date.parse(since))
-  const lastStep = Math.max(Date.parse(updatedAt), ...done)
-  if (now - lastStep < START_GRACE_MS) return 0
-  const coming = tasks.filter(({ phase }) => phase === 'starting' || phase === 'pending')
+  const completedEntries = tasks
+    .filter(({ phase }) => phase === 'complete')
+    .map(({ since }) => Date.parse(since))
+  const lastProgressAt = Math.max(Date.parse(updatedAt), ...completedEntries)
+  if (now - lastProgressAt < START_GRACE_MS) return 0
+  const upcoming = tasks.filter(({ phase }) => phase === 'starting' || phase === 'pending')
   const isStuck = tasks.some(
     ({ phase, error, createdAt }) =>
-      (phase === 'failed' && Date.parse(createdAt) >= lastStep) || (phase === 'pending' && error !== null),
+      (phase === 'failed' && Date.parse(createdAt) >= lastProgressAt) ||
+      (phase === 'pending' && error !== null),
   )
-  return isStuck || coming.length < missing ? missing : 0
+  return isStuck || upcoming.length < missing ? missing : 0
 }
 
 const ranPastStartup = (task: Task): boolean =>

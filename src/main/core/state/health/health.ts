@@ -5,7 +5,7 @@ import type { ClusterHealth, HealthReason } from '../../../../shared/model/clust
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, type Service } from '../../../../shared/model/service.ts'
 import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
-import { sharedNames } from '../../../../shared/network/dnsNameConflicts.ts'
+import { findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
 import { networkFindings } from './networkFindings.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
@@ -38,8 +38,8 @@ const healthCache = new WeakMap<ClusterState, ClusterHealth>()
 
 /** Returns the cluster's health, with critical problems listed first. */
 export function clusterHealth(state: ClusterState): ClusterHealth {
-  const known = healthCache.get(state)
-  if (known !== undefined) return known
+  const cached = healthCache.get(state)
+  if (cached !== undefined) return cached
   const health = computeHealth(state)
   healthCache.set(state, health)
   return health
@@ -124,13 +124,13 @@ function checkQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], l
 function checkAdvertisedAddress({ goneAddress, info }: ClusterState): Finding[] {
   if (!goneAddress) return []
   const { name, old, now, commands } = goneAddress
-  const renew = commands.filter((line) => !line.startsWith('#')).join('; ')
+  const commandLine = commands.filter((line) => !line.startsWith('#')).join('; ')
   return [
     finding({
       severity: 'degraded',
       kind: 'addressGone',
       text: `${name} still advertises the old address ${old}, which it no longer has`,
-      remedy: `The other nodes still use that address. Assign it to ${name} again, or change the advertised address to ${now}: ${renew}. After that change, the other nodes must leave the swarm and rejoin.`,
+      remedy: `The other nodes still use that address. Assign it to ${name} again, or change the advertised address to ${now}: ${commandLine}. After that change, the other nodes must leave the swarm and rejoin.`,
       link: info === null ? null : { kind: 'node', id: info.nodeId, name },
     }),
   ]
@@ -210,7 +210,7 @@ function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
     ({ engineVersion }) => engineVersion.split('.').slice(0, 2).join('.'),
   )
   if (byVersion.size < 2) return []
-  const named = [...byVersion]
+  const labels = [...byVersion]
     .toSorted(([, one], [, other]) => other.length - one.length)
     .map(([version, group]) =>
       group.length > 3
@@ -222,7 +222,7 @@ function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
       severity: 'ongoing',
       kind: 'versionsApart',
       text: 'nodes run different Docker versions',
-      because: named.join('; '),
+      because: labels.join('; '),
       remedy: 'Mixed versions are fine during an upgrade. Upgrade one node at a time.',
     }),
   ]
@@ -231,16 +231,19 @@ function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
 /** Reports nodes that lack routing mesh support, but only if a service publishes a port through the mesh. */
 function checkRoutingMesh(state: ClusterState): Finding[] {
   const nodes = findNodesWithoutMesh(state)
-  const uses = [...state.services.values()].filter((service) =>
+  const meshServices = [...state.services.values()].filter((service) =>
     nonDatabasePorts(service).some(({ mode }) => mode === 'ingress'),
   )
-  if (nodes.length === 0 || uses.length === 0) return []
-  const named = uses.length > 3 ? `${uses.length} services` : uses.map(({ name }) => name).join(', ')
+  if (nodes.length === 0 || meshServices.length === 0) return []
+  const labels =
+    meshServices.length > 3
+      ? `${meshServices.length} services`
+      : meshServices.map(({ name }) => name).join(', ')
   return [
     finding({
       severity: 'ongoing',
       kind: 'meshMissing',
-      text: `published ports of ${named} are not responding on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')}`,
+      text: `published ports of ${labels} are not responding on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')}`,
       because: meshCause,
       remedy: `${meshRemedy}.`,
     }),
@@ -251,7 +254,7 @@ function checkRoutingMesh(state: ClusterState): Finding[] {
 const checkNameConflicts = memoize(
   (services: ClusterState['services'], networks: ClusterState['networks']) => {
     const ids = new Map([...networks.values()].map(({ id, name }) => [name, id]))
-    const shared = sharedNames(services.values(), (network) => ids.get(network) ?? network)
+    const shared = findDnsNameConflicts(services.values(), (network) => ids.get(network) ?? network)
     return [...Map.groupBy(shared, ({ network }) => network)].map(([id, names]) => {
       const network = networks.get(id)?.name ?? id
       const [first] = names
@@ -277,10 +280,12 @@ function findReplacedNodes(nodes: readonly SwarmNode[]): ReadonlySet<string> {
     ({ state, address }) => state === 'down' && address !== '' && address !== '0.0.0.0',
   )
   if (down.length === 0) return new Set()
-  const machineOf = ({ hostname, address }: SwarmNode): string => `${hostname} ${address}`
-  const ready = new Map(nodes.filter(({ state }) => state === 'ready').map((node) => [machineOf(node), node]))
+  const getServerKey = ({ hostname, address }: SwarmNode): string => `${hostname} ${address}`
+  const ready = new Map(
+    nodes.filter(({ state }) => state === 'ready').map((node) => [getServerKey(node), node]),
+  )
   const isReplaced = (node: SwarmNode): boolean =>
-    (ready.get(machineOf(node))?.createdAt ?? '') > node.createdAt
+    (ready.get(getServerKey(node))?.createdAt ?? '') > node.createdAt
   return new Set(down.filter(isReplaced).map(({ id }) => id))
 }
 
@@ -292,12 +297,12 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
   const name = node.hostname === '' ? node.id.slice(0, 12) : node.hostname
   const link = { kind: 'node' as const, id: node.id, name }
   const because = node.message === '' ? null : node.message
-  const found: Finding[] = []
+  const findings: Finding[] = []
   if (node.state === 'unknown') {
     // After a leader change, every node is `unknown` until it reports to the new leader.
     const text = `${name} has not reported yet`
     const isNewLeader = /leadership change/i.test(node.message)
-    found.push(
+    findings.push(
       finding({
         severity: 'ongoing',
         kind: 'nodeDown',
@@ -307,11 +312,11 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
       }),
     )
   } else if (isReplaced || (node.state === 'down' && probe?.hasLeft === true)) {
-    const counts =
+    const managerNote =
       node.manager === null
         ? ''
         : ' Until you remove the old entry, the swarm counts it as a manager that is down.'
-    found.push(
+    findings.push(
       finding({
         severity: isReplaced ? 'ongoing' : 'degraded',
         kind: 'nodeLeft',
@@ -319,8 +324,8 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
           ? `${name} rejoined; remove its old entry`
           : `${name} left the swarm; its old entry can be removed`,
         remedy: isReplaced
-          ? `No tasks run on the old node entry.${counts}`
-          : `To bring the node back, add the server to the swarm again.${counts}`,
+          ? `No tasks run on the old node entry.${managerNote}`
+          : `To bring the node back, add the server to the swarm again.${managerNote}`,
         action: {
           label: isReplaced ? 'Remove old entry' : `Remove ${name}`,
           action: { kind: 'node.remove', node: node.id, force: false },
@@ -330,7 +335,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
     )
   } else if (node.state !== 'ready') {
     const what = node.state === 'down' ? 'is down' : 'is unreachable'
-    found.push(
+    findings.push(
       finding({
         severity: 'critical',
         kind: 'nodeDown',
@@ -342,7 +347,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
       }),
     )
   } else if (node.manager !== null && node.manager.reachability !== 'reachable') {
-    found.push(
+    findings.push(
       finding({
         severity: 'critical',
         kind: 'managerUnreachable',
@@ -355,7 +360,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
   }
   if (node.availability !== 'active') {
     const isDrain = node.availability === 'drain'
-    found.push(
+    findings.push(
       finding({
         severity: 'ongoing',
         kind: isDrain ? 'nodeDraining' : 'nodePaused',
@@ -374,7 +379,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
       }),
     )
   }
-  return found
+  return findings
 }
 
 /** Reports a service that moved away from the node that holds its local volume. */
@@ -383,7 +388,9 @@ function checkDataLocation(
   nodes: ClusterState['nodes'],
 ): Finding[] {
   if (withoutData.length === 0) return []
-  const on = [...new Set(withoutData.map(({ node }) => nodes.get(node)?.hostname ?? node.slice(0, 12)))]
+  const hostnames = [
+    ...new Set(withoutData.map(({ node }) => nodes.get(node)?.hostname ?? node.slice(0, 12))),
+  ]
   const volumes = data.localVolumes.join(', ')
   const what = withoutData.some(({ empty }) => empty) ? 'an empty volume' : 'old data'
   return [
@@ -391,8 +398,8 @@ function checkDataLocation(
       severity: 'degraded',
       kind: 'dataLeft',
       text: `${name} started on another node with ${what}`,
-      because: `its data is on ${on.join(', ')}`,
-      remedy: `Move the service back to ${on.join(', ')}, or restore ${volumes} from a backup. Data written in the meantime stays on the new node.`,
+      because: `its data is on ${hostnames.join(', ')}`,
+      remedy: `Move the service back to ${hostnames.join(', ')}, or restore ${volumes} from a backup. Data written in the meantime stays on the new node.`,
       link: { kind: 'service', id, name },
     }),
   ]
@@ -432,9 +439,9 @@ function checkService(service: Service): Finding[] {
   const { name, running, desired, health, update } = service
   const common = { ...serviceFields(service), action: suggestRollback(service) }
   const replicas = `${desired} ${desired === 1 ? 'replica' : 'replicas'}`
-  const found: Finding[] = []
+  const findings: Finding[] = []
   const report = (severity: Finding['severity'], kind: Finding['kind'], text: string): void => {
-    found.push(finding({ ...common, severity, kind, text }))
+    findings.push(finding({ ...common, severity, kind, text }))
   }
   const severity = serviceSeverity(service) ?? 'ongoing'
   const isDown = severity === 'critical'
@@ -457,7 +464,7 @@ function checkService(service: Service): Finding[] {
       // Strip the "The update is paused" prefix from the reason, because `text` already says so.
       const because = common.because?.replace(/^The \w+ is paused(?:: |$)/, '') || null
       const text = `the ${what} of ${name} is paused`
-      found.push(finding({ ...common, because, severity: 'degraded', kind: 'updatePaused', text }))
+      findings.push(finding({ ...common, because, severity: 'degraded', kind: 'updatePaused', text }))
       break
     }
     case 'starting':
@@ -471,7 +478,7 @@ function checkService(service: Service): Finding[] {
     case 'stopped':
   }
   if (isDown) report('critical', 'serviceDown', `${name} runs 0 of ${replicas}`)
-  return found
+  return findings
 }
 
 /** If the problem started with the last update, a rollback is the quickest fix. */

@@ -141,16 +141,16 @@ export function parseMountFailure(error: string): MountFailure | null {
     ) ?? []
   const kind = device.startsWith('//') ? 'cifs' : device.startsWith(':') ? 'nfs' : 'other'
   const address = /\baddr=([^,]+?)(?=,|: |$)/.exec(data)?.[1]
-  const unknown = /lookup ([^\s:]+)/.exec(error)?.[1]
-  const server = unknown ?? address ?? (kind === 'cifs' ? (device.split('/')[2] ?? '') : '')
+  const unresolvedHost = /lookup ([^\s:]+)/.exec(error)?.[1]
+  const server = unresolvedHost ?? address ?? (kind === 'cifs' ? (device.split('/')[2] ?? '') : '')
   const source =
     kind === 'nfs' ? device.slice(1) : kind === 'cifs' ? device.split('/').slice(3).join('/') : device
   // Check the end of the message first. The earlier part lists mount options, such as `timeo`, that could
   // match by mistake.
   const tail = data === '' ? error : (/: ([^:]*(?:: [^:]*)?)$/s.exec(data)?.[1] ?? error)
-  const possible = causes.filter(({ only = kind }) => only === kind)
+  const candidates = causes.filter(({ only = kind }) => only === kind)
   const found =
-    possible.find(({ test }) => test.test(tail)) ?? possible.find(({ test }) => test.test(error)) ?? null
+    candidates.find(({ test }) => test.test(tail)) ?? candidates.find(({ test }) => test.test(error)) ?? null
   const cause =
     found === null
       ? 'Docker could not mount it'

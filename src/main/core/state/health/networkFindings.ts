@@ -37,7 +37,7 @@ export function networkFindings({
     const isSender = key.startsWith('from ')
     const id = isSender ? first.from : first.to
     const others = group.map((route) => nameOf(isSender ? route.to : route.from))
-    const named = others.length > MAX_NAMES ? `${others.length} other nodes` : others.join(' and ')
+    const peerNames = others.length > MAX_NAMES ? `${others.length} other nodes` : others.join(' and ')
     const [port = '', proto = ''] = first.label.split('/')
     const portLabel = `${proto.toUpperCase()} ${port}`
     const affected = [
@@ -48,20 +48,20 @@ export function networkFindings({
         ]),
       ),
     ]
-    const shown = affected.slice(0, MAX_NAMES).join(', ')
-    const breaks =
+    const affectedNames = affected.slice(0, MAX_NAMES).join(', ')
+    const impact =
       affected.length === 0
         ? ''
-        : `; this breaks ${shown}${affected.length > MAX_NAMES ? ` and ${affected.length - MAX_NAMES} more` : ''}`
+        : `; this breaks ${affectedNames}${affected.length > MAX_NAMES ? ` and ${affected.length - MAX_NAMES} more` : ''}`
     const [cause = ''] = first.reason.split('. ', 1)
     const remedy = first.remedies[0]
     return [
       {
         kind: 'networkBroken',
         text: isSender
-          ? `${nameOf(id)} cannot reach ${named} on ${portLabel}`
-          : `${nameOf(id)} gets no packets from ${named} on ${portLabel}`,
-        because: `${cause.replace(/\.$/, '')}${breaks}`,
+          ? `${nameOf(id)} cannot reach ${peerNames} on ${portLabel}`
+          : `${nameOf(id)} gets no packets from ${peerNames} on ${portLabel}`,
+        because: `${cause.replace(/\.$/, '')}${impact}`,
         evidence: first.rule === '' ? null : first.rule,
         remedy:
           remedy === undefined

@@ -72,52 +72,59 @@ export interface ExitContext {
 
 /** Finds new unexpected exits in `tasks` and adds them to the recorded exits. */
 export function updateExits(
-  known: Exits,
+  recorded: Exits,
   service: Pick<Service, 'mode' | 'restart' | 'update'>,
   tasks: readonly Task[],
   { before, history, nodes, present: currentTasks }: ExitContext,
 ): Exits {
-  const seen = new Set([...known.list.map((exit) => exit.taskId), ...known.byEngine])
-  const fresh = tasks.filter((task) => isUnexpectedExit(service, task) && !seen.has(task.id)).map(toExit)
+  const seen = new Set([...recorded.list.map((exit) => exit.taskId), ...recorded.byEngine])
+  const newExits = tasks.filter((task) => isUnexpectedExit(service, task) && !seen.has(task.id)).map(toExit)
   const seenBefore = new Set([...seen, ...(before ?? []).map((task) => task.id)])
-  const cut = new Map(known.cut)
+  const truncatedSlots = new Map(recorded.cut)
   let isTruncated = false
-  for (const [place, group] of Map.groupBy(tasks, getSlotKey)) {
+  for (const [slotKey, group] of Map.groupBy(tasks, getSlotKey)) {
     const isFull = history >= 0 && group.length >= Math.max(1, history)
     if (!isFull || group.some((task) => seenBefore.has(task.id))) continue
-    cut.set(place, Math.min(...group.map((task) => Date.parse(task.createdAt))))
+    truncatedSlots.set(slotKey, Math.min(...group.map((task) => Date.parse(task.createdAt))))
     isTruncated = true
   }
   // Recheck recorded exits too, because evidence of a Docker restart may arrive one poll after the exit.
-  const all = [...known.list, ...fresh]
-  const [alone, stopped] = [new Set<string>(), new Set<string>()]
+  const all = [...recorded.list, ...newExits]
+  const [isolated, stopped] = [new Set<string>(), new Set<string>()]
   for (const exit of all.filter((each) => coincidesWithNodeUpdate(each, nodes))) {
-    const isAlone =
-      currentTasks === undefined ? known.alone.has(exit.taskId) : otherTasksSurvived(exit, currentTasks())
-    ;(isAlone ? alone : stopped).add(exit.taskId)
+    const isIsolated =
+      currentTasks === undefined ? recorded.alone.has(exit.taskId) : otherTasksSurvived(exit, currentTasks())
+    ;(isIsolated ? isolated : stopped).add(exit.taskId)
   }
   const isSame =
-    stopped.size === 0 && alone.size === known.alone.size && [...alone].every((id) => known.alone.has(id))
-  if (fresh.length === 0 && isSame && !isTruncated) return known
+    stopped.size === 0 &&
+    isolated.size === recorded.alone.size &&
+    [...isolated].every((id) => recorded.alone.has(id))
+  if (newExits.length === 0 && isSame && !isTruncated) return recorded
   const list = all.filter((exit) => !stopped.has(exit.taskId)).sort((a, b) => a.at - b.at)
-  const byEngine = new Set([...known.byEngine, ...stopped].slice(-MAX_EXITS))
-  return { list: pruneExits(withCounts(list, cut, changedAt(service))), cut, byEngine, alone }
+  const byEngine = new Set([...recorded.byEngine, ...stopped].slice(-MAX_EXITS))
+  return {
+    list: pruneExits(withCounts(list, truncatedSlots, getCountResetTime(service))),
+    cut: truncatedSlots,
+    byEngine,
+    alone: isolated,
+  }
 }
 
 /**
  * Computes the restart count and crash streak of each exit. The oldest recorded exit of a slot keeps its
  * count, because that count includes exits that are no longer in the list.
  */
-function withCounts(list: readonly Exit[], cut: Exits['cut'], changed: number): Exit[] {
+function withCounts(list: readonly Exit[], truncatedSlots: Exits['cut'], resetAt: number): Exit[] {
   const latest = new Map<string, Exit>()
   const latestSeries = new Map<string, NonNullable<Exit['series']> & { readonly at: number }>()
   return list.map((exit) => {
-    const { place, at, createdAt, ran } = exit
-    const last = latest.get(place)
-    const before = last !== undefined && last.createdAt >= changed === createdAt >= changed ? last : null
-    const isTruncated = (cut.get(place) ?? -1) >= (createdAt >= changed ? changed : 0)
+    const { place: slotKey, at, createdAt, ran } = exit
+    const last = latest.get(slotKey)
+    const before = last !== undefined && last.createdAt >= resetAt === createdAt >= resetAt ? last : null
+    const isTruncated = (truncatedSlots.get(slotKey) ?? -1) >= (createdAt >= resetAt ? resetAt : 0)
     const isKnown = last === undefined && exit.count.restarts > 0
-    const running = before === null ? undefined : latestSeries.get(place)
+    const streak = before === null ? undefined : latestSeries.get(slotKey)
     const next: Exit = isKnown
       ? exit
       : {
@@ -128,13 +135,13 @@ function withCounts(list: readonly Exit[], cut: Exits['cut'], changed: number): 
           },
           series: !ran
             ? null
-            : running !== undefined && at - running.at <= LOOP_WINDOW_MS
-              ? { since: running.since, restarts: running.restarts + 1, atLeast: running.atLeast }
+            : streak !== undefined && at - streak.at <= LOOP_WINDOW_MS
+              ? { since: streak.since, restarts: streak.restarts + 1, atLeast: streak.atLeast }
               : // A new streak. Its count is exact unless earlier exits of this slot may be missing.
                 { since: at, restarts: 1, atLeast: isTruncated && last === undefined },
         }
-    latest.set(place, next)
-    if (next.series !== null) latestSeries.set(place, { ...next.series, at })
+    latest.set(slotKey, next)
+    if (next.series !== null) latestSeries.set(slotKey, { ...next.series, at })
     return next
   })
 }
@@ -195,9 +202,9 @@ export const neverStarted = ({ error }: Pick<Task, 'error'>): boolean =>
 /** Adds to each task its start time and the number of earlier unexpected exits in its slot. */
 export function withRestarts(tasks: readonly Task[], exits: Exits = noExits): readonly Task[] {
   if (exits.list.length === 0) return tasks
-  const byPlace = Map.groupBy(exits.list, (exit) => exit.place)
+  const bySlot = Map.groupBy(exits.list, (exit) => exit.place)
   return tasks.map((task) => {
-    const group = byPlace.get(getSlotKey(task)) ?? []
+    const group = bySlot.get(getSlotKey(task)) ?? []
     const created = Date.parse(task.createdAt)
     const before = group.findLast((exit) => exit.taskId !== task.id && exit.createdAt <= created)
     const restarts = before?.count.restarts ?? 0
@@ -210,7 +217,7 @@ export function withRestarts(tasks: readonly Task[], exits: Exits = noExits): re
 }
 
 /** When the restart count was last reset, in milliseconds. An update or a completed rollback resets it. */
-function changedAt({ update }: Pick<Service, 'update'>): number {
+function getCountResetTime({ update }: Pick<Service, 'update'>): number {
   const since = update.state === 'rollback_completed' ? update.completedAt : update.startedAt
   return since === null ? 0 : Date.parse(since)
 }
@@ -224,9 +231,9 @@ export function getCurrentExits(
   service: Pick<Service, 'mode' | 'update'>,
 ): (readonly [Exit, ...Exit[]])[] {
   if (isJob(service)) return []
-  const changed = changedAt(service)
+  const resetAt = getCountResetTime(service)
   const group = Map.groupBy(
-    list.filter((exit) => exit.createdAt >= changed),
+    list.filter((exit) => exit.createdAt >= resetAt),
     (exit) => exit.place,
   )
   return [...group.values()].flatMap((exits) => {

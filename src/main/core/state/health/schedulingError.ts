@@ -1,7 +1,7 @@
 // Explains "no suitable node (…)" errors. Each filter in SwarmKit's scheduler has its own message.
 import type { Service } from '../../../../shared/model/service.ts'
 
-interface Obstacle {
+interface RejectionReason {
   /** The number of nodes that the scheduler rejected for this reason. Null if Docker gives no count. */
   readonly nodes: number | null
   /** The message to show if the scheduler gave no other reason. */
@@ -25,21 +25,29 @@ export function describeSchedulingError(
   const inside = /no suitable node \((.*)\)/s.exec(error)?.[1]
   if (inside === undefined) return 'No node can take the task'
   const obstacles = inside.split(/;\s*/).map((part) => parseObstacle(part.trim(), service))
-  const known = obstacles.filter((obstacle) => obstacle !== null)
-  if (known.length !== obstacles.length || known.length === 0) return 'No node can take the task'
-  const [only] = known
-  if (only !== undefined && known.length === 1) return only.alone
-  const clauses = known.map((obstacle) => {
+  const recognized = obstacles.filter((obstacle) => obstacle !== null)
+  if (recognized.length !== obstacles.length || recognized.length === 0) return 'No node can take the task'
+  const [only] = recognized
+  if (only !== undefined && recognized.length === 1) return only.alone
+  const clauses = recognized.map((obstacle) => {
     if (obstacle.nodes === null) return `some ${obstacle.many}`
     return `${obstacle.nodes} ${obstacle.nodes === 1 ? obstacle.one : obstacle.many}`
   })
   return `No node fits: ${clauses.join(', ')}`
 }
 
-function parseObstacle(part: string, service: Pick<Service, 'constraints' | 'ports'>): Obstacle | null {
+function parseObstacle(
+  part: string,
+  service: Pick<Service, 'constraints' | 'ports'>,
+): RejectionReason | null {
   const count = /(\d+) nodes?\b/.exec(part)?.[1]
   const nodes = count === undefined ? null : Number(count)
-  const obstacle = (alone: string, one: string, many: string): Obstacle => ({ nodes, alone, one, many })
+  const obstacle = (standalone: string, singular: string, plural: string): RejectionReason => ({
+    nodes,
+    alone: standalone,
+    one: singular,
+    many: plural,
+  })
   if (part.includes('constraints not satisfied')) {
     const constraints = service.constraints.length === 0 ? '' : ` (${service.constraints.join(', ')})`
     return obstacle(
@@ -59,11 +67,11 @@ function parseObstacle(part: string, service: Pick<Service, 'constraints' | 'por
     const ports = service.ports
       .filter((port) => port.mode === 'host' && port.published !== null)
       .map((port) => port.published)
-    const which = ports.length === 0 ? 'its published port' : `port ${ports.join(', ')}`
+    const portLabel = ports.length === 0 ? 'its published port' : `port ${ports.join(', ')}`
     return obstacle(
-      `No node has ${which} free`,
-      `has ${which} in use already`,
-      `have ${which} in use already`,
+      `No node has ${portLabel} free`,
+      `has ${portLabel} in use already`,
+      `have ${portLabel} in use already`,
     )
   }
   if (part.includes('missing plugin')) {

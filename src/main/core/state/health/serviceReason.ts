@@ -45,11 +45,11 @@ export function serviceReason(
 
 function describePause(service: Service, cause: Reason | null): Reason {
   const isRollback = service.update.state === 'rollback_paused'
-  const what = isRollback ? 'The rollback is paused' : 'The update is paused'
+  const prefix = isRollback ? 'The rollback is paused' : 'The update is paused'
   const engine = service.update.message === '' ? null : service.update.message
-  if (cause === null) return { plain: what, engine }
+  if (cause === null) return { plain: prefix, engine }
   const why = cause.plain.charAt(0).toLowerCase() + cause.plain.slice(1)
-  return { ...cause, plain: `${what}: ${why}`, engine: engine ?? cause.engine }
+  return { ...cause, plain: `${prefix}: ${why}`, engine: engine ?? cause.engine }
 }
 
 /** Returns text such as `Crash looping: 12 restarts in 22 min, exit 137 (killed)`. */
@@ -76,9 +76,9 @@ function describeCrashLoop(
     }
   }
   const isUnhealthy = /unhealthy container/i.test(last.error ?? '')
-  const end = isUnhealthy ? 'its health check fails' : formatExitCode(last)
+  const exitLabel = isUnhealthy ? 'its health check fails' : formatExitCode(last)
   return {
-    plain: `Crash looping: ${frequency}${end === null ? '' : `, ${end}`}`,
+    plain: `Crash looping: ${frequency}${exitLabel === null ? '' : `, ${exitLabel}`}`,
     engine: last.error,
     remedy: remedyFor(last),
   }
@@ -117,16 +117,16 @@ export function findUnresolvedFailures(
   restart: Service['restart'] = 'on-failure',
 ): Task[] {
   const running = new Set(tasks.filter((task) => task.phase === 'running').map(getSlotKey))
-  const ended = new Map<string, string>()
+  const lastCompletedAt = new Map<string, string>()
   for (const task of tasks) {
     const slot = getSlotKey(task)
-    if (task.phase === 'complete' && restart !== 'any' && task.createdAt > (ended.get(slot) ?? ''))
-      ended.set(slot, task.createdAt)
+    if (task.phase === 'complete' && restart !== 'any' && task.createdAt > (lastCompletedAt.get(slot) ?? ''))
+      lastCompletedAt.set(slot, task.createdAt)
   }
   return tasks
     .filter(({ phase }) => phase === 'failed' || (phase === 'complete' && restart === 'any'))
     .filter((task) => !running.has(getSlotKey(task)))
-    .filter((task) => task.createdAt >= (ended.get(getSlotKey(task)) ?? ''))
+    .filter((task) => task.createdAt >= (lastCompletedAt.get(getSlotKey(task)) ?? ''))
     .sort((a, b) => b.since.localeCompare(a.since))
 }
 

@@ -43,8 +43,8 @@ export async function checkShareMounts(
     hostsWithoutRoot.add(host)
   }
   const stats = mounts.map((mount, index) => ({ mount, stat: parseStat(output, index) }))
-  const unproven = stats.flatMap(({ mount, stat }) => (stat.state === 'ok' ? [] : [mount]))
-  const ports = await checkPorts(shell, unproven, signal)
+  const unverified = stats.flatMap(({ mount, stat }) => (stat.state === 'ok' ? [] : [mount]))
+  const ports = await checkPorts(shell, unverified, signal)
   return stats.map(({ mount, stat }): NodeShare => {
     const { address, server, volumes, readOnly } = mount
     const share = { address, server, volumes, readOnly, totalBytes: null, freeBytes: null, problem: null }
@@ -68,8 +68,10 @@ export async function findShareHang(
   hostname: string,
   signal: AbortSignal,
 ): Promise<AppError | null> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)])
-  const hung = (await checkShareMounts(host, limit).catch(() => [])).filter(({ problem }) => problem !== null)
+  const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)])
+  const hung = (await checkShareMounts(host, timeoutSignal).catch(() => [])).filter(
+    ({ problem }) => problem !== null,
+  )
   const [first] = hung
   if (first === undefined) return null
   const servers = [...new Set(hung.map(({ server }) => server))]
@@ -90,17 +92,17 @@ export function parseMounts(output: string): Mount[] {
     if (device === undefined || folder === undefined || volume === undefined) continue
     const option = (name: string): string | null => mountOption({ o }, name)
     const isNfs = type?.startsWith('nfs') === true
-    const named = (isNfs ? /^(.*?):\//.exec(device)?.[1] : device.split('/')[2]) ?? ''
-    const server = named.replace(/^\[|\]$/g, '') || (option('addr') ?? '')
+    const deviceHost = (isNfs ? /^(.*?):\//.exec(device)?.[1] : device.split('/')[2]) ?? ''
+    const server = deviceHost.replace(/^\[|\]$/g, '') || (option('addr') ?? '')
     const address = device.startsWith(':') ? `${server}${device}` : device
-    const known = mounts.get(address)
+    const existing = mounts.get(address)
     const port = Number(option('port')) || (isNfs ? 2049 : 445)
     mounts.set(address, {
       address,
       server,
       folder,
-      volumes: [...new Set([...(known?.volumes ?? []), volume])],
-      readOnly: option('ro') !== null && known?.readOnly !== false,
+      volumes: [...new Set([...(existing?.volumes ?? []), volume])],
+      readOnly: option('ro') !== null && existing?.readOnly !== false,
       endpoint: (option('proto') ?? 'tcp').startsWith('tcp')
         ? { host: option('addr') ?? server, port }
         : null,
@@ -108,7 +110,7 @@ export function parseMounts(output: string): Mount[] {
   }
   // Interleave the shares by server, so that every server is still checked if the list is truncated.
   return [...Map.groupBy(mounts.values(), ({ server }) => server).values()]
-    .flatMap((shares) => shares.map((mount, turn) => ({ mount, turn })))
+    .flatMap((shares) => shares.map((mount, position) => ({ mount, turn: position })))
     .sort((a, b) => a.turn - b.turn)
     .slice(0, MAX_SHARES_PER_NODE)
     .map(({ mount }) => mount)

@@ -20,29 +20,32 @@ const EARLY_EXIT_MS = 15_000
  */
 export function describeTaskFailure(task: Task, { node, ports }: FailureContext): string {
   const error = task.error ?? ''
-  const on = node === null ? '' : ` on ${node}`
+  const onNode = node === null ? '' : ` on ${node}`
   if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops the container'
   if (isPullFailure(error)) return `The image cannot be pulled: ${withoutDigest(task.image)}`
-  if (isPoolOverlapError(error)) return `Its network overlaps a local Docker network${on}`
+  if (isPoolOverlapError(error)) return `Its network overlaps a local Docker network${onNode}`
 
   const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
-  if (path !== undefined) return `A mount fails: ${path} does not exist${on}`
+  if (path !== undefined) return `A mount fails: ${path} does not exist${onNode}`
   const mount = parseMountFailure(error)
   if (mount !== null) {
-    const which = mount.volume === null ? 'A volume' : `The volume ${mount.volume}`
-    return `${which} cannot be mounted${on}: ${mount.cause}`
+    const subject = mount.volume === null ? 'A volume' : `The volume ${mount.volume}`
+    return `${subject} cannot be mounted${onNode}: ${mount.cause}`
   }
   if (/invalid mount config|error while mounting|failed to mount|mount.*failed|VolumeDriver/i.test(error)) {
-    return `A mount fails${on}`
+    return `A mount fails${onNode}`
   }
   if (/port is already allocated|address already in use|failed to bind host port/i.test(error)) {
     const number = /:(\d{1,5})(?:\b|$)/.exec(error)?.[1]
-    const known = ports.some((port) => String(port.published) === number)
-    return known ? `Port ${number} is already in use${on}` : `A published port is already in use${on}`
+    const isPublished = ports.some((port) => String(port.published) === number)
+    return isPublished
+      ? `Port ${number} is already in use${onNode}`
+      : `A published port is already in use${onNode}`
   }
   if (/executable file not found|exec: .*no such file|exec format error/i.test(error)) {
     const command = /exec: \\?"([^"\\]+)\\?"/.exec(error)?.[1]
-    if (/exec format error/i.test(error)) return `The executable is built for the wrong CPU architecture${on}`
+    if (/exec format error/i.test(error))
+      return `The executable is built for the wrong CPU architecture${onNode}`
     return command === undefined
       ? 'Its command is not in the image'
       : `Its command ${command} is not in the image`
@@ -50,16 +53,16 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
   if (/permission denied/i.test(error) && /exec/i.test(error))
     return 'The container’s command is not executable'
   if (/network .*(?:not found|could not|no available)/i.test(error))
-    return `The service’s network is not ready${on}`
+    return `The service’s network is not ready${onNode}`
   if (/(?:secret|config) .*not found|invalid .*(?:secret|config) reference/i.test(error)) {
     return 'A required secret or config is missing'
   }
-  if (/no space left on device/i.test(error)) return `The disk is full${on}`
+  if (/no space left on device/i.test(error)) return `The disk is full${onNode}`
   const startFailure = describeStartFailure(error)
   if (startFailure !== null) return startFailure
   // Detect out-of-memory errors by their message. Exit code 137 is not enough, because it has other causes.
-  if (/cannot allocate memory|out of memory|\bOOM(?:Killed)?\b/i.test(error)) return `Out of memory${on}`
-  return describeExit(task, error, on)
+  if (/cannot allocate memory|out of memory|\bOOM(?:Killed)?\b/i.test(error)) return `Out of memory${onNode}`
+  return describeExit(task, error, onNode)
 }
 
 /** Extracts the cause from a container start error. Null for any other error. */
@@ -108,15 +111,15 @@ export function formatExitCode(task: Pick<Task, 'error' | 'exitCode'>): string |
   return `exit ${code}${cause === undefined ? '' : ` (${cause})`}`
 }
 
-function describeExit(task: Task, error: string, on: string): string {
+function describeExit(task: Task, error: string, onNode: string): string {
   const isEarly = Date.parse(task.since) - Date.parse(task.createdAt) < EARLY_EXIT_MS
   const exit = formatExitCode(task)
   if (task.state === 'complete') return 'Its command exits on its own (exit code 0)'
   if (exit !== null && exit !== 'exit 0' && task.state === 'failed') {
     return `Exits with code ${exit.slice('exit '.length)}${isEarly ? ' right after start' : ''}`
   }
-  if (error !== '') return `The task cannot run${on}: ${error}`
-  return task.state === 'rejected' ? `The task is rejected${on}` : `The task fails${on}`
+  if (error !== '') return `The task cannot run${onNode}: ${error}`
+  return task.state === 'rejected' ? `The task is rejected${onNode}` : `The task fails${onNode}`
 }
 
 /** What to do about a failure, in one or two sentences. */

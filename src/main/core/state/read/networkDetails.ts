@@ -22,16 +22,16 @@ export async function inspectNetwork(
   reference: string,
   signal: AbortSignal,
 ): Promise<unknown> {
-  const about = `network ${reference}`
+  const subject = `network ${reference}`
   const path = `/networks/${encodeURIComponent(reference)}`
-  const raw = await requestJson(engine, { path, query: { verbose: true }, about }, signal)
+  const raw = await requestJson(engine, { path, query: { verbose: true }, about: subject }, signal)
   const { id, name } = normalizeNetwork(raw)
   if (id === reference || name === reference || isIdPrefix(id, reference)) return raw
-  throw new AppError('engine.notFound', `There is no ${about}.`)
+  throw new AppError('engine.notFound', `There is no ${subject}.`)
 }
 
 /** Lists the services that are attached to the network. */
-export const attachedServices = (
+export const listAttachedServices = (
   engine: Engine,
   network: { readonly id: string; readonly name: string },
   signal: AbortSignal,
@@ -50,22 +50,22 @@ export async function readNetworkDetails(
 ): Promise<NetworkDetails> {
   const raw = await inspectNetwork(engine, reference, signal)
   const network = normalizeNetwork(raw)
-  const { attached: _, ...facts } = parseNetworkDetails(raw)
+  const { attached: _, ...details } = parseNetworkDetails(raw)
   const [services, nodes] = await Promise.all([
-    attachedServices(engine, network, signal),
+    listAttachedServices(engine, network, signal),
     listNodes(engine, signal),
   ])
   const results = await Promise.all(
     nodes
       .filter(({ state }) => state === 'ready')
       .map(async ({ id: nodeId, hostname }) => {
-        const limit = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+        const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
         try {
-          const host = await withAbort(nodeHost(nodeId, limit), limit)
+          const host = await withAbort(nodeHost(nodeId, timeoutSignal), timeoutSignal)
           const onNode = await requestJson(
-            await withAbort(host.engine(limit), limit),
+            await withAbort(host.engine(timeoutSignal), timeoutSignal),
             { path: `/networks/${encodeURIComponent(network.id)}`, about: `network ${network.name}` },
-            limit,
+            timeoutSignal,
           )
           const found = parseNetworkDetails(onNode).attached.filter(({ id }) => /^[0-9a-f]{64}$/.test(id))
           return { containers: found.map((each) => ({ ...each, nodeId, hostname })), unread: null }
@@ -73,7 +73,7 @@ export async function readNetworkDetails(
           // Not an error: an overlay network exists on a node only while a container there uses it.
           if (error instanceof AppError && error.code === 'engine.notFound')
             return { containers: [], unread: null }
-          const why = limit.aborted
+          const why = timeoutSignal.aborted
             ? `The node did not respond within ${NODE_TIMEOUT_MS / 1000} s.`
             : errorMessage(error)
           return { containers: [], unread: { nodeId, hostname, why } }
@@ -83,7 +83,7 @@ export async function readNetworkDetails(
   signal.throwIfAborted()
   return {
     ...network,
-    ...facts,
+    ...details,
     services: services.sort((a, b) => byName(a.name, b.name)),
     containers: results
       .flatMap(({ containers }) => containers)

@@ -13,14 +13,14 @@ import { normalizeNode } from '../records/nodeRecord.ts'
 export async function listNodes(
   engine: Engine,
   signal: AbortSignal,
-  repeated?: ResponseComparer,
+  comparer?: ResponseComparer,
 ): Promise<SwarmNode[]> {
   const nodes: SwarmNode[] = []
   for await (const items of await requestItems(
     engine,
     { path: '/nodes', about: 'the nodes' },
     signal,
-    repeated,
+    comparer,
   ))
     nodes.push(...items.map(normalizeNode))
   return nodes.sort((a, b) => a.role.localeCompare(b.role) || byName(a.hostname, b.hostname))
@@ -39,12 +39,16 @@ export async function getNode(engine: Engine, reference: string, signal: AbortSi
  * @throws the same errors as getNode
  */
 export async function inspectNode(engine: Engine, reference: string, signal: AbortSignal): Promise<unknown> {
-  const about = `node ${reference}`
-  const raw = await requestJson(engine, { path: `/nodes/${encodeURIComponent(reference)}`, about }, signal)
+  const subject = `node ${reference}`
+  const raw = await requestJson(
+    engine,
+    { path: `/nodes/${encodeURIComponent(reference)}`, about: subject },
+    signal,
+  )
   const node = normalizeNode(raw)
   // Verify the match. Docker accepts any ID prefix, so a mistyped name could match the ID of another node.
   const isMatch = node.id === reference || node.hostname === reference || isIdPrefix(node.id, reference)
-  if (!isMatch) throw new AppError('engine.notFound', `There is no ${about}.`)
+  if (!isMatch) throw new AppError('engine.notFound', `There is no ${subject}.`)
   return raw
 }
 

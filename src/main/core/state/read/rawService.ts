@@ -5,7 +5,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { inspectService } from './services.ts'
 
-const whole = z.number()
+const numeric = z.number()
 
 export const rawSpec = z.looseObject({
   Name: z.string(),
@@ -14,23 +14,23 @@ export const rawSpec = z.looseObject({
       .looseObject({ Image: z.string().optional(), Env: z.array(z.string()).nullish() })
       .nullish(),
     Placement: z
-      .looseObject({ Constraints: z.array(z.string()).nullish(), MaxReplicas: whole.nullish() })
+      .looseObject({ Constraints: z.array(z.string()).nullish(), MaxReplicas: numeric.nullish() })
       .nullish(),
-    ForceUpdate: whole.nullish(),
+    ForceUpdate: numeric.nullish(),
   }),
   Mode: z.looseObject({
-    Replicated: z.looseObject({ Replicas: whole.nullish() }).nullish(),
+    Replicated: z.looseObject({ Replicas: numeric.nullish() }).nullish(),
     Global: z.looseObject({}).nullish(),
     ReplicatedJob: z.looseObject({}).nullish(),
     GlobalJob: z.looseObject({}).nullish(),
   }),
   UpdateConfig: z
     .looseObject({
-      Parallelism: whole.nullish(),
-      Delay: whole.nullish(),
+      Parallelism: numeric.nullish(),
+      Delay: numeric.nullish(),
       FailureAction: z.string().nullish(),
-      Monitor: whole.nullish(),
-      MaxFailureRatio: whole.nullish(),
+      Monitor: numeric.nullish(),
+      MaxFailureRatio: numeric.nullish(),
       Order: z.string().nullish(),
     })
     .nullish(),
@@ -39,7 +39,7 @@ export type RawSpec = z.infer<typeof rawSpec>
 
 export const rawService = z.looseObject({
   ID: z.string(),
-  Version: z.looseObject({ Index: whole }),
+  Version: z.looseObject({ Index: numeric }),
   Spec: rawSpec,
   PreviousSpec: rawSpec.nullish(),
   UpdateStatus: z

@@ -24,13 +24,13 @@ export async function listRawServices(
 export const streamRawServices = (
   engine: Engine,
   signal: AbortSignal,
-  repeated?: ResponseComparer,
+  comparer?: ResponseComparer,
 ): Promise<AsyncIterable<readonly unknown[]>> =>
   requestItems(
     engine,
     { path: '/services', query: { status: true }, about: 'the services' },
     signal,
-    repeated,
+    comparer,
   )
 
 /** Applies `read` to each service as it arrives, so that thousands of services need not be held at once. */

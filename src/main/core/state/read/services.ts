@@ -41,18 +41,18 @@ export async function getService(
   engine: Engine,
   reference: string,
   signal: AbortSignal,
-  remembered: FeedHistory = noHistory,
+  history: FeedHistory = noHistory,
 ): Promise<Service> {
   const raw = await inspectService(engine, reference, signal)
   const { id } = normalizeService(raw)
-  const counted = await listRawServices(engine, [id], signal)
-  const service = counted.map(normalizeService).find((each) => each.id === id)
+  const withCounts = await listRawServices(engine, [id], signal)
+  const service = withCounts.map(normalizeService).find((each) => each.id === id)
   if (service === undefined) throw notFound(reference)
   const nodes = new Map((await listNodes(engine, signal)).map((node) => [node.id, node]))
   const tasks = (await listTasksOf(engine, [service], nodes, signal)).get(id) ?? []
   const context = { before: undefined, history: DEFAULT_TASK_HISTORY, nodes }
-  const exits = updateExits(remembered.exits(id), service, tasks, context)
-  return evaluateService(service, tasks, { nodes, exits, now: remembered.now() })
+  const exits = updateExits(history.exits(id), service, tasks, context)
+  return evaluateService(service, tasks, { nodes, exits, now: history.now() })
 }
 
 /**

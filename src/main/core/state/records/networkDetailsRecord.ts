@@ -76,11 +76,13 @@ export function attachedService(
   raw: unknown,
 ): NetworkDetails['services'] {
   const { ID, Spec, Endpoint } = parseRecord(attachedRecord, raw, 'a service')
-  const named = [...(Spec.TaskTemplate?.Networks ?? []), ...Spec.Networks].filter(
+  const attachments = [...(Spec.TaskTemplate?.Networks ?? []), ...Spec.Networks].filter(
     ({ Target }) => Target === network.id || Target === network.name,
   )
   const vip = Endpoint?.VirtualIPs.find(({ NetworkID }) => NetworkID === network.id)
-  if (named.length === 0 && vip === undefined) return []
-  const aliases = [...new Set(named.flatMap(({ Aliases }) => Aliases))].filter((alias) => alias !== Spec.Name)
+  if (attachments.length === 0 && vip === undefined) return []
+  const aliases = [...new Set(attachments.flatMap(({ Aliases }) => Aliases))].filter(
+    (alias) => alias !== Spec.Name,
+  )
   return [{ id: ID, name: Spec.Name, aliases, vip: vip?.Addr ?? '' }]
 }

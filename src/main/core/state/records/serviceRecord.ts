@@ -161,7 +161,7 @@ export function normalizeService(raw: unknown): Service {
     needs: parseRecord(serviceRequirementsRecord, raw, 'a service').Spec.TaskTemplate,
     cpuLimit: template?.Resources?.Limits?.NanoCPUs ?? 0,
     data: getServiceData(template?.ContainerSpec?.Mounts ?? []),
-    ...databaseIn(record, raw),
+    ...parseDatabase(record, raw),
     ...readExposureFacts(recordOf(getPath(raw, 'Spec'))),
     ...(isTraefik(template?.ContainerSpec?.Image ?? '') && {
       entryPoints: readEntryPoints(getPath(raw, 'Spec', 'TaskTemplate', 'ContainerSpec')),
@@ -183,7 +183,7 @@ export function normalizeService(raw: unknown): Service {
 const specRecord = z.object({ Spec: z.unknown() })
 
 /** For speed in large swarms, environment variables and commands are parsed only for database services. */
-function databaseIn({ Spec }: ServiceRecord, raw: unknown): { database?: DatabaseStorage } {
+function parseDatabase({ Spec }: ServiceRecord, raw: unknown): { database?: DatabaseStorage } {
   if (databaseKindOf(Spec.TaskTemplate?.ContainerSpec?.Image ?? '', Spec.Labels) === null) return {}
   const database = databaseStorage(specRecord.parse(raw).Spec)
   return database === null ? {} : { database }
@@ -210,8 +210,8 @@ function modeOf(record: ServiceRecord): ServiceMode {
 
 /** `Endpoint` has the ports that Docker assigned. Until it is filled in, use the ports from the spec. */
 function portsOf(record: ServiceRecord): PublishedPort[] {
-  const chosen = record.Endpoint?.Ports ?? []
-  const ports = chosen.length > 0 ? chosen : (record.Spec.EndpointSpec?.Ports ?? [])
+  const assigned = record.Endpoint?.Ports ?? []
+  const ports = assigned.length > 0 ? assigned : (record.Spec.EndpointSpec?.Ports ?? [])
   return ports.map((port) => ({
     published: port.PublishedPort === 0 ? null : port.PublishedPort,
     target: port.TargetPort,

@@ -63,7 +63,7 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   const container = status?.ContainerStatus
   const containerId =
     container?.ContainerID === undefined || container.ContainerID === '' ? null : container.ContainerID
-  const ended = currentState === 'complete' || currentState === 'failed' || currentState === 'shutdown'
+  const hasExited = currentState === 'complete' || currentState === 'failed' || currentState === 'shutdown'
   const serviceName = service?.name ?? record.ServiceID.slice(0, 12)
   const suffix = slot ?? (nodeId === null ? null : (names.nodeName(nodeId) ?? nodeId.slice(0, 12)))
   const error = status?.Err ?? ''
@@ -84,7 +84,7 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
     ),
     message: status?.Message ?? '',
     error: error === '' ? null : withoutMountPasswords(error),
-    exitCode: ended && containerId !== null ? (container?.ExitCode ?? 0) : null,
+    exitCode: hasExited && containerId !== null ? (container?.ExitCode ?? 0) : null,
     containerId,
     image: shared(record.Spec?.ContainerSpec?.Image ?? record.Spec?.PluginSpec?.Remote ?? ''),
     restarts: 0,

@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import type { AppData, AppPlan } from '../../../../shared/model/app.ts'
 import { readDenoSources } from './deno.ts'
-import { envExampleFiles, type AppFolder } from './detect.ts'
+import { envExampleFiles, type AppFolder } from './detectorHelpers.ts'
 
 /** Files that list an app's dependencies. */
 const manifests =

@@ -6,13 +6,13 @@ import {
   lines,
   readPinnedVersion,
   findListenPort,
-  run,
+  runInstruction,
   cmdInstruction,
   parseError,
   type AppFolder,
   type Detect,
   type Detected,
-} from './detect.ts'
+} from './detectorHelpers.ts'
 import { nginxStage } from './staticSite.ts'
 
 /** This must be a full version, because Deno images have no tags such as `2` or `2.8`. */
@@ -94,7 +94,7 @@ export const deno: Detect = async (folder, overrides) => {
     installsBeforeCopy ? `COPY ${manifestFiles.join(' ')} ./` : 'COPY . .',
     shouldInstall && `RUN deno install${packageText === '' ? '' : ' --allow-scripts'}`,
     installsBeforeCopy && 'COPY . .',
-    build !== '' && run(build),
+    build !== '' && runInstruction(build),
   ]
   const source = file ?? (paths.has('deno.lock') ? 'deno.lock' : '')
   const server = title === 'Lume' ? null : await findStartCommand(folder, tasks, entry)

@@ -8,11 +8,11 @@ import {
   aptInstall,
   lines,
   outsideFolderError,
-  run,
+  runInstruction,
   cmdInstruction,
   type AppFolder,
   type Detect,
-} from './detect.ts'
+} from './detectorHelpers.ts'
 import { addNodeRuntime } from './nodejs.ts'
 import { nginxStage } from './staticSite.ts'
 
@@ -72,8 +72,8 @@ export const dotnet: Detect = async (folder, overrides) => {
     // Disable ahead-of-time compilation, because it needs a linker that the SDK image does not include.
     findProperty(settings, 'PublishAot') === 'true' ? ' -p:PublishAot=false' : '',
   ].join('')
-  const build = overrides.build || `dotnet publish ${quoted(project.path)} -c Release -o /out${flags}`
-  const sdk = await sdkOf(folder, version)
+  const build = overrides.build || `dotnet publish ${quoteIfNeeded(project.path)} -c Release -o /out${flags}`
+  const sdk = await chooseSdkImage(folder, version)
   // Replace the SDK version in global.json with the version in the image. `dotnet --version` runs outside
   // /src, because it fails in a folder whose global.json requires a different SDK.
   const overrideSdkSteps =
@@ -90,10 +90,10 @@ export const dotnet: Detect = async (folder, overrides) => {
       : []),
     ...copyInstructions([...sharedFiles, ...requiredProjects.map(({ path }) => path), ...locks]),
     ...overrideSdkSteps,
-    run(`dotnet restore ${quoted(project.path)}`),
+    runInstruction(`dotnet restore ${quoteIfNeeded(project.path)}`),
     'COPY . .',
     ...overrideSdkSteps,
-    run(build),
+    runInstruction(build),
   ]
   const because = apps.length === 1 ? project.path : `${project.path}, one of ${apps.length} apps`
   if (isBlazorWasm(project)) {
@@ -113,7 +113,7 @@ export const dotnet: Detect = async (folder, overrides) => {
   const assembly =
     /^[^$"`\\\r\n]+$/.exec(findProperty([project.text], 'AssemblyName') ?? '')?.[0] ??
     posix.parse(project.path).name
-  const start = overrides.start || `dotnet ${quoted(`${assembly}.dll`)}`
+  const start = overrides.start || `dotnet ${quoteIfNeeded(`${assembly}.dll`)}`
   const port = overrides.port ?? 8080
   return {
     title: isWeb(project) ? 'ASP.NET Core' : '.NET',
@@ -141,7 +141,7 @@ const sharedBuildFiles = /(?:^|\/)(?:global\.json|nuget\.config|[^/]+\.(?:props|
 /** Returns false for build output, and for paths that would need escaping in a shell or a Dockerfile. */
 const isSafePath = (path: string): boolean =>
   /^[\p{L}\w.][\p{L}\p{M}\w ./-]*$/u.test(path) && !/(?:^|\/)(?:bin|obj|node_modules)\//.test(path)
-const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `"${path}"`)
+const quoteIfNeeded = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `"${path}"`)
 
 const readXml = async ({ read }: AppFolder, path: string): Promise<string> =>
   ((await read(path)) ?? '').replaceAll(/<!--[\s\S]*?-->/g, '')
@@ -212,7 +212,10 @@ const globalJson = z.object({
  * Chooses the tag of the SDK image. If the image may not contain the SDK version that global.json requires,
  * that version is returned as `replaces`, and the build must replace it in global.json.
  */
-async function sdkOf({ read }: AppFolder, runtime: string): Promise<{ tag: string; replaces?: string }> {
+async function chooseSdkImage(
+  { read }: AppFolder,
+  runtime: string,
+): Promise<{ tag: string; replaces?: string }> {
   const sdk = globalJson.safeParse(tryParseJsonc((await read('global.json')) ?? '')).data?.sdk
   const [exact, release, patch] = /^(\d+\.\d+)\.\d(\d\d)(?:-[\w.]+)?$/.exec(sdk?.version ?? '') ?? []
   if (sdk === undefined || exact === undefined || release === undefined) return { tag: runtime }

@@ -4,11 +4,11 @@ import {
   lines,
   findNewestVersion,
   findListenPort,
-  run,
+  runInstruction,
   cmdInstruction,
   type AppFolder,
   type Detect,
-} from './detect.ts'
+} from './detectorHelpers.ts'
 
 const LATEST_VERSION = '1.25'
 
@@ -50,9 +50,9 @@ export const go: Detect = async (folder, overrides) => {
       `FROM golang:${version} AS build`,
       'WORKDIR /src',
       !needsAllFiles && !isVendored && `COPY go.mod ${paths.has('go.sum') ? 'go.sum ' : ''}./`,
-      !needsAllFiles && !isVendored && run('go mod download', '/go/pkg/mod'),
+      !needsAllFiles && !isVendored && runInstruction('go mod download', '/go/pkg/mod'),
       'COPY . .',
-      run(build, '/go/pkg/mod', '/root/.cache/go-build'),
+      runInstruction(build, '/go/pkg/mod', '/root/.cache/go-build'),
       'FROM alpine:3',
       'WORKDIR /app',
       ...copyRuntimeFolders(folder),

@@ -1,5 +1,5 @@
 // Detects Java apps that Maven or Gradle builds into a single jar.
-import { lines, run, cmdInstruction, type AppFolder, type Detect } from './detect.ts'
+import { lines, runInstruction, cmdInstruction, type AppFolder, type Detect } from './detectorHelpers.ts'
 
 /** LTS releases. Each one can also build code for older releases. */
 const releases = ['25', '21', '17', '11', '8'] as const
@@ -23,7 +23,7 @@ export const java: Detect = async (folder, overrides) => {
       `FROM ${tool.image(version)} AS build`,
       'WORKDIR /src',
       'COPY . .',
-      run(build, tool.cache),
+      runInstruction(build, tool.cache),
       // The largest jar is the one that bundles the dependencies.
       `RUN mv "$(ls -S ${tool.jars} | head -n 1)" /app.jar`,
       `FROM eclipse-temurin:${version}-jre`,

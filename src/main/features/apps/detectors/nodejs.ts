@@ -5,13 +5,13 @@ import {
   lines,
   findNewestVersion,
   findListenPort,
-  run,
+  runInstruction,
   cmdInstruction,
   subfolderOf,
   type AppFolder,
   type Detect,
   type Workspace,
-} from './detect.ts'
+} from './detectorHelpers.ts'
 import { nginxStage } from './staticSite.ts'
 
 interface Manifest {
@@ -130,7 +130,7 @@ export const nodejs: Detect = async (folder, overrides) => {
       ? ['git', 'ca-certificates']
       : []),
   ]
-  const hasReleases = [...root.paths].some((path) => path.startsWith('.yarn/'))
+  const hasYarnFolder = [...root.paths].some((path) => path.startsWith('.yarn/'))
   const isWorkspaceMember = workspace !== undefined && own.name !== undefined && /^[\w@./-]+$/.test(own.name)
   const dependencyFolders = workspace === undefined ? [] : await findWorkspaceDependencies(workspace)
   const buildSteps = [
@@ -140,14 +140,18 @@ export const nodejs: Detect = async (folder, overrides) => {
     needsAllFiles
       ? 'COPY . .'
       : `COPY ${['package.json', ...(manager.lock === '' ? [] : [manager.lock]), ...settings].join(' ')} ./`,
-    !needsAllFiles && hasReleases && 'COPY .yarn ./.yarn',
-    run(isWorkspaceMember ? manager.installOne(own.name, memberPath) : manager.install, ...manager.caches),
+    !needsAllFiles && hasYarnFolder && 'COPY .yarn ./.yarn',
+    runInstruction(
+      isWorkspaceMember ? manager.installOne(own.name, memberPath) : manager.install,
+      ...manager.caches,
+    ),
     !needsAllFiles && 'COPY . .',
-    ...dependencyFolders.map((each) => run(`cd ${each} && ${scriptOf('build')}`)),
+    ...dependencyFolders.map((each) => runInstruction(`cd ${each} && ${scriptOf('build')}`)),
     workspace !== undefined && `WORKDIR /app/${memberPath.slice(0, -1)}`,
     // SvelteKit's adapter-auto builds a Node.js server when it detects Google Cloud, so pretend to run there.
     '@sveltejs/adapter-auto' in packages && 'ENV GCP_BUILDPACKS=1',
-    build !== '' && run(build, ...(framework?.name === 'next' ? [`/app/${memberPath}.next/cache`] : [])),
+    build !== '' &&
+      runInstruction(build, ...(framework?.name === 'next' ? [`/app/${memberPath}.next/cache`] : [])),
   ]
 
   const server = await findStartCommand(member, own, framework, manager.name)
@@ -217,7 +221,7 @@ export async function addNodeRuntime(folder: AppFolder): Promise<string[]> {
 export async function installNodePackages(folder: AppFolder): Promise<string[]> {
   const text = await folder.read('package.json')
   const manager = await detectPackageManager(folder, parseManifest(text), false)
-  return text === null ? [] : [run(manager.install, ...manager.caches)]
+  return text === null ? [] : [runInstruction(manager.install, ...manager.caches)]
 }
 
 /** Uses the version in .nvmrc or .node-version, unless it conflicts with `engines` in package.json. */
@@ -301,10 +305,11 @@ async function detectPackageManager(
   { packageManager = '', pnpm, name = '' }: Manifest,
   hasYarn: boolean,
 ): Promise<PackageManager> {
-  const wanted = /^(\w+)@([\w.-]+)/.exec(packageManager)
-  const versionOf = (manager: string): string | undefined => (wanted?.[1] === manager ? wanted[2] : undefined)
+  const declaredManager = /^(\w+)@([\w.-]+)/.exec(packageManager)
+  const versionOf = (manager: string): string | undefined =>
+    declaredManager?.[1] === manager ? declaredManager[2] : undefined
   const pnpmLock = await read('pnpm-lock.yaml')
-  if (pnpmLock !== null || wanted?.[1] === 'pnpm') {
+  if (pnpmLock !== null || declaredManager?.[1] === 'pnpm') {
     const format = /^lockfileVersion: '?(\d+)/m.exec(pnpmLock ?? '')?.[1]
     const version = versionOf('pnpm') ?? (format === '5' ? '7' : format === '6' ? '8' : '10')
     // pnpm 10 runs install scripts only for packages on an approval list. A project written for pnpm 9 has no
@@ -327,7 +332,7 @@ async function detectPackageManager(
     }
   }
   const yarnLock = await read('yarn.lock')
-  if (yarnLock !== null || wanted?.[1] === 'yarn') {
+  if (yarnLock !== null || declaredManager?.[1] === 'yarn') {
     const isClassic = versionOf('yarn')?.startsWith('1.') ?? !/^__metadata:/m.test(yarnLock ?? '')
     const hasBundledYarn = [...paths].some((path) => path.startsWith('.yarn/releases/'))
     const install =
@@ -405,7 +410,7 @@ async function findStartCommand(
   }
   const isExported =
     (framework?.name === 'next' &&
-      /output:\s*['"]export['"]/.test((await configOf('next', { paths, read })) ?? '')) ||
+      /output:\s*['"]export['"]/.test((await readConfigFile('next', { paths, read })) ?? '')) ||
     (framework?.name === 'nuxt' && /\bgenerate\b/.test(scripts['build'] ?? ''))
   if (framework?.start !== undefined && !isExported)
     return { start: framework.start, because: `package.json with ${framework.title}` }
@@ -421,7 +426,7 @@ async function findStartCommand(
   return entry === undefined ? null : { start: `node ${entry}`, because: `package.json with ${entry}` }
 }
 
-const configOf = async (name: string, { paths, read }: AppFolder): Promise<string | null> => {
+const readConfigFile = async (name: string, { paths, read }: AppFolder): Promise<string | null> => {
   const file = ['js', 'mjs', 'ts', 'mts', 'cjs']
     .map((end) => `${name}.config.${end}`)
     .find((each) => paths.has(each))
@@ -438,7 +443,7 @@ async function findOutputFolder(
   if (framework?.name === 'nuxt') return '.output/public'
   if (framework?.name === '@angular/core') return findAngularOutputFolder(await folder.read('angular.json'))
   const own = /outDir:\s*['"]\.?\/?([\w./-]+)['"]/.exec(
-    (await configOf(framework?.name === 'astro' ? 'astro' : 'vite', folder)) ?? '',
+    (await readConfigFile(framework?.name === 'astro' ? 'astro' : 'vite', folder)) ?? '',
   )?.[1]
   const docs = /vitepress build ([\w./-]+)/.exec(`${scripts['build']}\n${scripts['docs:build']}`)?.[1]
   if (docs !== undefined) return `${docs}/.vitepress/dist`

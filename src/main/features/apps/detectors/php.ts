@@ -1,6 +1,13 @@
 // Detects PHP apps and serves them with Apache, installing Composer packages and required extensions.
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { aptInstall, lines, findNewestVersion, run, cmdInstruction, type Detect } from './detect.ts'
+import {
+  aptInstall,
+  lines,
+  findNewestVersion,
+  runInstruction,
+  cmdInstruction,
+  type Detect,
+} from './detectorHelpers.ts'
 
 const releases = ['8.4', '8.3', '8.2', '8.1', '8.0', '7.4'] as const
 
@@ -56,7 +63,7 @@ export const php: Detect = async ({ paths, read }, overrides) => {
   const build = overrides.build ?? ''
   const port = overrides.port ?? 80
   const hasLocalPackages = /"type"\s*:\s*"(?:path|artifact)"/.test(text ?? '')
-  const composer = (args: string): string => run(`composer ${args}`, '/root/.composer/cache')
+  const composer = (args: string): string => runInstruction(`composer ${args}`, '/root/.composer/cache')
   const uniqueExtensions = [...new Set(compiledExtensions)]
   return {
     title,
@@ -91,7 +98,7 @@ export const php: Detect = async ({ paths, read }, overrides) => {
             'COPY --chown=www-data:www-data . .',
             composer('install --no-dev --no-interaction --optimize-autoloader'),
           ]),
-      build !== '' && run(build),
+      build !== '' && runInstruction(build),
       `EXPOSE ${port}`,
       overrides.start ? cmdInstruction(overrides.start) : '',
     ),

@@ -4,11 +4,11 @@ import {
   lines,
   findNewestVersion,
   findListenPort,
-  run,
+  runInstruction,
   cmdInstruction,
   type AppFolder,
   type Detect,
-} from './detect.ts'
+} from './detectorHelpers.ts'
 
 const releases = ['3.13', '3.12', '3.11', '3.10', '3.9'] as const
 
@@ -88,7 +88,7 @@ export const python: Detect = async (folder, overrides) => {
         isServerMissing ? app.server : '',
       ),
       `ENV HOST=0.0.0.0 PORT=${port}${[...paths].some((path) => path.startsWith('src/')) ? ' PYTHONPATH=/app:/app/src' : ''}`,
-      build !== '' && run(build),
+      build !== '' && runInstruction(build),
       `EXPOSE ${port}`,
       cmdInstruction(start),
     ),
@@ -121,12 +121,13 @@ function installSteps(
   pipfile: string | null,
   server: string,
 ): string[] {
-  const pip = (args: string): string => run(`pip install ${args}`, '/root/.cache/pip')
+  const pip = (args: string): string => runInstruction(`pip install ${args}`, '/root/.cache/pip')
   const serverSteps = server === '' ? [] : [pip(server)]
   if (paths.has('uv.lock')) {
     // In a uv workspace, copy all files first, because the install needs every member package.
     const needsAllFiles = /^\[tool\.uv\.(?:workspace|sources)/m.test(project ?? '')
-    const sync = (flags: string): string => run(`uv sync --frozen --no-dev${flags}`, '/root/.cache/uv')
+    const sync = (flags: string): string =>
+      runInstruction(`uv sync --frozen --no-dev${flags}`, '/root/.cache/uv')
     return [
       pip('uv'),
       'ENV UV_LINK_MODE=copy UV_PYTHON_DOWNLOADS=never PATH=/app/.venv/bin:$PATH',
@@ -134,7 +135,7 @@ function installSteps(
         ? ['COPY . .']
         : ['COPY pyproject.toml uv.lock ./', sync(' --no-install-project'), 'COPY . .']),
       sync(''),
-      ...(server === '' ? [] : [run(`uv pip install ${server}`, '/root/.cache/uv')]),
+      ...(server === '' ? [] : [runInstruction(`uv pip install ${server}`, '/root/.cache/uv')]),
     ]
   }
   if (paths.has('poetry.lock'))
@@ -142,7 +143,7 @@ function installSteps(
       pip('poetry'),
       'ENV POETRY_VIRTUALENVS_CREATE=false',
       'COPY pyproject.toml poetry.lock ./',
-      run('poetry install --only main --no-root', '/root/.cache/pypoetry'),
+      runInstruction('poetry install --only main --no-root', '/root/.cache/pypoetry'),
       ...serverSteps,
       'COPY . .',
     ]
@@ -150,7 +151,7 @@ function installSteps(
     return [
       pip('pipenv'),
       `COPY Pipfile ${paths.has('Pipfile.lock') ? 'Pipfile.lock ' : ''}./`,
-      run(
+      runInstruction(
         `pipenv install --system ${paths.has('Pipfile.lock') ? '--deploy' : '--skip-lock'}`,
         '/root/.cache/pip',
       ),
@@ -171,7 +172,7 @@ function installSteps(
       ? [
           pip('uv'),
           'COPY pyproject.toml ./',
-          run('uv pip install --system -r pyproject.toml', '/root/.cache/uv'),
+          runInstruction('uv pip install --system -r pyproject.toml', '/root/.cache/uv'),
           ...serverSteps,
           'COPY . .',
         ]

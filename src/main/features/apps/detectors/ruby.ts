@@ -4,11 +4,11 @@ import {
   lines,
   findNewestVersion,
   readPinnedVersion,
-  run,
+  runInstruction,
   cmdInstruction,
   type AppFolder,
   type Detect,
-} from './detect.ts'
+} from './detectorHelpers.ts'
 import { addNodeRuntime, installNodePackages } from './nodejs.ts'
 
 const releases = ['3.4', '3.3', '3.2', '3.1'] as const
@@ -73,7 +73,7 @@ export const ruby: Detect = async (folder, overrides) => {
       // Gemfile.
       !hasServer && 'RUN bundle add puma',
       ...(hasNode ? await installNodePackages(folder) : []),
-      build !== '' && run(build),
+      build !== '' && runInstruction(build),
       `ENV PORT=${port}`,
       `EXPOSE ${port}`,
       cmdInstruction(start),

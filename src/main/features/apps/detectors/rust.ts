@@ -9,12 +9,12 @@ import {
   lines,
   outsideFolderError,
   readPinnedVersion,
-  run,
+  runInstruction,
   cmdInstruction,
   parseError,
   type AppFolder,
   type Detect,
-} from './detect.ts'
+} from './detectorHelpers.ts'
 
 const frameworks = [
   ['rocket', 'Rocket'],
@@ -70,7 +70,7 @@ export const rust: Detect = async (folder, overrides) => {
     overrides.build || `cargo install${locked} --path ${program.folder} --bin ${program.name} --root /out`
   const start = overrides.start || `/app/${program.name}`
   const isRocket = program.framework === 'Rocket'
-  const port = overrides.port ?? (isRocket ? 8000 : await portOf(folder, program))
+  const port = overrides.port ?? (isRocket ? 8000 : await detectPort(folder, program))
   const files = [
     'Cargo.lock',
     posix.join(program.folder, 'Cargo.toml'),
@@ -86,7 +86,7 @@ export const rust: Detect = async (folder, overrides) => {
       ? ['SQLX_OFFLINE=true']
       : []),
   ]
-  const debian = debianOf(version)
+  const debian = getDebianRelease(version)
   return {
     title: program.framework ?? 'Rust',
     version,
@@ -101,7 +101,7 @@ export const rust: Detect = async (folder, overrides) => {
       `ENV ${settings.join(' ')}`,
       'COPY . .',
       '# Compiled dependencies stay in /target. Cargo goes by dates, so the sources are marked as new.',
-      run(
+      runInstruction(
         `find . -type f -exec touch {} + && ${build}`,
         '/usr/local/cargo/registry',
         '/target,sharing=locked',
@@ -124,7 +124,7 @@ export const rust: Detect = async (folder, overrides) => {
 }
 
 /** Returns the Debian release that a Rust image is based on. The runtime image must use the same release. */
-function debianOf(version: string): string {
+function getDebianRelease(version: string): string {
   const minor = Number(/^1\.(\d+)/.exec(version)?.[1] ?? Infinity)
   return minor >= 90 ? 'trixie' : minor >= 72 ? 'bookworm' : 'bullseye'
 }
@@ -207,10 +207,10 @@ async function findPrograms(root: AppFolder): Promise<Program[]> {
 }
 
 /** Matches `"0.0.0.0:3000"`, `("0.0.0.0", 8080)` and `([0, 0, 0, 0], 3030)`. */
-const address =
+const bindAddressPattern =
   /(?:"0\.0\.0\.0:|"\[::\]:|(?:"0\.0\.0\.0"|\[0, ?0, ?0, ?0\]|UNSPECIFIED(?:\.into\(\))?),\s*)(\d{2,5})\b/
 
-async function portOf({ paths, read }: AppFolder, { folder }: Program): Promise<number> {
+async function detectPort({ paths, read }: AppFolder, { folder }: Program): Promise<number> {
   const sources = `${posix.join(folder, 'src')}/`
   const files = [...paths]
     .filter(
@@ -220,7 +220,7 @@ async function portOf({ paths, read }: AppFolder, { folder }: Program): Promise<
       (a, b) => Number(b.endsWith('/main.rs')) - Number(a.endsWith('/main.rs')) || a.length - b.length,
     )
   for (const file of files.slice(0, 200)) {
-    const port = Number(address.exec((await read(file)) ?? '')?.[1])
+    const port = Number(bindAddressPattern.exec((await read(file)) ?? '')?.[1])
     if (port > 0 && port <= 65_535) return port
   }
   return 8080

@@ -1,6 +1,6 @@
 // Detects static sites and generates the nginx stage that serves static files.
 import { pinnedImage } from '../../../../shared/imageTags.ts'
-import { lines, type Detect } from './detect.ts'
+import { lines, type Detect } from './detectorHelpers.ts'
 
 /**
  * @param from the source argument of the COPY instruction for the site's files

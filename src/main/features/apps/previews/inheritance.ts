@@ -12,11 +12,11 @@ import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
 import type { PreviewMark, PreviewSettings, PreviewShares } from '../../../../shared/model/appPreview.ts'
 import type { Consequence } from '../../../../shared/model/operation.ts'
 import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
-import { consequence, formatList } from '../../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../../core/actions/previewText.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { RawSpec } from '../../../core/state/read/rawService.ts'
 import { labelsOf, variablesOf } from '../appSpec.ts'
-import { withoutRoute } from '../../../core/proxy/proxy.ts'
+import { withoutRoute } from '../../../core/proxy/traefikLabels.ts'
 
 /** The runtime settings of an app. Except for `data`, the fields are named as in the `app.deploy` action. */
 export interface Environment {
@@ -31,7 +31,7 @@ export interface Environment {
 }
 
 const list = <Item extends z.ZodType>(item: Item) => z.array(item).catch([])
-const template = z.object({
+const taskTemplateSchema = z.object({
   ContainerSpec: z.object({
     Secrets: list(z.object({ SecretName: z.string() })),
     Mounts: list(
@@ -49,7 +49,7 @@ export function environmentOf(
   spec: RawSpec,
   { networks, services }: Pick<ClusterState, 'networks' | 'services'>,
 ): Environment {
-  const { ContainerSpec: container, Networks, Resources } = template.parse(spec.TaskTemplate)
+  const { ContainerSpec: container, Networks, Resources } = taskTemplateSchema.parse(spec.TaskTemplate)
   const labels = labelsOf(spec)
   const record = readAppRecord(labels)
   const names = new Map([...networks.values()].map(({ id, name }) => [id, name]))
@@ -111,11 +111,11 @@ export function inheritedLabels(
   mark: PreviewMark,
   labels: Readonly<Record<string, string>>,
 ): Record<string, string> {
-  const login = labels[basicAuthKey(mark.of)]
+  const basicAuth = labels[basicAuthKey(mark.of)]
   const { others } = withoutRoute(mark.of, labels)
   return {
     ...toPreviewMarkLabel(mark),
-    ...(login === undefined ? {} : { [basicAuthKey(name)]: login }),
+    ...(basicAuth === undefined ? {} : { [basicAuthKey(name)]: basicAuth }),
     ...(others.length === 0 ? {} : { [`${routerLabelPrefix(name)}.middlewares`]: others.join(',') }),
   }
 }

@@ -16,7 +16,7 @@ import type { AppSource } from '../../../../shared/model/app.ts'
 import type { PreviewMark, PreviewReport, PullRequest } from '../../../../shared/model/appPreview.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { pluralize } from '../../../core/actions/consequence.ts'
+import { pluralize } from '../../../core/actions/previewText.ts'
 import type { Branches } from '../../../core/git/queryGit.ts'
 import type { AppStore } from '../../../core/store/appStore.ts'
 import { shouldResumeDeploy } from '../recordBuild.ts'
@@ -72,7 +72,7 @@ export class PreviewReconciler {
    * The apps that received a webhook while they were being deployed, for example after a merge. The next poll
    * of such an app bypasses the pull request cache.
    */
-  readonly #pushed = new Set<string>()
+  readonly #pendingWebhooks = new Set<string>()
 
   constructor(store: Pick<AppStore, 'builds' | 'forget'>) {
     this.#store = store
@@ -110,9 +110,9 @@ export class PreviewReconciler {
     signal: AbortSignal,
   ): Promise<void> {
     const key = `${cluster.id} ${app}`
-    if (isPushed) this.#pushed.add(key)
+    if (isPushed) this.#pendingWebhooks.add(key)
     if (cluster.isChanging(app)) return
-    const maxAgeMs = this.#pushed.delete(key) ? 0 : PULL_REQUEST_POLL_INTERVAL_MS
+    const maxAgeMs = this.#pendingWebhooks.delete(key) ? 0 : PULL_REQUEST_POLL_INTERVAL_MS
     const problems = new Set<string>()
     const tryOrReport = <T>(work: Promise<T>): Promise<T | null> =>
       work.catch((error: unknown) => {
@@ -164,7 +164,7 @@ export class PreviewReconciler {
     }
 
     const { missing: previouslyMissing } = this.report(cluster.id, app)
-    const isKnown = branches !== null && (openPullRequests !== null || !settings.pullRequests)
+    const isRepositoryReadable = branches !== null && (openPullRequests !== null || !settings.pullRequests)
     const desiredPreviews =
       branches &&
       getDesiredPreviews(service, source, branches, settings.pullRequests ? (openPullRequests ?? []) : [])
@@ -176,7 +176,7 @@ export class PreviewReconciler {
     // deleted.
     for (const { name, branch } of previouslyMissing)
       if (
-        isKnown &&
+        isRepositoryReadable &&
         !branches.commits.has(branch) &&
         !cluster.services().some((each) => each.name === name)
       ) {
@@ -209,7 +209,7 @@ export class PreviewReconciler {
       const pullRequest = mark.pullRequest?.number ?? null
       const reportMissing = (state: PreviewReport['missing'][number]['state'], why: string): void =>
         void missing.push({ name, branch: mark.branch, pullRequest, state, why })
-      const failure = this.#failureOf(cluster.id, name, commit)
+      const failure = this.#findEarlierFailure(cluster.id, name, commit)
       if (isDismissed(app.labels, mark.branch, commit))
         reportMissing('removed', 'The next commit recreates the preview')
       else if (failure !== null) reportMissing('failed', failure)
@@ -232,7 +232,7 @@ export class PreviewReconciler {
   }
 
   /** If the commit failed earlier and should not be retried now, returns the error message. Otherwise null. */
-  #failureOf(connectionId: string, name: string, commit: string): string | null {
+  #findEarlierFailure(connectionId: string, name: string, commit: string): string | null {
     const rejection = this.#rejected.get(`${connectionId} ${name}`)
     if (rejection?.commit === commit && Date.now() - rejection.at < RETRY_DELAY_MS) return rejection.why
     const builds = this.#store.builds(connectionId, name)
@@ -261,15 +261,15 @@ function getDesiredPreviews(
   openPullRequests: readonly PullRequest[],
 ): DesiredPreview[] {
   const patterns = readPreviewSettings(labels).branches
-  const requested = openPullRequests.filter(({ isFork }) => !isFork)
+  const nonForkPullRequests = openPullRequests.filter(({ isFork }) => !isFork)
   const matching = [...commits.keys()].filter((branch) => matchesAnyPattern(patterns, branch))
-  return [...new Set([...requested.map(({ branch }) => branch), ...matching])].flatMap((branch) => {
+  return [...new Set([...nonForkPullRequests.map(({ branch }) => branch), ...matching])].flatMap((branch) => {
     const commit = commits.get(branch)
     if (commit === undefined || branch === (source.ref || head)) return []
     // A branch that matches a pattern keeps its preview even after its pull request closes.
     const pullRequest = matchesAnyPattern(patterns, branch)
       ? null
-      : (requested.find((each) => each.branch === branch) ?? null)
+      : (nonForkPullRequests.find((each) => each.branch === branch) ?? null)
     return [{ mark: { of, branch, pullRequest, isFork: false }, commit }]
   })
 }

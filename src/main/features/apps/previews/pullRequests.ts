@@ -8,7 +8,7 @@ import type { GitDeps } from '../../../core/git/runGit.ts'
 import { parseRepositoryUrl, redactUrl } from '../../../core/git/gitAddress.ts'
 
 /** The UI shows a pull request's URL as a link, so only HTTP and HTTPS URLs are allowed. */
-const link = z
+const httpUrlSchema = z
   .string()
   .regex(/^https?:\/\//i)
   .catch('')
@@ -23,7 +23,7 @@ const gitHubPullRequest = z
   .object({
     number: z.number().int(),
     title: z.string(),
-    html_url: link,
+    html_url: httpUrlSchema,
     state: z.enum(['open', 'closed']),
     user: z.object({ login: z.string() }).nullish(),
     head: branchRefSchema,
@@ -52,7 +52,7 @@ const gitLabMergeRequest = z
   .object({
     iid: z.number().int(),
     title: z.string(),
-    web_url: link,
+    web_url: httpUrlSchema,
     state: z.string(),
     author: z.object({ username: z.string() }).nullish(),
     source_branch: z.string(),
@@ -88,8 +88,8 @@ interface Api {
 function getCandidateApis(url: string, { gitLogin }: GitDeps): Api[] {
   const { origin, path, login: urlCredentials } = parseRepositoryUrl(url)
   if (origin === null) return []
-  const login = urlCredentials ?? gitLogin?.(origin) ?? null
-  const bearer = login && `Bearer ${login.slice(login.indexOf(':') + 1)}`
+  const credentials = urlCredentials ?? gitLogin?.(origin) ?? null
+  const bearer = credentials && `Bearer ${credentials.slice(credentials.indexOf(':') + 1)}`
   const gitHub = (base: string): Api => ({
     url: `${base}/repos/${path}/pulls`,
     open: 'state=open&per_page=100',
@@ -110,7 +110,7 @@ function getCandidateApis(url: string, { gitLogin }: GitDeps): Api[] {
     url: [origin, ...segments.slice(0, -2), 'api/v1/repos', ...segments.slice(-2), 'pulls'].join('/'),
     open: 'state=open&limit=50',
     item: gitHubPullRequest,
-    authorization: login && `Basic ${Buffer.from(login).toString('base64')}`,
+    authorization: credentials && `Basic ${Buffer.from(credentials).toString('base64')}`,
   }
   return [gitea, gitLab, gitHub(`${origin}/api/v3`)]
 }

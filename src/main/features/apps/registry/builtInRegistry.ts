@@ -9,12 +9,12 @@ import {
   storeService,
   swarmRegistry,
 } from '../../../../shared/apps/swarmRegistry.ts'
-import type { ActionTools } from '../../../core/actions/tools.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { encodeRegistryAuth } from '../../registries/index.ts'
-import { passwordFile, registryUser, storeConfig, storeFolder } from './registryFiles.ts'
+import { passwordFile, registryUser, storeConfigPath, storeFolder } from './registryFiles.ts'
 
 type Tools = Pick<ActionTools, 'clusterState' | 'nodeHost'>
 
@@ -98,7 +98,7 @@ until mkdir /tmp/sweeping 2>/dev/null; do sleep 1; done
 server=$(pidof registry || true)
 trap 'kill -CONT $server; rmdir /tmp/sweeping' EXIT
 kill -STOP $server
-registry garbage-collect ${storeConfig} >/dev/null
+registry garbage-collect ${storeConfigPath} >/dev/null
 `
 
 /**

@@ -15,7 +15,7 @@ export const passwordFile = '/run/secrets/password'
  * The default config path in Registry v2. Swarmdeck uses this path for later versions too, so that the same
  * cleanup script works for every version.
  */
-export const storeConfig = '/etc/docker/registry/config.yml'
+export const storeConfigPath = '/etc/docker/registry/config.yml'
 export const storeFolder = '/var/lib/registry'
 
 const compose = (node: string): string => `services:
@@ -23,13 +23,13 @@ const compose = (node: string): string => `services:
     image: ${storeImage}
     # Swarmdeck pauses the registry while it deletes unused layers. PID 1 cannot be paused, so run an init process.
     init: true
-    entrypoint: ['registry', 'serve', '${storeConfig}']
+    entrypoint: ['registry', 'serve', '${storeConfigPath}']
     environment:
       # Otherwise the registry keeps trying to send traces to localhost.
       OTEL_TRACES_EXPORTER: none
     configs:
       - source: store
-        target: ${storeConfig}
+        target: ${storeConfigPath}
     secrets: [htpasswd, password]
     volumes:
       - images:${storeFolder}
@@ -76,7 +76,7 @@ volumes:
 `
 
 // The registry runs without a cache, because a cache would report deleted layers as still present.
-const store = `version: 0.1
+const storeConfigYaml = `version: 0.1
 log:
   level: warn
   accesslog:
@@ -93,7 +93,7 @@ http:
   relativeurls: true
 `
 
-const relay = `# Swarm publishes a port on all addresses of a node. Requests to 127.0.0.1 arrive from the container's gateway: others are refused.
+const relayScript = `# Swarm publishes a port on all addresses of a node. Requests to 127.0.0.1 arrive from the container's gateway: others are refused.
 # IPv6 requests also arrive from the gateway, through Docker's proxy, so only the login protects against those.
 set -e
 gateway=$(ip route | awk '$1 == "default" { print $3; exit }')
@@ -131,11 +131,11 @@ exec nginx -c /tmp/nginx.conf
  * @param node hostname of the node that stores the images
  */
 export async function registryFiles(node: string): Promise<StackSource> {
-  const { password, htpasswd } = await createRegistryLogin()
+  const { password, htpasswd } = await createRegistryCredentials()
   const texts = {
     'docker-compose.yml': compose(node),
-    'store.yml': store,
-    'relay.sh': relay,
+    'store.yml': storeConfigYaml,
+    'relay.sh': relayScript,
     htpasswd,
     'password.txt': password,
   }
@@ -147,7 +147,7 @@ export async function registryFiles(node: string): Promise<StackSource> {
   }
 }
 
-export async function createRegistryLogin(): Promise<{ password: string; htpasswd: string }> {
+export async function createRegistryCredentials(): Promise<{ password: string; htpasswd: string }> {
   const password = randomBytes(24).toString('hex')
   // Use a low bcrypt cost, because the hash is verified on every request. That is safe for a random 192-bit password.
   const htpasswd = `${registryUser}:${await hash(password, 4)}\n`

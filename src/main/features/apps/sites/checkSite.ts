@@ -8,9 +8,9 @@ import { findSiteTargets } from '../../../../shared/network/siteTargets.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { readLogs } from '../../../core/logs/logs.ts'
+import { readLogs } from '../../../core/logs/readLogs.ts'
 import { isWorking, type ProbeResult } from './probeSite.ts'
-import { portKey } from '../../../core/proxy/proxy.ts'
+import { portKey } from '../../../core/proxy/traefikLabels.ts'
 import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Site } from './diagnoseSite.ts'
 import { readListeners } from '../watchPort.ts'
 import { findProxyOf, type ServiceSite } from './listSites.ts'
@@ -65,7 +65,9 @@ export async function checkSite(
     workingAddress: (works ? response?.address : history?.workingAddress) ?? null,
   }
   const limit = AbortSignal.any([signal, AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS)])
-  const found = works ? noDiagnostics : await collectDiagnostics(probe, site, target, state, tools, limit)
+  const diagnostics = works
+    ? noDiagnostics
+    : await collectDiagnostics(probe, site, target, state, tools, limit)
   signal.throwIfAborted()
   // A site behind a CDN serves the CDN's trusted certificate instead of the swarm's. Background checks ignore
   // this mismatch, because it would raise a false alert that DNS points to the wrong server.
@@ -73,7 +75,7 @@ export async function checkSite(
   const check = diagnoseSite(
     probe,
     site,
-    mayBeCdn ? { ...found, matchesOurCertificate: null } : found,
+    mayBeCdn ? { ...diagnostics, matchesOurCertificate: null } : diagnostics,
     Date.now(),
   )
   return {

@@ -18,11 +18,15 @@ export function createCheckTools({ deps, clusters, nodeLinks, transportDeps }: C
   return {
     engine: (signal) => clusters.engine(id, signal),
     host: (nodeId, signal) => nodeLinks.hostUnlessRefused(id, nodeId, signal),
-    probe: async (site, signal, at) => {
+    probe: async (site, signal, address) => {
       const { demo, endpoint } = clusters.connection(id)
       if (demo) return probeDemoSite(site, clusters.snapshot(id)?.info?.nodeAddress ?? '')
       const url = site.url + site.query
-      const options = { resolve: deps.siteChecks?.resolve, at, blocksLoopback: endpoint.kind !== 'local' }
+      const options = {
+        resolve: deps.siteChecks?.resolve,
+        at: address,
+        blocksLoopback: endpoint.kind !== 'local',
+      }
       return (await (usesSsh ??= isBehindBastion()))
         ? probeThroughSsh(await nodeLinks.connectedHost(id, signal), url, options, signal)
         : probeSite(url, options, signal)

@@ -1,7 +1,7 @@
 // Turns the result of probing a URL into a diagnosis and a suggested fix.
 import { isIP } from 'node:net'
 import type { SiteCheck } from '../../../../shared/model/app.ts'
-import { formatList } from '../../../core/actions/consequence.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import type { Certificate, ProbeResult } from './probeSite.ts'
 import type { Listener } from '../healthCheck.ts'
 

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
 import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
-import { withSiteGuard } from '../../../core/actions/siteGuard.ts'
+import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import { guardDeploy, type RollBack } from './guardDeploy.ts'
 import { listSites } from './listSites.ts'
 

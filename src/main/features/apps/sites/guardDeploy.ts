@@ -2,8 +2,8 @@
 // server errors.
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { pause } from '../../../../shared/util/pause.ts'
-import { formatList } from '../../../core/actions/consequence.ts'
-import type { SiteGuard, SiteVerdict } from '../../../core/actions/siteGuard.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { SiteGuard, SiteVerdict } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import type { ListedSite } from './listSites.ts'
 
 const MAX_SITES = 20

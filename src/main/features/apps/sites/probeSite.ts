@@ -6,7 +6,7 @@ import net from 'node:net'
 import type { Duplex } from 'node:stream'
 import tls, { TLSSocket } from 'node:tls'
 import { z } from 'zod'
-import { formatList } from '../../../core/actions/consequence.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import { bareHost } from '../../../core/endpoints/endpoint.ts'
 import { isBlockedAddress } from './blockedAddress.ts'
 

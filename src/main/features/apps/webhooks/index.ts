@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { WebhookDelivery } from '../../../../shared/model/webhook.ts'
-import { formatList } from '../../../core/actions/consequence.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import type { Core } from '../../../core/core.ts'
 import { parseRepositoryUrl } from '../../../core/git/gitAddress.ts'
 import { owners } from '../../../core/store/secrets.ts'
@@ -85,7 +85,7 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
     },
   }
 
-  let refusedAt = 0
+  let lastRejectedAt = 0
   const receive: ReceiveWebhook = async (connectionId, headers, read) => {
     const sender = senderOf(headers)
     const secret = secretOf(connectionId)
@@ -110,8 +110,8 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
       return result
     }
     const recordRejection = (error: AppError, reason: string): AppError => {
-      if (Date.now() - refusedAt < REJECTION_LOG_INTERVAL_MS) return error
-      refusedAt = Date.now()
+      if (Date.now() - lastRejectedAt < REJECTION_LOG_INTERVAL_MS) return error
+      lastRejectedAt = Date.now()
       recordDelivery('', 'refused', reason)
       return error
     }

@@ -5,7 +5,7 @@ import { retentionPolicy } from '../../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { getPath } from '../../../../shared/util/json.ts'
-import { formatList, pluralize } from '../../../core/actions/consequence.ts'
+import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { BatchItem } from '../../../core/actions/runBatch.ts'
 import type { BackupAction, BackupPlan } from '../backupPlan.ts'
@@ -14,8 +14,8 @@ import { withTransferProgress, type TransferProgress } from '../transferProgress
 import type { Series } from './definitionPaths.ts'
 import { findExpiredDefinitions } from './definitionRetention.ts'
 import type { StoredDefinition } from './definitionStore.ts'
-import { isMissing, missing, note } from './findGaps.ts'
-import { linkData } from './linkData.ts'
+import { isMissing, missingGap, noteGap } from './findGaps.ts'
+import { linkDataBackups } from './linkDataBackups.ts'
 import { readSecretValues } from './readSecretValues.ts'
 import { readSwarm, secretIdsOf, type SwarmSnapshot } from './readSwarm.ts'
 import { saveImages, type StoreImage } from './saveImages.ts'
@@ -115,7 +115,7 @@ async function buildDefinition(
   const state = await tools.clusterState(signal)
   const services = swarm.services.flatMap(({ id }) => state.services.get(id) ?? [])
   const backups = await tools.copies.listOwn(destination, signal)
-  const data = linkData({ plan, services, nodes: swarm.nodes, written, backups })
+  const data = linkDataBackups({ plan, services, nodes: swarm.nodes, written, backups })
   const settings = tools.readSettings({ swarmId, stack, swarm, state, secretValues })
   const secrets = await captureSecrets(swarm, secretValues, warn, context)
   const storeImage: StoreImage = (imageId, read) =>
@@ -153,7 +153,7 @@ async function captureSecrets(
     return {
       secrets: saved,
       gaps: [
-        note(
+        noteGap(
           'secret',
           names,
           `Secret values are not saved: ${names}.`,
@@ -165,14 +165,14 @@ async function captureSecrets(
   const usedIds = new Set(services.flatMap(secretIdsOf))
   const gaps = stored.flatMap(({ id, name, spec }) => {
     if (!values.has(id))
-      return (usedIds.has(id) ? missing : note)(
+      return (usedIds.has(id) ? missingGap : noteGap)(
         'secret',
         name,
         `The value of the secret ${name} could not be read.`,
         problem,
       )
     return getPath(spec, 'Templating', 'Name')
-      ? note('secret', name, `The secret ${name} is a template.`, 'Only its expanded value is saved.')
+      ? noteGap('secret', name, `The secret ${name} is a template.`, 'Only its expanded value is saved.')
       : []
   })
   return { secrets: saved, gaps }

@@ -104,7 +104,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
   async function removeUnused(
     destination: string,
     folder: string,
-    released: readonly string[],
+    releasedImages: readonly string[],
     signal: AbortSignal,
   ) {
     const { storage, files, definitions, isAllReadable } = await scan(destination, folder, signal)
@@ -114,7 +114,8 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
     const unused = files
       .filter(({ path }) => isContentPath(path) || isImagePath(path) || path.endsWith(PARTIAL_FILE_SUFFIX))
       .filter(
-        ({ path, changedAt }) => !used.has(path) && (released.includes(path) || changedAt.getTime() < cutoff),
+        ({ path, changedAt }) =>
+          !used.has(path) && (releasedImages.includes(path) || changedAt.getTime() < cutoff),
       )
       .map(({ path }) => path)
     if (unused.length > 0) await storage.remove(unused, signal)
@@ -134,10 +135,10 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       // problem to the user.
       if (definitions.length === 0 && isAllReadable) return []
       const backups = (await backupStore.list(destination, signal)).filter(isUsable)
-      const present = new Set([...sizes.keys(), ...backups.map(({ path }) => path)])
+      const existingPaths = new Set([...sizes.keys(), ...backups.map(({ path }) => path)])
       return definitions.map((each) => ({
         ...each,
-        lostCount: [...each.backups, ...each.images].filter((path) => !present.has(path)).length,
+        lostCount: [...each.backups, ...each.images].filter((path) => !existingPaths.has(path)).length,
       }))
     },
 
@@ -293,8 +294,8 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
         await storage.remove(group, signal)
         await storage.remove(group.map(contentPath), signal)
         for (const path of group) manifests.delete(`${destination}/${path}`)
-        const released = definitions.flatMap(({ path, images }) => (group.includes(path) ? images : []))
-        await removeUnused(destination, folder, released, signal)
+        const releasedImages = definitions.flatMap(({ path, images }) => (group.includes(path) ? images : []))
+        await removeUnused(destination, folder, releasedImages, signal)
       }
     },
   }

@@ -3,7 +3,7 @@ import type { ClusterDefinition } from '../../../../shared/model/clusterDefiniti
 import type { DefinitionGap } from '../../../../shared/model/definitionManifest.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 
-const gapWith =
+const createGapFactory =
   (severity: DefinitionGap['severity']) =>
   (kind: DefinitionGap['kind'], name: string, message: string, hint: string): DefinitionGap => ({
     kind,
@@ -13,8 +13,8 @@ const gapWith =
     hint,
   })
 
-export const missing = gapWith('missing')
-export const note = gapWith('note')
+export const missingGap = createGapFactory('missing')
+export const noteGap = createGapFactory('note')
 
 export const isMissing = ({ severity }: DefinitionGap): boolean => severity === 'missing'
 export const countMissing = (gaps: readonly DefinitionGap[]): number => gaps.filter(isMissing).length
@@ -29,14 +29,19 @@ export function findGaps(
   backups: readonly StoredBackup[],
 ): DefinitionGap[] {
   const byPath = new Map(backups.map((backup) => [backup.path, backup]))
-  const current = data.flatMap(({ name, backup: path }) => {
+  const dataGaps = data.flatMap(({ name, backup: path }) => {
     if (path === null) return []
     const backup = byPath.get(path)
     if (backup === undefined)
-      return missing('data', name, `The backup of ${name} is no longer at the destination.`, 'Back up again.')
+      return missingGap(
+        'data',
+        name,
+        `The backup of ${name} is no longer at the destination.`,
+        'Back up again.',
+      )
     if (!isUsable(backup))
-      return missing('data', name, `The backup of ${name} is damaged or failed a test.`, 'Back up again.')
-    return backup.empty === true ? note('data', name, `The backup of ${name} is empty.`, '') : []
+      return missingGap('data', name, `The backup of ${name} is damaged or failed a test.`, 'Back up again.')
+    return backup.empty === true ? noteGap('data', name, `The backup of ${name} is empty.`, '') : []
   })
-  return [...current, ...gaps].sort((a, b) => Number(isMissing(b)) - Number(isMissing(a)))
+  return [...dataGaps, ...gaps].sort((a, b) => Number(isMissing(b)) - Number(isMissing(a)))
 }

@@ -12,7 +12,7 @@ import { labelMap, list, parseList, parseRecord, text } from '../../../core/dock
 import { requestJson } from '../../../core/docker/readRequests.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import { isAbandoned, scratchLabel, scratchLabels, scratchName } from '../scratchContainers.ts'
+import { isAbandoned, scratchLabel, scratchLabels, createScratchName } from '../scratchContainers.ts'
 import { findImage } from './saveImages.ts'
 import { finishRequest } from '../../../core/docker/finishRequest.ts'
 
@@ -129,7 +129,7 @@ async function withReader(
     usable.find(({ id }) => id === info?.nodeId) ?? usable.find(({ role }) => role === 'manager') ?? usable[0]
   if (node === undefined)
     throw new AppError('engine.conflict', 'No active node can run the temporary service.')
-  const name = scratchName()
+  const name = createScratchName()
   const ContainerSpec = {
     // Use the image ID if the node already has the image. Swarm then skips the pull, so no internet access is
     // needed.

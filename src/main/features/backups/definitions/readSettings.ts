@@ -6,15 +6,15 @@ import type { ClusterDefinition } from '../../../../shared/model/clusterDefiniti
 import type { DefinitionGap } from '../../../../shared/model/definitionManifest.ts'
 import { normalizeRegistry } from '../../../../shared/model/registry.ts'
 import { textOf } from '../../../../shared/util/json.ts'
-import { formatList } from '../../../core/actions/consequence.ts'
-import type { ActionTools } from '../../../core/actions/tools.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { parseImage } from '../../../core/docker/imageReference.ts'
 import { gitServerOf } from '../../../core/git/gitAddress.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { owners, type Secrets } from '../../../core/store/secrets.ts'
 import { createBuildSecretStore } from '../../apps/index.ts'
 import { exportRevision, type StackStores } from '../../stacks/index.ts'
-import { note } from './findGaps.ts'
+import { noteGap } from './findGaps.ts'
 import { containerField, type SwarmSnapshot } from './readSwarm.ts'
 
 export interface SettingsDeps extends Pick<ActionTools, 'connection' | 'savedCredentials'> {
@@ -50,7 +50,7 @@ export function readSettings(request: SettingsRequest, deps: SettingsDeps): Sett
     ...[...credentials.registries, ...credentials.gitServers].map(({ server }) => server),
     ...credentials.buildSecrets.map(({ app }) => `building ${app}`),
   ].map((name) =>
-    note(
+    noteGap(
       'credentials',
       name,
       `The credentials for ${name} are not saved.`,
@@ -71,7 +71,7 @@ function readStacks({ swarmId, swarm }: SettingsRequest, stores: StackStores) {
     const [newest] = history
     if (newest !== undefined && stores.variables.get(newest.revision.id, newest.document.variables) === null)
       gaps.push(
-        note(
+        noteGap(
           'files',
           name,
           `The variables of ${name} are not stored in this Swarmdeck installation.`,
@@ -86,7 +86,7 @@ function readStacks({ swarmId, swarm }: SettingsRequest, stores: StackStores) {
   )
   if (stacks.some(({ revisions }) => revisions.length === 0))
     gaps.push(
-      note(
+      noteGap(
         'files',
         withoutFiles,
         `Swarmdeck has no stack files for ${withoutFiles}.`,

@@ -5,7 +5,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterDefinition, SavedImage } from '../../../../shared/model/clusterDefinition.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { textOf } from '../../../../shared/util/json.ts'
-import { formatList } from '../../../core/actions/consequence.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { list, parseRecord } from '../../../core/docker/fieldSchemas.ts'
@@ -13,7 +13,7 @@ import { toFamiliarImage } from '../../../core/docker/imageReference.ts'
 import { requestJson, requestStream } from '../../../core/docker/readRequests.ts'
 import { resolveImage } from '../../../core/images/resolveImage.ts'
 import { localImageName } from '../../apps/index.ts'
-import { missing, note } from './findGaps.ts'
+import { missingGap, noteGap } from './findGaps.ts'
 import { containerField } from './readSwarm.ts'
 
 const LOOKUP_TIMEOUT_MS = 15_000
@@ -29,13 +29,13 @@ export async function findImage(
   nodeIds: Iterable<string>,
   context: ActionContext,
 ): Promise<FoundImage | null> {
-  const about = `image ${image}`
+  const subject = `image ${image}`
   for (const nodeId of nodeIds) {
     const signal = AbortSignal.any([context.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
     try {
       const engine = await (await context.tools.nodeHost(nodeId, signal)).engine(signal)
-      const raw = await requestJson(engine, { path: `/images/${image}/json`, about }, signal)
-      return { ...parseRecord(imageRecord, raw, about), engine }
+      const raw = await requestJson(engine, { path: `/images/${image}/json`, about: subject }, signal)
+      return { ...parseRecord(imageRecord, raw, subject), engine }
     } catch {
       context.signal.throwIfAborted()
     }
@@ -108,7 +108,12 @@ export async function saveImages(
     const found = await findImage(image, candidates, context)
     if (!isOnlyInSwarm && found === null) {
       gaps.push(
-        note('image', image, `${subject} could not be checked.`, `Make sure that a registry has ${image}.`),
+        noteGap(
+          'image',
+          image,
+          `${subject} could not be checked.`,
+          `Make sure that a registry has ${image}.`,
+        ),
       )
       continue
     }
@@ -125,7 +130,7 @@ export async function saveImages(
       hint = errorMessage(error)
     }
     if (archive === null)
-      gaps.push(missing('image', image, `${subject} exists only on the nodes and is not saved.`, hint))
+      gaps.push(missingGap('image', image, `${subject} exists only on the nodes and is not saved.`, hint))
     images.push({ image, services: names, archive })
   }
   return { images, gaps }

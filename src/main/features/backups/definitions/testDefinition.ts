@@ -4,7 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { isUsable } from '../../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
 import type { DefinitionGap } from '../../../../shared/model/definitionManifest.ts'
-import { consequence, pluralize } from '../../../core/actions/consequence.ts'
+import { consequence, pluralize } from '../../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
 import { runSteps, type Step } from '../../../core/actions/steps.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
@@ -12,7 +12,7 @@ import type { BackupTools } from '../backupTools.ts'
 import type { BackupRef } from '../backupTypes.ts'
 import { withTransferProgress } from '../transferProgress.ts'
 import { damagedError } from './definitionFiles.ts'
-import { countMissing, findGaps, isMissing, missing } from './findGaps.ts'
+import { countMissing, findGaps, isMissing, missingGap } from './findGaps.ts'
 
 const MAX_GAPS_IN_MESSAGE = 5
 
@@ -133,7 +133,7 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
         `backup of ${backup.name}`,
         (signal) => copies.read(backup, signal),
         (message, error) => {
-          gaps.push(missing('data', backup.name, message, 'Back up again.'))
+          gaps.push(missingGap('data', backup.name, message, 'Back up again.'))
           return copies.recordLoad(backup, { error })
         },
       ),
@@ -144,7 +144,7 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
         : verifyStep(
             `image of ${services.join(', ')}`,
             (signal) => definitions.readImage(action.destination, archive.path, signal),
-            (message) => gaps.push(missing('image', image, message, 'Back up again.')),
+            (message) => gaps.push(missingGap('image', image, message, 'Back up again.')),
           ),
     )
     const verdict: Step = {

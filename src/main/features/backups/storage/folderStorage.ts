@@ -8,9 +8,9 @@ import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './stor
 const READ_CHUNK_BYTES = 1024 * 1024
 
 export function createFolderStorage(root: string): BackupStorage {
-  const at = (path: string): string => join(root, ...path.split('/'))
+  const toAbsolutePath = (path: string): string => join(root, ...path.split('/'))
   const list = async (folder: string): Promise<StoredFile[]> => {
-    const entries = await readdir(at(folder), { recursive: true, withFileTypes: true }).catch(
+    const entries = await readdir(toAbsolutePath(folder), { recursive: true, withFileTypes: true }).catch(
       (error: unknown) => {
         if (codeOf(error) === 'ENOENT' && folder !== '') return []
         throw error
@@ -37,7 +37,7 @@ export function createFolderStorage(root: string): BackupStorage {
       withStorageErrors(root, async () => {
         // Fail if the root folder is missing. Its disk is probably not mounted, so the folder must not be created.
         await stat(root)
-        const target = at(path)
+        const target = toAbsolutePath(path)
         const partialPath = target + PARTIAL_FILE_SUFFIX
         await makeFolders(root, path.split('/').slice(0, -1))
         const file = await open(partialPath, 'w', 0o600)
@@ -61,7 +61,7 @@ export function createFolderStorage(root: string): BackupStorage {
     read: async function* (path, signal) {
       const file = await withStorageErrors(root, async () => {
         await stat(root)
-        return open(at(path)).catch((error: unknown) => {
+        return open(toAbsolutePath(path)).catch((error: unknown) => {
           if (codeOf(error) !== 'ENOENT') throw error
           throw new AppError('backup.notFound', `${path} is no longer in ${root}.`)
         })
@@ -82,9 +82,9 @@ export function createFolderStorage(root: string): BackupStorage {
     list: (folder) => withStorageErrors(root, () => list(folder)),
     remove: (paths) =>
       withStorageErrors(root, async () => {
-        for (const path of paths) await rm(at(path), { force: true })
+        for (const path of paths) await rm(toAbsolutePath(path), { force: true })
         // Remove folders that no longer contain backups.
-        for (const folder of new Set(paths.map((path) => dirname(at(path)))))
+        for (const folder of new Set(paths.map((path) => dirname(toAbsolutePath(path)))))
           if (folder !== root) await rmdir(folder).catch(() => {})
       }),
   }
@@ -111,7 +111,7 @@ const codeOf = (error: unknown): string | null =>
 
 /** Converts known file system errors to an `AppError`, and returns other errors unchanged. */
 function toStorageError(root: string, error: unknown): unknown {
-  const refused = (message: string, hint?: string): AppError =>
+  const destinationError = (message: string, hint?: string): AppError =>
     new AppError('backup.destinationRefused', message, {
       cause: error,
       ...(hint === undefined ? {} : { hint }),
@@ -122,17 +122,20 @@ function toStorageError(root: string, error: unknown): unknown {
       return new AppError('backup.destinationFull', `There is no space left in ${root}.`, { cause: error })
     case 'ENOENT':
     case 'ENOTDIR':
-      return refused(`The folder ${root} does not exist.`, 'Create the folder, or mount its disk or share.')
+      return destinationError(
+        `The folder ${root} does not exist.`,
+        'Create the folder, or mount its disk or share.',
+      )
     case 'EACCES':
     case 'EPERM':
-      return refused(`Swarmdeck does not have permission to read or write in ${root}.`)
+      return destinationError(`Swarmdeck does not have permission to read or write in ${root}.`)
     case 'EROFS':
-      return refused(`${root} is on a read-only file system.`)
+      return destinationError(`${root} is on a read-only file system.`)
     case 'EIO':
     case 'ESTALE':
     case 'EHOSTDOWN':
     case 'ETIMEDOUT':
-      return refused(`The disk or share that contains ${root} is not responding (${codeOf(error)}).`)
+      return destinationError(`The disk or share that contains ${root} is not responding (${codeOf(error)}).`)
     default:
       return error
   }

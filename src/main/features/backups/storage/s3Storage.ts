@@ -101,7 +101,7 @@ export function createS3Storage(
       const key = keyOf(path)
       const folderUrl = `${bucket.url}/${bucket.bucket}/${key.slice(0, key.lastIndexOf('/') + 1)}`
       const partBytes = oversizedFolders.has(folderUrl) ? MAX_PART_BYTES : choosePartBytes(expectedBytes)
-      let upload: string | null = null
+      let uploadId: string | null = null
       const uploadedParts: Array<{ readonly partNumber: number; readonly etag: string }> = []
       try {
         for await (const { piece, isLast } of splitIntoParts(data, partBytes)) {
@@ -110,7 +110,7 @@ export function createS3Storage(
           const headers: Record<string, string> = {
             'content-md5': createHash('md5').update(piece).digest('base64'),
           }
-          if (isLast && upload === null) {
+          if (isLast && uploadId === null) {
             await withRetries(signal, (s3) => s3.putObject(key, piece, undefined, undefined, headers))
             return
           }
@@ -118,16 +118,16 @@ export function createS3Storage(
             oversizedFolders.add(folderUrl)
             throw tooLargeError(partBytes)
           }
-          upload ??= await withRetries(signal, (s3) => s3.getMultipartUploadId(key))
-          const id = upload
+          uploadId ??= await withRetries(signal, (s3) => s3.getMultipartUploadId(key))
+          const id = uploadId
           uploadedParts.push(
             await withRetries(signal, (s3) =>
               s3.uploadPart(key, id, piece, uploadedParts.length + 1, {}, undefined, headers),
             ),
           )
         }
-        if (upload === null) return
-        const id = upload
+        if (uploadId === null) return
+        const id = uploadId
         const completed = await withRetries(signal, (s3) =>
           s3.completeMultipartUpload(key, id, uploadedParts),
         )
@@ -135,9 +135,9 @@ export function createS3Storage(
         if (typeof completed.etag !== 'string')
           throw destinationError(`${bucket.bucket} did not complete the multipart upload of ${path}.`)
       } catch (error) {
-        if (upload !== null)
+        if (uploadId !== null)
           await client(AbortSignal.timeout(15_000))
-            .abortMultipartUpload(key, upload)
+            .abortMultipartUpload(key, uploadId)
             .catch(() => {})
         throw error
       }
@@ -247,16 +247,16 @@ const isTransient = (error: unknown): boolean =>
 
 /** Converts S3 errors to an `AppError` that names the field to correct, and returns other errors unchanged. */
 function toStorageError(error: unknown, bucket: Bucket): unknown {
-  const at = (field: string, message: string, hint?: string): AppError =>
+  const fieldError = (field: string, message: string, hint?: string): AppError =>
     new AppError('backup.destinationRefused', message, {
       field,
       cause: error,
       ...(hint === undefined ? {} : { hint }),
     })
   if (error instanceof S3NetworkError || error instanceof TypeError)
-    return at(
+    return fieldError(
       'place.url',
-      `${bucket.url} is not responding${reasonOf(error)}.`,
+      `${bucket.url} is not responding${formatErrorCode(error)}.`,
       'Check the address and the firewall.',
     )
   if (!(error instanceof S3ServiceError)) return error
@@ -268,11 +268,11 @@ function toStorageError(error: unknown, bucket: Bucket): unknown {
     case 'NoSuchBucket':
       return bucketNotFoundError(bucket)
     case 'InvalidAccessKeyId':
-      return at('place.accessKey', `${bucket.url} does not recognize this access key.`)
+      return fieldError('place.accessKey', `${bucket.url} does not recognize this access key.`)
     case 'SignatureDoesNotMatch':
-      return at('secretKey', 'The secret key does not belong to this access key.')
+      return fieldError('secretKey', 'The secret key does not belong to this access key.')
     case 'RequestTimeTooSkewed':
-      return at(
+      return fieldError(
         'place.url',
         `The clocks of this computer and ${bucket.url} differ by more than 15 minutes.`,
         'Correct the clock on this computer.',
@@ -280,12 +280,12 @@ function toStorageError(error: unknown, bucket: Bucket): unknown {
     case 'AuthorizationHeaderMalformed':
     case 'PermanentRedirect':
     case 'IllegalLocationConstraintException':
-      return at(
+      return fieldError(
         'place.region',
         `The bucket ${bucket.bucket} is in ${region === undefined ? 'another region' : `the region ${region}`}.`,
       )
     case 'AccessDenied':
-      return at(
+      return fieldError(
         'place.accessKey',
         `This access key needs read, write and delete permissions for ${bucket.bucket}.${reason}`,
       )
@@ -309,7 +309,7 @@ function toStorageError(error: unknown, bucket: Bucket): unknown {
 }
 
 /** Formats the error code that `fetch` hides in `cause`, such as ` (ECONNREFUSED)`. */
-function reasonOf(error: Error): string {
+function formatErrorCode(error: Error): string {
   const inner = error instanceof S3NetworkError ? error : error.cause
   const code = inner instanceof Error && 'code' in inner ? inner.code : null
   return typeof code === 'string' ? ` (${code})` : ''

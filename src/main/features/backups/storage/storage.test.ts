@@ -38,48 +38,48 @@ const storages: Readonly<Record<string, () => Promise<BackupStorage>>> = {
 }
 
 async function bucket(): Promise<FakeBucket['place']> {
-  const { place, close } = await startFakeBucket()
+  const { place: storage, close } = await startFakeBucket()
   cleanups.push(close)
-  return place
+  return storage
 }
 
 // Skip the SSH storage on Windows, because this test runs its scripts in a local POSIX shell.
 const runnable = Object.entries(storages).filter(([kind]) => kind !== 'ssh' || !isWindows)
 
 test.each(runnable)('%s writes files atomically', async (_, open) => {
-  const place = await open()
+  const storage = await open()
   const data = randomBytes(20_000_000)
   async function* chunks(shouldFail: boolean): AsyncIterable<Uint8Array> {
     for (let at = 0; at < data.length; at += 700_000) yield data.subarray(at, at + 700_000)
     if (shouldFail) throw new Error('the source failed')
   }
-  const paths = async (): Promise<string[]> => (await place.list('', signal)).map(({ path }) => path)
+  const paths = async (): Promise<string[]> => (await storage.list('', signal)).map(({ path }) => path)
 
-  expect(await place.list('prod eu', signal)).toEqual([])
-  await place.write('prod eu/web/a.zst', chunks(false), signal)
-  expect(await place.list('prod eu', signal)).toMatchObject([
+  expect(await storage.list('prod eu', signal)).toEqual([])
+  await storage.write('prod eu/web/a.zst', chunks(false), signal)
+  expect(await storage.list('prod eu', signal)).toMatchObject([
     { path: 'prod eu/web/a.zst', bytes: data.length },
   ])
-  expect((await buffer(place.read('prod eu/web/a.zst', signal))).equals(data)).toBe(true)
+  expect((await buffer(storage.read('prod eu/web/a.zst', signal))).equals(data)).toBe(true)
 
-  await expect(place.write('prod eu/web/b.zst', chunks(true), signal)).rejects.toThrow('the source failed')
+  await expect(storage.write('prod eu/web/b.zst', chunks(true), signal)).rejects.toThrow('the source failed')
   expect(await paths()).toEqual(['prod eu/web/a.zst'])
-  await place.remove(['prod eu/web/a.zst', 'prod eu/web/gone.zst'], signal)
+  await storage.remove(['prod eu/web/a.zst', 'prod eu/web/gone.zst'], signal)
   expect(await paths()).toEqual([])
-  await expect(buffer(place.read('prod eu/web/a.zst', signal))).rejects.toMatchObject({
+  await expect(buffer(storage.read('prod eu/web/a.zst', signal))).rejects.toMatchObject({
     code: 'backup.notFound',
   })
 })
 
 test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason for %s', async (code) => {
-  const place = await bucket()
+  const storage = await bucket()
   const send = () =>
     Promise.reject(new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) }))
   await expect(
-    createS3Storage(place, 'secret', { send, maxAttempts: 1 }).list('', signal),
+    createS3Storage(storage, 'secret', { send, maxAttempts: 1 }).list('', signal),
   ).rejects.toMatchObject({
     code: 'backup.destinationRefused',
     field: 'place.url',
-    message: `${place.url} is not responding (${code}).`,
+    message: `${storage.url} is not responding (${code}).`,
   })
 })

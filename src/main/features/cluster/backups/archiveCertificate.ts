@@ -3,13 +3,14 @@ import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
 import { tarEntries } from './tarEntries.ts'
 
-const path = 'swarm/certificates/swarm-node.crt'
+const CERTIFICATE_PATH = 'swarm/certificates/swarm-node.crt'
 
 /** Returns PEM, or an empty string if there is no certificate. Throws if the archive is invalid. */
 export async function readArchiveCertificate(bytes: AsyncIterable<Uint8Array>): Promise<string> {
-  let found = ''
+  let certificate = ''
   await pipeline(bytes, createGunzip(), async (source: AsyncIterable<Uint8Array>) => {
-    for await (const { text } of tarEntries(source, new Set([path]))) found = text ?? found
+    for await (const { text } of tarEntries(source, new Set([CERTIFICATE_PATH])))
+      certificate = text ?? certificate
   })
-  return found
+  return certificate
 }

@@ -3,11 +3,11 @@ import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFil
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { nodeLinkTable } from '../../../core/nodeLinks/nodeLinkTable.ts'
+import { createNodeLinkTable } from '../../../core/nodeLinks/nodeLinkTable.ts'
 import { sessionSecrets } from '../../../core/store/keychain.ts'
 import { openStore } from '../../../core/store/store.ts'
 import type { Backups } from './raftBackupStore.ts'
-import { createFileBackups } from './fileBackups.ts'
+import { createFileBackups } from './fileBackupStore.ts'
 
 const fixture = (name: string): string => join(import.meta.dirname, '../../../../testing/data/raft', name)
 const { signal } = new AbortController()
@@ -85,7 +85,7 @@ describe('an archive without a manifest', () => {
   it('shows the hostname once any connection has seen the node', async () => {
     await createArchive('one.tar.gz')
     const store = await openStore({ dataDir: parent, secrets: sessionSecrets('a test'), log: () => {} })
-    const links = nodeLinkTable(store.database)
+    const links = createNodeLinkTable(store.database)
     backups = createFileBackups(folder, links.nameOf)
     expect(await backups.list()).toMatchObject([{ node }])
     const endpoint = { kind: 'local', socket: '/run/docker.sock' } as const

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { hostOf, parseSavedAddresses } from '../../../core/state/savedAddresses.ts'
-import { isLocked } from '../raftState/decryptNodeKey.ts'
+import { isKeyEncrypted } from '../raftState/decryptNodeKey.ts'
 import {
   archiveSuffix,
   getArchivePath,
@@ -74,12 +74,12 @@ export function createImporter(folder: string): () => Promise<void> {
 async function buildManifest(path: string, stem: string): Promise<Manifest> {
   const file = await open(path, 'r')
   try {
-    const facts = await readArchiveMetadata(readChunks(file, neverAborted))
-    const sum = await computeChecksum(readChunks(file, neverAborted))
+    const metadata = await readArchiveMetadata(readChunks(file, neverAborted))
+    const checksum = await computeChecksum(readChunks(file, neverAborted))
     // Downloaded backups are named CONNECTION-NODE-TIME.
     const connectionName = stem.replace(/-\d{4}-\d\d-\d\d-\d{4}.*$/, '')
-    const id = idPattern.test(stem) ? stem : newId({ at: facts.at, node: connectionName })
-    return { ...facts, ...sum, id, connectionName, engineVersion: '' }
+    const id = idPattern.test(stem) ? stem : newId({ at: metadata.at, node: connectionName })
+    return { ...metadata, ...checksum, id, connectionName, engineVersion: '' }
   } finally {
     await file.close()
   }
@@ -100,7 +100,7 @@ const peers = z.array(z.object({ node_id: z.string(), addr: z.string() }))
 
 /** Reads the whole archive, so that a partly copied file is rejected. Throws unless it holds a manager's state. */
 async function readArchiveMetadata(bytes: AsyncIterable<Uint8Array>): Promise<ArchiveMetadata> {
-  const found = new Map<string, string>()
+  const textByPath = new Map<string, string>()
   let hasRaft = false
   let newest = 0
   await pipeline(bytes, createGunzip(), async (source: AsyncIterable<Uint8Array>) => {
@@ -109,28 +109,28 @@ async function readArchiveMetadata(bytes: AsyncIterable<Uint8Array>): Promise<Ar
         throw new Error(`The archive contains an unexpected entry: ${path}.`)
       hasRaft ||= path.startsWith('swarm/raft/')
       newest = Math.max(newest, modifiedAt)
-      if (text !== null) found.set(path, text)
+      if (text !== null) textByPath.set(path, text)
     }
   })
   const textOf = (path: string): string => {
-    const text = found.get(path)
+    const text = textByPath.get(path)
     if (text === undefined) throw new Error(`The archive does not contain ${path}.`)
     return text
   }
   if (!hasRaft) throw new Error('The archive does not contain a Raft log.')
-  const { node, swarmId } = managerOf(textOf(files.certificate))
+  const { node, swarmId } = parseManagerCertificate(textOf(files.certificate))
   return {
     swarmId,
     node,
-    nodeAddress: addressOf(textOf(files.addresses), found.get(files.managers) ?? '', node),
-    autolock: isLocked(textOf(files.key)),
+    nodeAddress: addressOf(textOf(files.addresses), textByPath.get(files.managers) ?? '', node),
+    autolock: isKeyEncrypted(textOf(files.key)),
     // Use the latest file modification time as the backup time.
     at: new Date(newest * 1000).toISOString(),
   }
 }
 
 /** In a swarm certificate, CN is the node ID, O the swarm ID and OU the role. */
-function managerOf(pem: string): { readonly node: string; readonly swarmId: string } {
+function parseManagerCertificate(pem: string): { readonly node: string; readonly swarmId: string } {
   const { subject } = new X509Certificate(pem)
   const field = (key: string): string | undefined => new RegExp(`^${key}=(.+)$`, 'm').exec(subject)?.[1]
   const [node, swarmId] = [field('CN'), field('O')]
@@ -144,8 +144,8 @@ function managerOf(pem: string): { readonly node: string; readonly swarmId: stri
  * managers. Returns an empty string if the address is unknown.
  */
 function addressOf(addresses: string, managers: string, node: string): string {
-  const own = parseSavedAddresses(addresses)?.advertise ?? ''
-  if (own !== '') return hostOf(own)
+  const advertiseAddress = parseSavedAddresses(addresses)?.advertise ?? ''
+  if (advertiseAddress !== '') return hostOf(advertiseAddress)
   const parsed = peers.safeParse(tryParseJson(managers))
   return hostOf(parsed.data?.find(({ node_id: id }) => id === node)?.addr ?? '')
 }

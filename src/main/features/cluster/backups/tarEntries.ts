@@ -16,7 +16,7 @@ const MAX_TEXT_BYTES = 256 * 1024
 /** Throws if the archive is invalid or truncated. */
 export async function* tarEntries(
   source: AsyncIterable<Uint8Array>,
-  wanted: ReadonlySet<string>,
+  pathsToRead: ReadonlySet<string>,
 ): AsyncGenerator<TarEntry> {
   const archive = extract()
   const bytes = Readable.from(source, { objectMode: false })
@@ -24,7 +24,7 @@ export async function* tarEntries(
   bytes.pipe(archive)
   for await (const entry of archive) {
     const { name: path, mtime, size } = entry.header
-    const text = wanted.has(path) && size <= MAX_TEXT_BYTES ? await textOf(entry) : null
+    const text = pathsToRead.has(path) && size <= MAX_TEXT_BYTES ? await textOf(entry) : null
     entry.resume()
     yield { path, modifiedAt: Math.floor((mtime?.getTime() ?? 0) / 1000), text }
   }

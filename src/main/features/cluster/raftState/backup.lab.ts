@@ -105,8 +105,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
       await docker('node1', 'service', 'update', '--detach', '--label-add', `at=${Date.now()}`, 'web')
       wasDown ||= !(await isDockerRunning('node2'))
     }
-    const ended = await swarmdeck.until(operation, () => true)
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.until(operation, () => true)
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(wasDown).toBe(true)
     await waitForManager('node2')
     expect(await leftoversOn('node2')).toBe('')
@@ -150,8 +150,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
   })
 
   it('reconnects and continues if the connected node is backed up', async () => {
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node1' })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node1' })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     await waitForManager('node1')
   })
 
@@ -167,8 +167,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
     )
     const preview = await swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node2' })
     expect(preview.consequences.some(({ text }) => /container.* on node2/.test(text))).toBe(true)
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     await eventually(async () => {
       expect(await docker('node2', 'ps', '--quiet', '--no-trunc', '--filter', 'name=^plain$')).toBe(plain)
     })
@@ -219,8 +219,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
     const meanwhile = await swarmdeck.until(operation, () => true)
     expect(meanwhile).toMatchObject(running)
     await lab.lab('heal', 'node2')
-    const ended = await swarmdeck.until(operation, ({ state }) => state !== 'running', 180_000)
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.until(operation, ({ state }) => state !== 'running', 180_000)
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     await waitForManager('node2')
   })
 
@@ -237,8 +237,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
       connection = await swarmdeck.connect('node1')
     }
     await waitForManager('node2')
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     await waitForManager('node2')
   })
 
@@ -254,8 +254,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
     // If node3 was the leader, the others must elect a new one first.
     await eventually(async () => expect(await docker('node1', 'node', 'ls', '-q')).not.toBe(''))
     await lab.lab('start', 'node3')
-    const ended = await swarmdeck.until(operation, ({ state }) => state !== 'running', 180_000)
-    expect(ended.state, formatOperation(ended)).toBe('failed')
+    const finished = await swarmdeck.until(operation, ({ state }) => state !== 'running', 180_000)
+    expect(finished.state, formatOperation(finished)).toBe('failed')
     expect(await listBackups()).toEqual(before)
     await lab.exec('node3', 'rm', ballast)
     await waitForManager('node3')
@@ -264,14 +264,14 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
   it('unlocks the node if autolock is on, and records that the backup needs the key', async () => {
     await docker('node1', 'swarm', 'update', '--autolock=true')
     const key = await docker('node1', 'swarm', 'unlock-key', '-q')
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     await waitForManager('node2')
     expect((await listBackups())[0]).toMatchObject({ autolock: true })
     // Check for a Docker bug that can permanently break network creation after an unlock.
     await docker('node2', 'network', 'create', '--driver', 'overlay', 'after')
     await docker('node2', 'network', 'rm', 'after')
-    expect(JSON.stringify(ended) + swarmdeck.logged.join('')).not.toContain(key)
+    expect(JSON.stringify(finished) + swarmdeck.logged.join('')).not.toContain(key)
     await docker('node1', 'swarm', 'update', '--autolock=false')
   })
 })
@@ -303,8 +303,12 @@ describe.skipIf(!canStartLab)('a backup of the only manager, on the lab', () => 
       consent: true,
     })
     expect(preview.consequences[0]).toMatchObject({ tone: 'bad' })
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node1', consent: true })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, {
+      kind: 'swarm.backup',
+      node: 'node1',
+      consent: true,
+    })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect((await lab.exec('node1', 'docker', 'node', 'ls', '--format', '{{.ManagerStatus}}')).trim()).toBe(
       'Leader',
     )

@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { isLocked, decryptNodeKey } from './decryptNodeKey.ts'
+import { isKeyEncrypted, decryptNodeKey } from './decryptNodeKey.ts'
 
 /** These keys come from a throwaway test swarm. */
 const fixture = (name: string): string =>
@@ -33,7 +33,7 @@ describe('the key file of a locked manager', () => {
     )
     const dek = Buffer.from(/raft-dek: (.*)/.exec(decrypted)?.[1] ?? '', 'base64')
     expect(dek.length).toBe(34)
-    expect(isLocked(decrypted)).toBe(false)
+    expect(isKeyEncrypted(decrypted)).toBe(false)
   })
 
   it('decrypts a pending Raft key too', () => {
@@ -43,7 +43,7 @@ describe('the key file of a locked manager', () => {
   })
 
   it('is detected as encrypted, and an unencrypted file is returned unchanged', () => {
-    expect(isLocked(locked)).toBe(true)
+    expect(isKeyEncrypted(locked)).toBe(true)
     const decrypted = decryptNodeKey(locked, unlockKey)
     expect(decryptNodeKey(decrypted, otherKey)).toBe(decrypted)
   })

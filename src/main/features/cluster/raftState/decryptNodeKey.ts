@@ -17,7 +17,7 @@ const unlockKeyPattern = /^SWMKEY-1-([A-Za-z0-9+/]{43})=*$/
 const raftKeyHeaders = ['raft-dek', 'raft-dek-pending']
 
 /** Whether `certificates/swarm-node.key` is encrypted. */
-export function isLocked(text: string): boolean {
+export function isKeyEncrypted(text: string): boolean {
   const { type, headers } = readPem(text)
   return type.startsWith('ENCRYPTED') || (headers.get('Proc-Type') ?? '').includes('ENCRYPTED')
 }
@@ -28,10 +28,10 @@ export function isLocked(text: string): boolean {
  * @param text the contents of `certificates/swarm-node.key`
  */
 export function decryptNodeKey(text: string, unlockKey: string): string {
-  if (!isLocked(text)) return text
-  const secret = secretOf(unlockKey)
+  if (!isKeyEncrypted(text)) return text
+  const secret = decodeUnlockKey(unlockKey)
   const { headers, type, body } = readPem(text)
-  const der = nodeKey({ headers, type, body }, secret).export({ type: 'pkcs8', format: 'der' })
+  const der = decryptPrivateKey({ headers, type, body }, secret).export({ type: 'pkcs8', format: 'der' })
   // `kek-version` is the version of the unlock key. Swarm treats 0 as outdated and encrypts the file again.
   const plainHeaders = [['kek-version', '0']]
   for (const [name, value] of headers) {
@@ -40,7 +40,7 @@ export function decryptNodeKey(text: string, unlockKey: string): string {
   }
   return writePem({
     type: 'PRIVATE KEY',
-    headers: new Map(sorted(plainHeaders)),
+    headers: new Map(sortByName(plainHeaders)),
     body: der.toString('base64'),
   })
 }
@@ -53,13 +53,13 @@ const wrongKeyError = (): AppError =>
 const unknownFormatError = (): AppError =>
   new AppError('engine.failed', 'The manager’s key file has an unrecognized format.')
 
-function secretOf(unlockKey: string): Buffer {
-  const found = unlockKeyPattern.exec(unlockKey.trim())?.[1]
-  if (found === undefined) throw wrongKeyError()
-  return Buffer.from(found, 'base64')
+function decodeUnlockKey(unlockKey: string): Buffer {
+  const match = unlockKeyPattern.exec(unlockKey.trim())?.[1]
+  if (match === undefined) throw wrongKeyError()
+  return Buffer.from(match, 'base64')
 }
 
-function nodeKey({ type, headers, body }: Pem, passphrase: Buffer): KeyObject {
+function decryptPrivateKey({ type, headers, body }: Pem, passphrase: Buffer): KeyObject {
   // Older Docker versions use legacy OpenSSL PEM encryption, which needs these two headers.
   const opensslHeaders = [...headers].filter(([name]) => name === 'Proc-Type' || name === 'DEK-Info')
   try {
@@ -105,8 +105,8 @@ function readRecord(bytes: Buffer): { algorithm: number; data: Uint8Array; nonce
 }
 
 function readPem(text: string): Pem {
-  const found = /-----BEGIN ([A-Z ]+)-----\r?\n([\s\S]*?)-----END \1-----/.exec(text)
-  const [type, inner] = [found?.[1], found?.[2]]
+  const match = /-----BEGIN ([A-Z ]+)-----\r?\n([\s\S]*?)-----END \1-----/.exec(text)
+  const [type, inner] = [match?.[1], match?.[2]]
   if (type === undefined || inner === undefined) throw unknownFormatError()
   const lines = inner.split(/\r?\n/)
   const headers = lines.map((line) => /^([A-Za-z0-9-]+): (.*)$/.exec(line)).filter((each) => each !== null)
@@ -123,7 +123,7 @@ function writePem({ type, headers, body }: Pem): string {
   return `-----BEGIN ${type}-----\n${head.join('')}${head.length > 0 ? '\n' : ''}${lines.join('\n')}\n-----END ${type}-----\n`
 }
 
-const sorted = (entries: readonly string[][]): Array<[string, string]> =>
+const sortByName = (entries: readonly string[][]): Array<[string, string]> =>
   entries
     .map(([name = '', value = '']): [string, string] => [name, value])
     .sort(([one], [other]) => one.localeCompare(other))

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { serviceCommand } from './engineService.ts'
+import { serviceCommand } from './dockerServiceCommands.ts'
 import { guardScript, jobScript, cleanupScript } from './jobScript.ts'
 import { changes } from './stateChanges.ts'
 import { inspectRaftNode, parseInspection, assertFreeSpace, requireDockerService } from './inspectNode.ts'

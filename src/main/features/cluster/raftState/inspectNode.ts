@@ -2,11 +2,11 @@
 import { X509Certificate } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Shell } from '../../../core/hosts/host.ts'
-import type { EngineService } from './engineService.ts'
+import type { EngineService } from './dockerServiceCommands.ts'
 import { inspectScript } from './inspectScript.ts'
 import { parseSavedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
 
-export interface RaftMachine {
+export interface RaftNodeInfo {
   /** Docker's data directory (DockerRootDir). */
   readonly rootDir: string
   /** Null if the init system is not recognized. */
@@ -32,35 +32,36 @@ export async function inspectRaftNode(
   shell: Shell,
   rootDir: string,
   signal: AbortSignal,
-): Promise<RaftMachine> {
+): Promise<RaftNodeInfo> {
   return parseInspection(rootDir, await shell.runOrThrow(inspectScript(rootDir), { signal, asRoot: true }))
 }
 
-export function parseInspection(rootDir: string, output: string): RaftMachine {
+export function parseInspection(rootDir: string, output: string): RaftNodeInfo {
   const lines = output.split('\n').map((line) => {
     const separatorIndex = line.indexOf(' ')
     return separatorIndex < 0
       ? { key: line, value: '' }
       : { key: line.slice(0, separatorIndex), value: line.slice(separatorIndex + 1) }
   })
-  const all = (key: string): string[] => lines.filter((line) => line.key === key).map(({ value }) => value)
-  const kilobytes = (key: string): number | null => {
-    const [value] = all(key)
+  const valuesOf = (key: string): string[] =>
+    lines.filter((line) => line.key === key).map(({ value }) => value)
+  const readSizeBytes = (key: string): number | null => {
+    const [value] = valuesOf(key)
     return value !== undefined && /^\d+$/.test(value) ? Number(value) * 1024 : null
   }
-  const [saved] = all('saved')
-  const [certificate = ''] = all('certificate')
+  const [saved] = valuesOf('saved')
+  const [certificate = ''] = valuesOf('certificate')
   return {
     rootDir,
-    service: serviceOf(all('service')[0], all('unit')),
-    missingTools: all('missing'),
-    freeBytes: kilobytes('free'),
-    stateBytes: kilobytes('state'),
-    member: all('member').length > 0,
-    locked: all('locked').length > 0,
-    expired: isExpired(certificate.replaceAll('|', '\n'), Number(all('clock')[0])),
+    service: serviceOf(valuesOf('service')[0], valuesOf('unit')),
+    missingTools: valuesOf('missing'),
+    freeBytes: readSizeBytes('free'),
+    stateBytes: readSizeBytes('state'),
+    member: valuesOf('member').length > 0,
+    locked: valuesOf('locked').length > 0,
+    expired: isExpired(certificate.replaceAll('|', '\n'), Number(valuesOf('clock')[0])),
     saved: saved === undefined ? null : parseSavedAddresses(saved),
-    addresses: [...new Set(all('address'))],
+    addresses: [...new Set(valuesOf('address'))],
   }
 }
 
@@ -91,7 +92,7 @@ function serviceOf(kind: string | undefined, units: readonly string[]): EngineSe
 }
 
 /** Throws `engine.failed` if the init system is unknown or a required tool is missing. */
-export function requireDockerService(machine: RaftMachine, name: string): EngineService {
+export function requireDockerService(machine: RaftNodeInfo, name: string): EngineService {
   if (machine.service === null) {
     throw new AppError(
       'engine.failed',
@@ -114,12 +115,12 @@ export function requireDockerService(machine: RaftMachine, name: string): Engine
 }
 
 /** Throws `engine.failed` if the node has less than `bytes` free. Does nothing if the free space is unknown. */
-export function assertFreeSpace({ freeBytes, rootDir }: RaftMachine, bytes: number, name: string): void {
+export function assertFreeSpace({ freeBytes, rootDir }: RaftNodeInfo, bytes: number, name: string): void {
   if (freeBytes === null || freeBytes >= bytes) return
-  const mebibytes = (size: number): string => `${Math.ceil(size / 1024 / 1024)} MiB`
+  const formatMebibytes = (size: number): string => `${Math.ceil(size / 1024 / 1024)} MiB`
   throw new AppError(
     'engine.failed',
-    `${rootDir} on ${name} has ${mebibytes(freeBytes)} free, but ${mebibytes(bytes)} is needed temporarily.`,
+    `${rootDir} on ${name} has ${formatMebibytes(freeBytes)} free, but ${formatMebibytes(bytes)} is needed temporarily.`,
     { hint: 'Free up disk space, for example with docker image prune.' },
   )
 }

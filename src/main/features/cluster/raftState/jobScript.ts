@@ -2,7 +2,7 @@
 // connection or Swarmdeck exiting cannot leave Docker stopped. On any failure, it undoes the change and starts
 // Docker. It reports progress as one line in the `status` file of its working directory.
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { serviceCommand, type EngineService } from './engineService.ts'
+import { serviceCommand, type EngineService } from './dockerServiceCommands.ts'
 import { findEngine, processFunctions } from './inspectScript.ts'
 
 export interface Job {
@@ -31,7 +31,7 @@ export interface Job {
 export const TRIAL_SECONDS = 300
 
 /** Defines a shell function that prints a file's SHA-256 in hex. */
-export const checksum = String.raw`
+export const checksumFunction = String.raw`
 checksum() {
   if command -v sha256sum >/dev/null 2>&1; then sha256sum <"$1" | cut -d' ' -f1
   else openssl dgst -sha256 <"$1" | sed 's/^.*= *//'; fi
@@ -105,7 +105,7 @@ cd "$dir" || exit 1
 say() { printf '%s\n' "$*" >"$dir/status.new" && mv -f "$dir/status.new" "$dir/status"; }
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
 asked() { [ -e "$dir/stop" ]; }
-${checksum}
+${checksumFunction}
 ${processFunctions}
 ${findEngine}
 ${standaloneContainerFunctions}
@@ -246,7 +246,7 @@ rm -rf "$dir"
 `
 
 /** Defines a shell function that starts a script outside the SSH session, so that it is not killed at logout. */
-export const detach = String.raw`
+export const detachFunction = String.raw`
 detach() {
   if [ -d /run/systemd/system ] && command -v systemd-run >/dev/null 2>&1 &&
     systemd-run --quiet --unit "$(basename "$dir")-$1" /bin/sh "$dir/$1" "$dir" </dev/null >/dev/null 2>&1

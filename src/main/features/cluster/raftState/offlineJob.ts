@@ -42,8 +42,8 @@ export class OfflineJob {
    * @param machine the node name to use in messages
    * @param shell called for every request, so that a lost connection can be reopened
    */
-  constructor(machine: string, shell: (signal: AbortSignal) => Promise<Shell>) {
-    this.machine = machine
+  constructor(nodeName: string, shell: (signal: AbortSignal) => Promise<Shell>) {
+    this.machine = nodeName
     this.#shell = shell
   }
 
@@ -90,7 +90,7 @@ export class OfflineJob {
     this.#awaitingCommit = false
     this.#isCommitted = false
     const limit = { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS), limitMs: REQUEST_TIMEOUT_MS }
-    yield* retryTransient((each) => workDir.start(job, token, each), limit)
+    yield* retryTransient((attemptSignal) => workDir.start(job, token, attemptSignal), limit)
   }
 
   /**
@@ -104,26 +104,26 @@ export class OfflineJob {
     const workDir = this.#workDir
     if (workDir === null) return { kind: 'running', error: null }
     try {
-      const end = yield* watchJobRun(workDir, targetPhase, {
+      const result = yield* watchJobRun(workDir, targetPhase, {
         machine: this.machine,
         signal,
         timeoutMs: RECONNECT_TIMEOUT_MS,
       })
-      if (end.kind === 'stalled') {
+      if (result.kind === 'stalled') {
         // Stop the stalled job, which makes the node roll back the change and start Docker.
         await this.#requestStop(workDir)
         throw new AppError(
           'timeout',
-          `The job on ${this.machine} made no progress for ${formatTimeout(PHASE_TIMEOUT_MS)}. Last status: ${phaseLabels[end.phase] ?? end.phase}.`,
+          `The job on ${this.machine} made no progress for ${formatTimeout(PHASE_TIMEOUT_MS)}. Last status: ${phaseLabels[result.phase] ?? result.phase}.`,
           { hint: 'Log in to the node, check its disk and run systemctl status docker.' },
         )
       }
-      this.#awaitingCommit = end.kind === 'reached' && end.status.phase === 'trying'
-      this.#isCommitted = end.kind === 'reached' && committedPhases.has(end.status.phase)
+      this.#awaitingCommit = result.kind === 'reached' && result.status.phase === 'trying'
+      this.#isCommitted = result.kind === 'reached' && committedPhases.has(result.status.phase)
       // A job reports that it failed or stopped only after Docker is running again.
-      if (end.kind !== 'reached' || this.#isCommitted) this.#isPending = false
-      if (end.kind === 'reached') return end
-      return { kind: 'running', error: end.kind === 'failed' ? end.error : null }
+      if (result.kind !== 'reached' || this.#isCommitted) this.#isPending = false
+      if (result.kind === 'reached') return result
+      return { kind: 'running', error: result.kind === 'failed' ? result.error : null }
     } catch (error) {
       if (error instanceof AppError && error.code === 'docker.notRunning') this.#failedToStart = true
       if (signal.aborted) await this.#requestStop(workDir)
@@ -136,7 +136,10 @@ export class OfflineJob {
     const workDir = this.#workDir
     if (workDir === null || !this.#isPending) return { kind: 'running', error: null }
     if (this.#stopRequested)
-      yield* retryTransient((each) => workDir.stop(each), { signal, limitMs: RECONNECT_TIMEOUT_MS })
+      yield* retryTransient((attemptSignal) => workDir.stop(attemptSignal), {
+        signal,
+        limitMs: RECONNECT_TIMEOUT_MS,
+      })
     return yield* this.waitForPhase('started', signal)
   }
 
@@ -144,7 +147,10 @@ export class OfflineJob {
   async *commit(signal: AbortSignal): AsyncGenerator<StepProgress, JobResult> {
     const workDir = this.#workDir
     if (workDir !== null)
-      yield* retryTransient((each) => workDir.commit(each), { signal, limitMs: RECONNECT_TIMEOUT_MS })
+      yield* retryTransient((attemptSignal) => workDir.commit(attemptSignal), {
+        signal,
+        limitMs: RECONNECT_TIMEOUT_MS,
+      })
     return yield* this.waitForPhase('started', signal)
   }
 
@@ -157,10 +163,10 @@ export class OfflineJob {
     yield* this.waitForDocker(signal)
     if (!this.#isCommitted) return
     yield* this.start(rollbackJob, signal)
-    const end = yield* this.waitForDocker(signal)
-    if (end.kind === 'running') {
+    const result = yield* this.waitForDocker(signal)
+    if (result.kind === 'running') {
       throw (
-        end.error ??
+        result.error ??
         new AppError('engine.failed', `The previous state of ${this.machine} could not be restored.`)
       )
     }
@@ -175,7 +181,10 @@ export class OfflineJob {
     if (workDir === null) return true
     if (this.#isPending) return false
     try {
-      yield* retryTransient((each) => workDir.remove(each), { signal, limitMs: REQUEST_TIMEOUT_MS })
+      yield* retryTransient((attemptSignal) => workDir.remove(attemptSignal), {
+        signal,
+        limitMs: REQUEST_TIMEOUT_MS,
+      })
       this.#workDir = null
       return true
     } catch {
@@ -233,13 +242,16 @@ type JobEnd =
 async function* watchJobRun(
   workDir: WorkDir,
   targetPhase: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
-  { machine, signal, timeoutMs }: { machine: string; signal: AbortSignal; timeoutMs: number },
+  { machine: nodeName, signal, timeoutMs }: { machine: string; signal: AbortSignal; timeoutMs: number },
 ): AsyncGenerator<StepProgress, JobEnd> {
   const startedAt = Date.now()
   let lastPhase: Phase | null = null
   let phaseStartedAt = startedAt
   for (;;) {
-    const status = yield* retryTransient((each) => workDir.status(each), { signal, limitMs: timeoutMs })
+    const status = yield* retryTransient((attemptSignal) => workDir.status(attemptSignal), {
+      signal,
+      limitMs: timeoutMs,
+    })
     switch (status.phase) {
       case 'failed':
         if (status.reason === 'stopped') return { kind: 'stopped' }
@@ -247,22 +259,22 @@ async function* watchJobRun(
           kind: 'failed',
           error: new AppError(
             'engine.failed',
-            `${machine}: ${status.reason}. Nothing was changed, and Docker is running.`,
+            `${nodeName}: ${status.reason}. Nothing was changed, and Docker is running.`,
             { hint: 'Fix the problem on that node, then try again.' },
           ),
         }
       case 'down':
-        throw new AppError('docker.notRunning', `Docker failed to start on ${machine} (${status.reason}).`, {
+        throw new AppError('docker.notRunning', `Docker failed to start on ${nodeName} (${status.reason}).`, {
           hint: 'Log in to the node and run systemctl start docker. For details, run journalctl -u docker.',
           details: { said: status.output.slice(-2000) },
         })
       case 'gone':
-        throw new AppError('engine.failed', `The job no longer exists on ${machine}.`, {
+        throw new AppError('engine.failed', `The job no longer exists on ${nodeName}.`, {
           hint: 'Check that Docker is running on the node.',
         })
       case 'waiting':
         if (Date.now() - startedAt > START_TIMEOUT_MS) {
-          throw new AppError('engine.failed', `The job on ${machine} did not start.`, {
+          throw new AppError('engine.failed', `The job on ${nodeName} did not start.`, {
             hint: 'Nothing was changed. Check whether the node’s disk is full, then try again.',
           })
         }

@@ -35,8 +35,8 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
   const nodeKey = (node: string): Promise<string> =>
     lab.exec(node, 'head', '-n', '1', '/var/lib/docker/swarm/certificates/swarm-node.key')
   async function createBackup(connection: string): Promise<Backup> {
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     const [newest] = await swarmdeck.app.handlers.swarm.backups({}, swarmdeck.context)
     if (newest === undefined) throw new Error('no backup was saved')
     return newest
@@ -88,8 +88,8 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
   })
 
   it('restores the swarm and its services on a fresh server with a different address', async () => {
-    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: unlocked.id })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: unlocked.id })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(await managers('node4')).toContain('node4 Leader')
     expect(await docker('node4', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node4', 'info', '--format', '{{.Swarm.NodeAddr}} {{.Swarm.Cluster.ID}}')).toBe(
@@ -106,10 +106,10 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
       )
       expect(line.command).toContain(` ${newAddress}`)
     }
-    expect(formatOperation(ended)).toContain(`sudo ip addr add ${lab.address('node2')}/32 dev`)
-    expect(formatOperation(ended)).toContain(` ${newAddress}`)
+    expect(formatOperation(finished)).toContain(`sudo ip addr add ${lab.address('node2')}/32 dev`)
+    expect(formatOperation(finished)).toContain(` ${newAddress}`)
     expect(await swarmFolders('node4')).toEqual(['swarm'])
-    expect(formatOperation(ended)).toContain(
+    expect(formatOperation(finished)).toContain(
       'docker swarm leave --force, then docker swarm join --token SWMTKN-1-… ',
     )
   })
@@ -160,18 +160,18 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     expect(preview.consequences).toContainEqual(
       expect.objectContaining({ tone: 'bad', text: expect.stringContaining('node4') }),
     )
-    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: unlocked.id })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: unlocked.id })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(swarmId)
-    const [, kept = ''] = await swarmFolders('node4')
-    expect(kept).toMatch(/^swarm\.before-restore-\d{8}T\d{6}Z$/)
-    expect(formatOperation(ended)).toContain(`/var/lib/docker/${kept}`)
+    const [, savedFolder = ''] = await swarmFolders('node4')
+    expect(savedFolder).toMatch(/^swarm\.before-restore-\d{8}T\d{6}Z$/)
+    expect(formatOperation(finished)).toContain(`/var/lib/docker/${savedFolder}`)
     // Revert manually, following the instructions in the log.
     await lab.exec(
       'node4',
       'sh',
       '-c',
-      `service docker stop; cd /var/lib/docker && rm -r swarm && mv ${kept} swarm && service docker start`,
+      `service docker stop; cd /var/lib/docker && rm -r swarm && mv ${savedFolder} swarm && service docker start`,
     )
     await eventually(async () =>
       expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(before),
@@ -180,12 +180,12 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
 
   it('reverts to the previous state if the server does not become the leader', async () => {
     const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
-    const ended = await swarmdeck.runToEnd(fresh, {
+    const finished = await swarmdeck.runToEnd(fresh, {
       kind: 'swarm.restore',
       backup: unlocked.id,
       advertiseAddr: 'nosuch0',
     })
-    expect(ended.state, formatOperation(ended)).toBe('failed')
+    expect(finished.state, formatOperation(finished)).toBe('failed')
     await eventually(async () =>
       expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(before),
     )
@@ -210,8 +210,8 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     await lab.lab('cut', 'node4')
     await new Promise((resolve) => setTimeout(resolve, 15_000))
     await lab.lab('heal', 'node4')
-    const ended = await swarmdeck.until(operation, ({ state: now }) => now !== 'running', 240_000)
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.until(operation, ({ state: now }) => now !== 'running', 240_000)
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(await managers('node4')).toContain('node4 Leader')
   })
 
@@ -237,8 +237,8 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     expect(preview.consequences.map(({ text }) => text)).toContainEqual(
       expect.stringMatching(/node3.*manager/),
     )
-    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.renewAddress', node: 'node4' })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(fresh, { kind: 'swarm.renewAddress', node: 'node4' })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(
       newAddress,
     )
@@ -269,22 +269,22 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
 
   it('fails before changing anything if the unlock key is wrong', async () => {
     const other = `SWMKEY-1-${Buffer.alloc(32, 1).toString('base64').replace('=', '')}`
-    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: locked.id, key: other })
-    expect(ended.state, formatOperation(ended)).toBe('failed')
-    expect(ended.error?.code).toBe('swarm.unlockKeyWrong')
+    const finished = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: locked.id, key: other })
+    expect(finished.state, formatOperation(finished)).toBe('failed')
+    expect(finished.error?.code).toBe('swarm.unlockKeyWrong')
     expect(await state('node4')).toBe('inactive')
     expect(await swarmFolders('node4')).toContain('swarm')
     expect((await swarmFolders('node4')).filter((name) => name.startsWith('swarmdeck'))).toEqual([])
   })
 
   it('restores the leader and keeps autolock on if the unlock key is correct', async () => {
-    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: locked.id, key })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: locked.id, key })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(await managers('node4')).toContain('node4 Leader')
     expect(await docker('node4', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node4', 'swarm', 'unlock-key', '-q')).toBe(key)
     expect(await nodeKey('node4')).toContain('ENCRYPTED')
-    expect(JSON.stringify(ended) + swarmdeck.logged.join('')).not.toContain(key)
+    expect(JSON.stringify(finished) + swarmdeck.logged.join('')).not.toContain(key)
     await lab.exec('node4', 'sh', '-c', 'service docker restart')
     await eventually(async () => expect(await state('node4')).toBe('locked'))
   })

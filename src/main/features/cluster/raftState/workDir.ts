@@ -3,7 +3,14 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { Shell } from '../../../core/hosts/host.ts'
-import { checksum, detach, guardScript, jobScript, cleanupScript, type Job } from './jobScript.ts'
+import {
+  checksumFunction,
+  detachFunction,
+  guardScript,
+  jobScript,
+  cleanupScript,
+  type Job,
+} from './jobScript.ts'
 import { processFunctions } from './inspectScript.ts'
 
 export type JobStatus =
@@ -69,7 +76,7 @@ export async function createWorkDir(
   const output = await (
     await shell(signal)
   ).runOrThrow(
-    `umask 077; dir=$(mktemp -d ${root}/swarmdeck-XXXXXX) || exit 1; cat >"$dir/keeper"; ${detach}\ndetach keeper; echo "$dir"`,
+    `umask 077; dir=$(mktemp -d ${root}/swarmdeck-XXXXXX) || exit 1; cat >"$dir/keeper"; ${detachFunction}\ndetach keeper; echo "$dir"`,
     { signal, asRoot: true, input: cleanupScript },
   )
   const dir = output.trim()
@@ -82,7 +89,7 @@ export async function createWorkDir(
 }
 
 export function openWorkDir(shell: (signal: AbortSignal) => Promise<Shell>, dir: string): WorkDir {
-  const preface = `umask 077; dir=${shellQuote(dir)}; : >"$dir/hold" || exit 1; ${checksum}\n`
+  const preface = `umask 077; dir=${shellQuote(dir)}; : >"$dir/hold" || exit 1; ${checksumFunction}\n`
   const runAsRoot = async (script: string, signal: AbortSignal, input?: string): Promise<string> =>
     (await shell(signal)).runOrThrow(`${preface}${script}`, {
       signal,
@@ -100,7 +107,7 @@ export function openWorkDir(shell: (signal: AbortSignal) => Promise<Shell>, dir:
       await write('work', jobScript(job), signal)
       await write('guard', guardScript, signal)
       await runAsRoot(
-        String.raw`${detach}
+        String.raw`${detachFunction}
 ${processFunctions}
 [ ! -e "$dir/begun-${token}" ] || exit 0
 rm -f "$dir/status" "$dir/stop" "$dir/changing" "$dir/changed" "$dir/finished" "$dir/worker"

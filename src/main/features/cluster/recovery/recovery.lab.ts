@@ -95,12 +95,12 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
       '-c',
       'cd /etc/docker && cp -p daemon.json kept && echo nonsense >daemon.json',
     )
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.startEngine', node, name: 'node2' })
+    const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.startEngine', node, name: 'node2' })
     await lab.exec('node2', 'sh', '-c', 'cd /etc/docker && mv kept daemon.json')
-    expect(ended.state, formatOperation(ended)).toBe('failed')
-    expect(ended.error?.code).toBe('docker.notRunning')
-    expect(ended.error?.message).toContain('node2')
-    expect(formatOperation(ended)).toContain('daemon.json')
+    expect(finished.state, formatOperation(finished)).toBe('failed')
+    expect(finished.error?.code).toBe('docker.notRunning')
+    expect(finished.error?.message).toContain('node2')
+    expect(formatOperation(finished)).toContain('daemon.json')
     expect(await states()).toContain('node2 engineDown')
   })
 
@@ -112,8 +112,8 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
     expect(preview.consequences.map(({ text }) => text)).toContainEqual(
       expect.stringContaining('service docker start'),
     )
-    const ended = await swarmdeck.runToEnd(connection, action)
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, action)
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     // Docker is running, but the managers may not have reconnected yet.
     await eventually(async () => {
       expect(await docker('node2', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('active')
@@ -142,12 +142,12 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
   })
 
   it('keeps nodes and services when forcing a new cluster', async () => {
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew' })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew' })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(await listNodes()).toContain('node1 Ready Leader')
     expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node1', 'info', '--format', '{{.Swarm.Managers}}')).toBe('1')
-    expect(formatOperation(ended)).toContain('managers regain their role within two minutes')
+    expect(formatOperation(finished)).toContain('managers regain their role within two minutes')
     await eventually(async () => expect(await kinds()).toEqual(['rejoin']))
   })
 
@@ -207,8 +207,8 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
     const other = `SWMKEY-1-${Buffer.alloc(32, 1).toString('base64').replace('=', '')}`
     const refused = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew', key: other })
     expect(refused.error?.code, formatOperation(refused)).toBe('swarm.unlockKeyWrong')
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew', key })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew', key })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(await listNodes()).toContain('node1 Ready Leader')
     expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node1', 'swarm', 'unlock-key', '-q')).toBe(key)
@@ -220,7 +220,7 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
       '/var/lib/docker/swarm/certificates/swarm-node.key',
     )
     expect(head).toContain('ENCRYPTED')
-    expect(JSON.stringify(ended) + swarmdeck.logged.join('')).not.toContain(key)
+    expect(JSON.stringify(finished) + swarmdeck.logged.join('')).not.toContain(key)
   })
 
   it('reports the surviving manager as locked after a restart, and recovers it with the key', async () => {
@@ -242,8 +242,8 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
       expect(await states()).toEqual(['node1 locked', 'node2 unreachable', 'node3 unreachable']),
     )
     expect(await kinds()).toEqual(['reach', 'reach', 'unlock', 'force', 'rejoin'])
-    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew', key })
-    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew', key })
+    expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(await listNodes()).toContain('node1 Ready Leader')
   })
 })

@@ -29,7 +29,7 @@ export function recoverySteps(context: RecoveryContext): RecoveryStep[] {
       each.state === 'expired' ? [expiredStep(each, index, context)] : [],
     )
     const others = [...expired, ...(downNodes.length === 0 ? [] : [downNodesStep(context)])]
-    return [...recoverable, ...others, ...(recoverable.length + others.length === 0 ? [done] : [])]
+    return [...recoverable, ...others, ...(recoverable.length + others.length === 0 ? [DONE_STEP] : [])]
   }
   const leaderIndex = managers.findIndex(({ leads }) => leads)
   if (leaderIndex >= 0) {
@@ -39,12 +39,16 @@ export function recoverySteps(context: RecoveryContext): RecoveryStep[] {
       ...managerSteps(context, ['engineDown', 'partDown', 'locked']),
     ]
   }
-  const last = lastResort(context)
+  const destructiveSteps = lastResortSteps(context)
   const hasOthers = otherManagers(context).length > 0
-  return [...recoverable, ...last, ...(last.length > 0 && hasOthers ? [rejoin(context)] : [])]
+  return [
+    ...recoverable,
+    ...destructiveSteps,
+    ...(destructiveSteps.length > 0 && hasOthers ? [rejoinManagersStep(context)] : []),
+  ]
 }
 
-const done: RecoveryStep = {
+const DONE_STEP: RecoveryStep = {
   kind: 'done',
   title: 'The swarm has a leader',
   detail: 'A majority of the managers is reachable, so no recovery is needed.',
@@ -183,7 +187,7 @@ function partitionStep({ managers, name, connected }: RecoveryContext, leaderInd
 }
 
 /** Returns the destructive options: forcing a new cluster or restoring a backup. */
-function lastResort(context: RecoveryContext): RecoveryStep[] {
+function lastResortSteps(context: RecoveryContext): RecoveryStep[] {
   const { managers, connected, name, backup, address } = context
   const recoverable = managers.filter(({ state }) => recoverableStates.some((each) => each === state)).length
   const canRegainQuorum = managers.filter(isUp).length + recoverable >= majority(managers.length)
@@ -260,7 +264,7 @@ function expiredStep(
   }
 }
 
-function rejoin(context: RecoveryContext): RecoveryStep {
+function rejoinManagersStep(context: RecoveryContext): RecoveryStep {
   return {
     kind: 'rejoin',
     title: 'Rejoin the other managers',

@@ -39,9 +39,9 @@ const CLOSE_TIMEOUT_MS = 1500
 export function openHistory(
   dataDir: string,
   log: Log,
-  thread = resolveWorkerFile('historyWorker', join(import.meta.dirname, 'worker.ts')),
+  workerFile = resolveWorkerFile('historyWorker', join(import.meta.dirname, 'worker.ts')),
 ): History {
-  return new HistoryThread(join(dataDir, fileName), thread, log)
+  return new HistoryThread(join(dataDir, fileName), workerFile, log)
 }
 
 interface PendingRead {
@@ -51,21 +51,21 @@ interface PendingRead {
 
 class HistoryThread implements History {
   readonly #path: string
-  readonly #file: string
+  readonly #workerFile: string
   readonly #log: Log
-  readonly #waiting = new Map<number, PendingRead>()
+  readonly #pendingReads = new Map<number, PendingRead>()
   #worker: Worker | null = null
   /** If the worker cannot start at all, this keeps the last hour in memory. */
   #fallbackStore: HistoryStore | null = null
   #startedAt = -Infinity
-  #next = 0
-  #writes = false
+  #lastRequestId = 0
+  #isWriter = false
   #lastError = ''
   #isClosed = false
 
   constructor(path: string, file: string, log: Log) {
     this.#path = path
-    this.#file = file
+    this.#workerFile = file
     this.#log = log
   }
 
@@ -80,18 +80,18 @@ class HistoryThread implements History {
     if (this.#fallbackStore !== null)
       return Promise.resolve(this.#fallbackStore.read(connectionId, subject, range, Date.now()))
     return new Promise((resolve, reject) => {
-      this.#next += 1
-      const id = this.#next
-      this.#waiting.set(id, { resolve, reject })
+      this.#lastRequestId += 1
+      const id = this.#lastRequestId
+      this.#pendingReads.set(id, { resolve, reject })
       if (this.#send({ kind: 'read', id, connectionId, subject, range })) return
-      this.#waiting.delete(id)
+      this.#pendingReads.delete(id)
       reject(readError('its worker thread has exited'))
     })
   }
 
   setWrites(writes: boolean): void {
-    if (writes === this.#writes) return
-    this.#writes = writes
+    if (writes === this.#isWriter) return
+    this.#isWriter = writes
     if (this.#worker !== null) this.#send({ kind: 'writes', writes })
   }
 
@@ -138,18 +138,18 @@ class HistoryThread implements History {
     worker.on('exit', () => {
       this.#worker = null
       if (!isReady && !this.#isClosed) this.#fallbackStore = new HistoryStore(null)
-      for (const pendingRead of this.#waiting.values())
+      for (const pendingRead of this.#pendingReads.values())
         pendingRead.reject(readError('its worker thread has exited'))
-      this.#waiting.clear()
+      this.#pendingReads.clear()
     })
     this.#worker = worker
-    post(worker, { kind: 'writes', writes: this.#writes })
+    post(worker, { kind: 'writes', writes: this.#isWriter })
     return worker
   }
 
   #createWorker(): Worker | null {
     try {
-      return new Worker(this.#file, {
+      return new Worker(this.#workerFile, {
         workerData: { path: this.#path, maxBytes: MAX_FILE_BYTES } satisfies HistoryWorkerData,
         // Make V8 collect garbage sooner. Otherwise, 50 MB of already processed messages can accumulate.
         resourceLimits: { maxYoungGenerationSizeMb: 4 },
@@ -164,8 +164,8 @@ class HistoryThread implements History {
   #onMessage(message: FromHistory): void {
     if (message.kind === 'ready') return
     if (message.kind === 'trouble') return this.#logError(message.text)
-    const pendingRead = this.#waiting.get(message.id)
-    this.#waiting.delete(message.id)
+    const pendingRead = this.#pendingReads.get(message.id)
+    this.#pendingReads.delete(message.id)
     if (message.kind === 'past') pendingRead?.resolve(message.past)
     else pendingRead?.reject(readError(message.text))
   }
@@ -179,5 +179,5 @@ class HistoryThread implements History {
 
 const post = (worker: Worker, message: ToHistory): void => worker.postMessage(message, [])
 
-const readError = (why: string): AppError =>
-  new AppError('store.failed', `The metrics history cannot be read: ${why}.`)
+const readError = (reason: string): AppError =>
+  new AppError('store.failed', `The metrics history cannot be read: ${reason}.`)

@@ -77,15 +77,15 @@ export class HistoryStore {
     this.#clusters.set(connectionId, lines)
     for (const { values, ...key } of samples) {
       const id = idOf(key)
-      const line = lines.get(id) ?? { key, blocks: [] }
-      lines.set(id, line)
+      const series = lines.get(id) ?? { key, blocks: [] }
+      lines.set(id, series)
       for (const [grain, { slotMs, keptMs, lasting }] of resolutions.entries()) {
         // Skip a resolution if the data has already expired for it. Also skip the in-memory resolution if it is
         // much finer than the poll interval: it would only repeat values, using 100 MB an hour for 10,000 services.
         if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
-          addToSlot(line, grain, slot, ms, values)
+          addToSlot(series, grain, slot, ms, values)
         }
       }
     }
@@ -105,13 +105,13 @@ export class HistoryStore {
       )
       for (const { key, start, values } of this.#blocks(connectionId, subject, grain, first)) {
         const id = idOf(key)
-        const line = totals.get(id) ?? {
+        const series = totals.get(id) ?? {
           key,
           sums: new Float64Array(measures.length * count),
           counts: new Uint16Array(measures.length * count),
         }
-        totals.set(id, line)
-        accumulate({ start, values, grain }, first, stepMs, line, isCovered)
+        totals.set(id, series)
+        accumulate({ start, values, grain }, first, stepMs, series, isCovered)
       }
     }
     // Drop the last point if it has no data, because its interval may have only just started.
@@ -216,26 +216,26 @@ export class HistoryStore {
 }
 
 /** Adds a reading to the time-weighted mean of one slot. */
-function addToSlot(line: Series, grain: number, slot: number, ms: number, values: readonly number[]): void {
+function addToSlot(series: Series, grain: number, slot: number, ms: number, values: readonly number[]): void {
   const resolution = resolutions[grain]
   if (resolution === undefined) return
   const { slotMs, slots } = resolution
   const start = Math.floor((slot * slotMs) / blockMs(resolution)) * blockMs(resolution)
-  const at = slot - start / slotMs
-  const measured = measureCounts[line.key.kind]
-  let block = line.blocks.find((each) => each.grain === grain && each.start === start)
+  const slotIndex = slot - start / slotMs
+  const measureCount = measureCounts[series.key.kind]
+  let block = series.blocks.find((each) => each.grain === grain && each.start === start)
   if (block === undefined) {
-    const empty = new Float32Array(measured * slots).fill(NaN)
+    const empty = new Float32Array(measureCount * slots).fill(NaN)
     block = { grain, start, values: empty, slot: -1, filledMs: 0, isDirty: false }
-    line.blocks.push(block)
+    series.blocks.push(block)
   }
-  if (block.slot !== at) {
-    block.slot = at
+  if (block.slot !== slotIndex) {
+    block.slot = slotIndex
     block.filledMs = 0
   }
-  for (const [measure, value] of values.slice(0, measured).entries()) {
+  for (const [measure, value] of values.slice(0, measureCount).entries()) {
     if (Number.isNaN(value)) continue
-    const index = measure * slots + at
+    const index = measure * slots + slotIndex
     const mean = block.values[index] ?? NaN
     const isFirst = Number.isNaN(mean) || block.filledMs === 0
     block.values[index] = isFirst ? value : mean + ((value - mean) * ms) / (block.filledMs + ms)

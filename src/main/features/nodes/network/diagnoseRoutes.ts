@@ -41,12 +41,12 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
   const brokenRoutes = routes.filter(isBroken)
   if (brokenRoutes.length === 0) return { results, causes: new Map() }
   const endpoints = new Map(options.endpoints.map((endpoint) => [endpoint.id, endpoint]))
-  const suspects = [
+  const suspectNodeIds = [
     ...new Set([...brokenRoutes.map(({ to }) => to), ...brokenRoutes.map(({ from }) => from)]),
   ].slice(0, MAX_FIREWALLS_READ)
   const readAllRules = () =>
     Promise.all(
-      suspects.map(async (id) => {
+      suspectNodeIds.map(async (id) => {
         const host = hosts.get(id)
         return host === undefined ? null : readRules(host, endpoints.get(id)?.address ?? '', signal)
       }),
@@ -56,14 +56,14 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
     results.set(route, result)
   const after = await readAllRules()
   const rules = new Map(
-    suspects.map((id, index) => {
+    suspectNodeIds.map((id, index) => {
       const [oldRules, newRules] = [before[index] ?? null, after[index] ?? null]
       return [id, oldRules === null || newRules === null ? null : { before: oldRules, after: newRules }]
     }),
   )
   const keyOf = (from: string, to: string, { port, proto }: NetworkRoute): string =>
     `${from} ${to} ${port}/${proto}`
-  const open = new Set(
+  const openRouteKeys = new Set(
     [...results].flatMap(([route, { state }]) =>
       state === 'open' ? [keyOf(route.from, route.to, route)] : [],
     ),
@@ -75,7 +75,7 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
       const result = results.get(route)
       if (from === undefined || to === undefined || result === undefined) return []
       const { proto, port } = route
-      const reverseWorks = open.has(keyOf(route.to, route.from, route))
+      const reverseWorks = openRouteKeys.has(keyOf(route.to, route.from, route))
       return [
         {
           way: route,

@@ -50,7 +50,7 @@ export function explainLosses(lost: readonly FailedRoute[], rules: RuleSnapshots
   return lost.map((route, index) => {
     const found = blocked[index] ?? null
     return {
-      reason: reasonOf(route, found, rules),
+      reason: describePacketLoss(route, found, rules),
       rule: found?.drop.rule ?? '',
       place: found === null ? '' : formatRuleLocation(found.at.name, found.drop.place),
       remedies: found === null ? [] : (remedies.get(found) ?? []),
@@ -94,7 +94,7 @@ const formatRuleLocation = (name: string, location: RuleLocation): string => {
 }
 
 /** The text starts with the cause, because the cluster's health summary shows only the first sentence. */
-function reasonOf(route: FailedRoute, found: BlockedRoute | null, rules: RuleSnapshots): string {
+function describePacketLoss(route: FailedRoute, found: BlockedRoute | null, rules: RuleSnapshots): string {
   const { from, to, proto, port, sent, isRefused, reverseWorks } = route
   const label = `${proto.toUpperCase()} ${port}`
   const symptom =
@@ -104,10 +104,10 @@ function reasonOf(route: FailedRoute, found: BlockedRoute | null, rules: RuleSna
         ? `${to.name} refused the connection from ${from.name}.`
         : `${to.name} did not respond to ${from.name}.`
   const reverseNote = reverseWorks ? ' The opposite direction works.' : ''
-  return `${causeOf(route, found, rules, label)} ${symptom}${reverseNote}`
+  return `${describeCause(route, found, rules, label)} ${symptom}${reverseNote}`
 }
 
-function causeOf(
+function describeCause(
   { from, to, isRefused }: FailedRoute,
   found: BlockedRoute | null,
   rules: RuleSnapshots,

@@ -35,7 +35,7 @@ export interface NetworkMonitorDeps {
 
 const POLL_INTERVAL_MS = 5_000
 /** Nodes are busy right after they join or restart, so the next test waits this long. */
-const SETTLE_DELAY_MS = 30_000
+const NODE_STARTUP_DELAY_MS = 30_000
 /** A new failure is retested soon to confirm it. */
 const CONFIRM_DELAY_MS = 20_000
 /** A broken network is tested more often than a healthy one. */
@@ -112,9 +112,8 @@ export class NetworkMonitor {
   }
 
   remedy(connectionId: string, nodeId: string, port: string): Remedy | null {
-    const offered =
-      this.#deps.store.get(connectionId).latest?.broken.flatMap(({ remedies }) => remedies) ?? []
-    return offered.find(({ id, machineId }) => machineId === nodeId && id.endsWith(`:${port}`)) ?? null
+    const fixes = this.#deps.store.get(connectionId).latest?.broken.flatMap(({ remedies }) => remedies) ?? []
+    return fixes.find(({ id, machineId }) => machineId === nodeId && id.endsWith(`:${port}`)) ?? null
   }
 
   addOverlay(connectionId: string, test: OverlayTest): void {
@@ -148,20 +147,20 @@ export class NetworkMonitor {
   }
 
   /** @param initialDelayMs how long to wait after connecting to a cluster before its first test */
-  #isDue(connectionId: string, now: number, settleMs = SETTLE_DELAY_MS): boolean {
+  #isDue(connectionId: string, now: number, initialDelayMs = NODE_STARTUP_DELAY_MS): boolean {
     const tracked = this.#tracked.get(connectionId)
-    const members = this.#membershipKey(connectionId)
-    if (tracked === undefined || members === null || this.#running.has(connectionId)) return false
-    if (members !== tracked.members) {
+    const membershipKey = this.#membershipKey(connectionId)
+    if (tracked === undefined || membershipKey === null || this.#running.has(connectionId)) return false
+    if (membershipKey !== tracked.members) {
       // Every change to the nodes postpones the test again, so a rolling upgrade triggers only one test.
       const changedAt = tracked.members === '' ? null : now
-      this.#tracked.set(connectionId, { ...tracked, members, changedAt })
+      this.#tracked.set(connectionId, { ...tracked, members: membershipKey, changedAt })
       return false
     }
     const { everyMinutes, latest } = tracked.stored
-    if (everyMinutes === 0 || now - tracked.seenAt < settleMs) return false
+    if (everyMinutes === 0 || now - tracked.seenAt < initialDelayMs) return false
     const last = Math.max(tracked.triedAt, latest === null ? 0 : Date.parse(latest.at))
-    const isChanged = tracked.changedAt !== null && now - tracked.changedAt >= SETTLE_DELAY_MS
+    const isChanged = tracked.changedAt !== null && now - tracked.changedAt >= NODE_STARTUP_DELAY_MS
     return isChanged || now - last >= Math.min(everyMinutes * 60_000, getRetestDelayMs(latest))
   }
 

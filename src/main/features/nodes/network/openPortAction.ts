@@ -2,7 +2,7 @@
 // runs the network test again.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
-import { consequence } from '../../../core/actions/consequence.ts'
+import { consequence } from '../../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import { getNode } from '../../../core/state/read/nodes.ts'

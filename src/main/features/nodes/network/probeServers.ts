@@ -58,7 +58,7 @@ export async function probeServers(
       },
       stopSignal,
     )
-    const holders = new Map(
+    const portOwners = new Map(
       await Promise.all(
         servers
           .filter(({ id, member }) => !member && started.probers.has(id))
@@ -68,14 +68,14 @@ export async function probeServers(
           ),
       ),
     )
-    const holderOf = ({ to, port, proto }: ServerRoute): string =>
-      holders.get(to)?.get(`${port}/${proto}`) ?? ''
+    const getPortOwner = ({ to, port, proto }: ServerRoute): string =>
+      portOwners.get(to)?.get(`${port}/${proto}`) ?? ''
     const routes = allRoutes.filter((route) => {
       const reason = [route.source, route.target].flatMap(({ id, name }) => {
         const failure = started.failed.get(id)
         return failure === undefined ? [] : [`${name} could not be tested: ${failure}`]
       })[0]
-      const holder = holderOf(route)
+      const holder = getPortOwner(route)
       if (reason !== undefined) onProbe({ ...emptyProbe(route), reason })
       else if (holder !== '') onProbe({ ...emptyProbe(route), ...toPortConflict(route, holder) })
       return reason === undefined && holder === ''
@@ -143,10 +143,10 @@ const toPortConflict = ({ target, port, proto }: ServerRoute, holder: string): P
 
 function toProbeOutcome(
   { source, target }: ServerRoute,
-  tried: ProbeResult | undefined,
+  result: ProbeResult | undefined,
   cause: PacketLossCause | undefined,
 ): Partial<ReachProbe> {
-  const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = tried ?? {}
+  const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = result ?? {}
   // Count the route as open if Swarmdeck's own firewall rules dropped the packets. The packets did reach the
   // server, and setup adds the sender to the allow list before the sender joins the swarm.
   const isAllowedBySetup =

@@ -93,7 +93,7 @@ function planRoutes(
   const ports = swarmPorts(dataPathPort)
   const distances = Array.from({ length: Math.max(0, all.length - 1) }, (_, index) => index + 1)
   const start = round * MAX_PEERS_PER_NODE
-  const chosen =
+  const sampledDistances =
     isFull || distances.length <= MAX_PEERS_PER_NODE
       ? distances
       : Array.from({ length: MAX_PEERS_PER_NODE }, (_, index) => ((start + index) % distances.length) + 1)
@@ -115,7 +115,7 @@ function planRoutes(
   }
   for (const each of ports) {
     if (!isFull && each.name !== 'data') continue
-    for (const distance of chosen)
+    for (const distance of sampledDistances)
       for (const [index, from] of all.entries()) {
         const to = all[(index + distance) % all.length]
         if (to !== undefined) add(from, to, each)

@@ -5,7 +5,7 @@ import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model
 import type { Log } from '../../../core/deps.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { mtuAt } from '../probe/findings/network.ts'
+import { getInterfaceMtu } from '../probe/findings/network.ts'
 import type { Probes } from '../probe/probes.ts'
 import type { ProbeServer } from '../../nodes/index.ts'
 import type { RunSpec } from '../setupDocument.ts'
@@ -153,13 +153,13 @@ export class CrossChecker {
       subnetSize: current.options.subnetSize,
       ...this.#existingSwarm?.pools,
       addresses: current.addresses,
-      memberMtus: this.members.flatMap(({ facts, address }) => mtuAt(facts, address) ?? []),
+      memberMtus: this.members.flatMap(({ facts, address }) => getInterfaceMtu(facts, address) ?? []),
     })
     if (this.#isAlone && this.#existingSwarm !== null) this.#addToAll(untestedFinding)
   }
 
   #machines({ addresses, managers }: CheckContext, checks: readonly MachineCheck[]): ProbeServer[] {
-    const own = checks.flatMap(({ machineId: id, facts }): ProbeServer[] => {
+    const newServers = checks.flatMap(({ machineId: id, facts }): ProbeServer[] => {
       const address = addresses.get(id)
       if (facts === null || address === undefined) return []
       // Treat a server that is still joining as a member, so that the test does not try to bind its swarm
@@ -168,7 +168,9 @@ export class CrossChecker {
       const host = this.#deps.host(id)
       return [{ id, name: facts.hostname, host, facts, address, manager: managers.has(id), member }]
     })
-    return own.length === 0 ? [] : [...own, ...this.members.map((each) => ({ ...each, member: true }))]
+    return newServers.length === 0
+      ? []
+      : [...newServers, ...this.members.map((each) => ({ ...each, member: true }))]
   }
 
   #reportFailure(error: unknown): void {

@@ -1,5 +1,5 @@
 import { probeServers } from '../../nodes/index.ts'
-import { compareMachines } from './crossFindings.ts'
+import { compareMachines } from './compareServers.ts'
 import { inspectMachine } from './machine/inspectMachine.ts'
 import type { Probes } from './probes.ts'
 

@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { compareMachines } from './crossFindings.ts'
+import { compareMachines } from './compareServers.ts'
 import { LabProbes } from '../../../../testing/lab/labProbes.ts'
 
 const TIMEOUT_MS = 60_000

@@ -15,7 +15,7 @@ import {
 import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { retryIfStalled, isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
-import { identifyLockedSwarm } from './lockedEngine.ts'
+import { identifyLockedSwarm } from './identifyLockedSwarm.ts'
 import { managerEngine, managerEngines, runWithTimeout } from './managerEngine.ts'
 import { assertUnlocked } from './swarmOwnership.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'

@@ -1,6 +1,6 @@
 // The setup steps that add, update and remove the firewall rules for the swarm ports.
 import { AppError } from '../../../../shared/errors.ts'
-import { pluralize } from '../../../core/actions/consequence.ts'
+import { pluralize } from '../../../core/actions/previewText.ts'
 import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import {
@@ -62,30 +62,30 @@ export const allowServers: StepHandler = {
     const memberLines = members
       .map((node) => formatLine(getKnownAddresses(node)))
       .filter((line) => line !== '')
-    const restricted = new Set<string>()
+    const restrictedIds = new Set<string>()
     const failures = await runOnNodes(
       [...members, ...servers],
       getHost,
       async (host, signal, node) => {
         if ('state' in node && node.state !== 'ready') throw new Error('The node is down.')
         if (lines.length === 0 || (await readAllowList(host, signal)) === null) return
-        restricted.add(node.id)
+        restrictedIds.add(node.id)
         // On a new server, also allow the existing nodes. The server may still have rules from an earlier
         // swarm that would block them.
         await runFirewallScript(host, ['allow', ...lines, ...('state' in node ? [] : memberLines)], signal)
       },
       context.signal,
     )
-    const blocking = failures.filter(({ id }) => restricted.has(id))
-    if (blocking.length > 0)
+    const blockingFailures = failures.filter(({ id }) => restrictedIds.has(id))
+    if (blockingFailures.length > 0)
       throw new AppError(
         'engine.failed',
-        `The swarm port rules could not be updated on ${describeFailures(blocking)}.`,
+        `The swarm port rules could not be updated on ${describeFailures(blockingFailures)}.`,
         {
           hint: 'These rules would block the new servers. Check that Swarmdeck has root access on the listed servers, then resume the setup.',
         },
       )
-    const summary = `Updated the rules on ${pluralize(restricted.size, 'server')}`
+    const summary = `Updated the rules on ${pluralize(restrictedIds.size, 'server')}`
     return failures.length === 0 ? summary : `${summary}; not checked: ${describeFailures(failures)}`
   },
 }

@@ -30,12 +30,12 @@ export const init: StepHandler = {
     const before = await readMembership(engine, context.signal)
     if (before.state !== 'inactive') {
       assertUnlocked(machine.name, before)
-      const ours =
+      const isFromPreviousAttempt =
         context.isRetry &&
         (before.state === 'active'
           ? await isPartiallyCreated(engine, before, context.signal)
           : canForceLeave(before, context.spec))
-      if (!ours) throw otherSwarmError(machine.name, before)
+      if (!isFromPreviousAttempt) throw otherSwarmError(machine.name, before)
       context.report('Cleaning up after the previous attempt')
       await leaveSwarm(engine, { force: true }, context.signal)
     }

@@ -1,7 +1,7 @@
 // After a failed network test, Docker is restarted only on servers that have no connectivity with the others.
 import { expect, it } from 'vitest'
 import type { MachineSpec } from '../setupDocument.ts'
-import { findIsolatedMachines } from './verify.ts'
+import { findIsolatedMachines } from './verifyNetwork.ts'
 import type { OverlayPair } from '../../nodes/network/overlay/probeOverlay.ts'
 
 const names = ['m1', 'm2', 'm3']

@@ -66,8 +66,9 @@ function managerAddresses(
       const { id, manager, address } = node
       if (manager?.reachability !== 'reachable') return []
       // A manager restored on a different server keeps reporting its old address.
-      const old = id === queriedManager.nodeId ? findStaleAddress(node, queriedManager.nodeAddress) : null
-      if (old !== null) return [{ leader: manager.leader, joinAddress: old.now }]
+      const staleAddress =
+        id === queriedManager.nodeId ? findStaleAddress(node, queriedManager.nodeAddress) : null
+      if (staleAddress !== null) return [{ leader: manager.leader, joinAddress: staleAddress.now }]
       // A leader may report its listen address (0.0.0.0) instead of a reachable one.
       const joinAddress = manager.address.startsWith('0.0.0.0') ? `${address}:2377` : manager.address
       return [{ leader: manager.leader, joinAddress }]

@@ -1,7 +1,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { leaveSwarm, readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import type { MachineSpec } from '../setupDocument.ts'
-import { identifyLockedSwarm } from './lockedEngine.ts'
+import { identifyLockedSwarm } from './identifyLockedSwarm.ts'
 import { canForceLeave, assertUnlocked } from './swarmOwnership.ts'
 import { engineOf, type RunContext } from './stepHandler.ts'
 

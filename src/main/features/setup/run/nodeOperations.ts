@@ -26,17 +26,17 @@ export async function waitForNodes<T>(
   },
   signal: AbortSignal,
 ): Promise<T> {
-  const last = await waitUntil({
+  const lastPoll = await waitUntil({
     read: () => listNodesWithRetry(engine, signal).then((nodes) => ({ nodes, found: select(nodes) })),
     isDone: ({ found }) => found !== null,
     intervalMs: POLL_INTERVAL_MS,
     timeoutMs: options.timeoutMs,
     signal,
   })
-  if (last.found !== null) return last.found
+  if (lastPoll.found !== null) return lastPoll.found
   throw new AppError(
     'timeout',
-    `${options.describeTimeout(last.nodes)} after ${options.timeoutMs / 1000} s.`,
+    `${options.describeTimeout(lastPoll.nodes)} after ${options.timeoutMs / 1000} s.`,
     {
       hint: options.hint,
     },

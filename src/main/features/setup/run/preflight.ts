@@ -99,11 +99,11 @@ async function checkExistingSwarm(context: RunContext): Promise<void> {
 function assertDistinctEngines(
   results: ReadonlyArray<{ machine: MachineSpec; membership: SwarmMembership }>,
 ): void {
-  const seen = new Map<string, string>()
+  const addressByEngine = new Map<string, string>()
   for (const { machine, membership } of results) {
     if (membership.engineId === '') continue
     const key = `${membership.engineId} ${membership.name}`
-    const duplicate = seen.get(key)
+    const duplicate = addressByEngine.get(key)
     if (duplicate !== undefined) {
       throw new AppError(
         'engine.conflict',
@@ -113,7 +113,7 @@ function assertDistinctEngines(
         },
       )
     }
-    seen.set(key, machine.address)
+    addressByEngine.set(key, machine.address)
   }
 }
 

@@ -27,7 +27,7 @@ export async function recoverPartialJoin(
 ): Promise<string> {
   const first = findOnlyManager(context, machine)
   if (first === null) return ''
-  const stale = await waitUntil({
+  const staleNodes = await waitUntil({
     read: () =>
       findNodeEntries(context, machine, manager).catch((error: unknown) => {
         if (isLeaderless(error)) return null
@@ -39,7 +39,7 @@ export async function recoverPartialJoin(
     timeoutMs: context.tools.electionMs,
     signal: context.signal,
   })
-  if (stale?.every((node) => node.manager === null) === true) return ''
+  if (staleNodes?.every((node) => node.manager === null) === true) return ''
   await forceSingleManager(context, first)
   for (const { id } of await findNodeEntries(context, machine, manager))
     await removeNode(manager, id, context.signal)

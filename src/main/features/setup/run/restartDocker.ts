@@ -3,13 +3,13 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import {
-  dockerRootDir,
+  readDockerRootDir,
   OfflineJob,
   inspectRaftNode,
   readUnlockKey,
   restart,
   requireDockerService,
-  type RaftMachine,
+  type RaftNodeInfo,
 } from '../../cluster/index.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { lacksOverlays, MAX_DOCKER_RESTARTS } from '../../../core/state/overlayCheck.ts'
@@ -76,7 +76,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
   for (let restartCount = 1; ; restartCount += 1) {
     // With autolock on, a manager is locked after a restart, so read the unlock key before stopping Docker.
     const key = role === 'manager' ? await readUnlockKey(await managerEngine(context), signal) : ''
-    let nodeInfo: RaftMachine
+    let nodeInfo: RaftNodeInfo
     try {
       nodeInfo = await inspectForRestart(context, machine)
     } catch (error) {
@@ -109,7 +109,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
 async function inspectForRestart(
   { tools, signal, mayStopTasks }: RunContext,
   { id, name }: MachineSpec,
-): Promise<RaftMachine> {
+): Promise<RaftNodeInfo> {
   const host = tools.host(id)
   const engine = await host.engine(signal)
   const about = 'the containers'
@@ -126,7 +126,11 @@ async function inspectForRestart(
       `Restarting Docker on ${name} would stop ${affectedCount} containers.`,
     )
   }
-  const machine = await inspectRaftNode(await host.shell(signal), await dockerRootDir(engine, signal), signal)
+  const machine = await inspectRaftNode(
+    await host.shell(signal),
+    await readDockerRootDir(engine, signal),
+    signal,
+  )
   requireDockerService(machine, name)
   return machine
 }

@@ -91,7 +91,7 @@ async function removeNodeEntries(
 ): Promise<void> {
   // Look up nodes by address only in a new swarm. An existing swarm may list an unrelated node that used the
   // same address.
-  const listed = context.spec.kind === 'new' ? await findNodeEntries(context, machine, manager) : []
-  const ids = new Set([...(nodeId === null ? [] : [nodeId]), ...listed.map(({ id }) => id)])
+  const nodesAtAddress = context.spec.kind === 'new' ? await findNodeEntries(context, machine, manager) : []
+  const ids = new Set([...(nodeId === null ? [] : [nodeId]), ...nodesAtAddress.map(({ id }) => id)])
   for (const id of ids) await removeNode(manager, id, context.signal)
 }

@@ -63,7 +63,7 @@ export interface RunContext {
   /** Aborts only when the user stops the run. Non-cancelable steps use it for waits that are safe to interrupt. */
   readonly stop: AbortSignal
   /** Updates `spec` and saves it immediately. */
-  readonly updateSpec: (facts: Partial<RunSpec>) => void
+  readonly updateSpec: (changes: Partial<RunSpec>) => void
   /** Reports a short progress message and optional log lines. */
   readonly report: ReportProgress
 }

@@ -10,9 +10,9 @@ import { init } from './init.ts'
 import { join } from './join.ts'
 import { skipMachine } from './skipMachine.ts'
 import { preflight } from './preflight.ts'
-import { prepare } from './prepare.ts'
+import { createRepairStep } from './repairStep.ts'
 import { checkSwarmUsage, removeMachine } from './removeMachine.ts'
-import { verify } from './verify.ts'
+import { verify } from './verifyNetwork.ts'
 import { toStep, type RunState, type StepHandler } from './stepHandler.ts'
 
 /**
@@ -28,7 +28,7 @@ export function buildAddSteps(
     switch (kind) {
       case 'prepare': {
         const repair = repairs.find((each) => id === `prepare:${each.id}`)
-        return prepare(repair ?? throwMissingRepair(id), rootAccess.get(machineId ?? '') ?? 'sudo')
+        return createRepairStep(repair ?? throwMissingRepair(id), rootAccess.get(machineId ?? '') ?? 'sudo')
       }
       case 'preflight':
         return preflight

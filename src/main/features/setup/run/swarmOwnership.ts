@@ -19,9 +19,9 @@ export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boo
     if (spec.swarmId !== null) return membership.swarmId === spec.swarmId
     return spec.kind === 'new' && membership.swarmLabels[setupLabel] === spec.setupId
   }
-  const known = new Set([...spec.managers, ...Object.values(spec.nodeIds)])
-  if (membership.nodeId !== null && known.has(membership.nodeId)) return true
-  return membership.managers.some(({ nodeId }) => known.has(nodeId))
+  const knownNodeIds = new Set([...spec.managers, ...Object.values(spec.nodeIds)])
+  if (membership.nodeId !== null && knownNodeIds.has(membership.nodeId)) return true
+  return membership.managers.some(({ nodeId }) => knownNodeIds.has(nodeId))
 }
 
 /**

@@ -82,11 +82,11 @@ async function readMergeBase(
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<StackSource | null> {
-  const found = await readEarlierCommit({ ...deployed, url }, deps, signal)
-  if (found !== null || url === deployed.url) return found?.source ?? null
-  const old = await readEarlierCommit(deployed, deps, signal).catch(() => null)
+  const fromNewUrl = await readEarlierCommit({ ...deployed, url }, deps, signal)
+  if (fromNewUrl !== null || url === deployed.url) return fromNewUrl?.source ?? null
+  const fromOldUrl = await readEarlierCommit(deployed, deps, signal).catch(() => null)
   signal.throwIfAborted()
-  return old?.source ?? null
+  return fromOldUrl?.source ?? null
 }
 
 /**
@@ -101,11 +101,11 @@ export async function mergeFiles(
   git: Git,
 ): Promise<string> {
   const paths = ['ours', 'base', 'theirs'].map((name) => join(folder, `swarmdeck-${name}`))
-  const [into = '', ...others] = paths
+  const [outputPath = '', ...others] = paths
   // Ignore CRLF line endings, which older Swarmdeck versions introduced when cloning on Windows.
   const ourText = base.text.includes('\r') ? ours.text : normalizeLineEndings(ours.text)
   for (const [index, text] of [ourText, base.text, theirs.text].entries())
     await writeFile(paths[index] ?? '', text)
-  await git(['merge-file', '-q', '--theirs', into, ...others])
-  return readFile(into, 'utf8')
+  await git(['merge-file', '-q', '--theirs', outputPath, ...others])
+  return readFile(outputPath, 'utf8')
 }

@@ -47,20 +47,20 @@ export async function readStackFolder(
   const stats = await stat(absolutePath).catch(() => null)
   if (stats === null)
     throw invalidPathError(`${absolutePath} does not exist.`, 'Enter the full path of a folder or file.')
-  const isOneFile = stats.isFile()
-  if (isOneFile && !yamlExtension.test(absolutePath))
+  const isFile = stats.isFile()
+  if (isFile && !yamlExtension.test(absolutePath))
     throw invalidPathError(
       `${basename(absolutePath)} is not a Compose file.`,
       'Choose a file that ends with .yml or .yaml.',
     )
-  const folder = await realpath(isOneFile ? dirname(absolutePath) : absolutePath)
+  const folder = await realpath(isFile ? dirname(absolutePath) : absolutePath)
   const reader = new StackFileReader(
     folder,
     root === undefined ? folder : await realpath(root),
     index,
     signal,
   )
-  const compose = isOneFile
+  const compose = isFile
     ? [basename(absolutePath)]
     : await findComposeFiles(folder, root === undefined ? null : await realpath(root))
   for (const each of compose) await reader.readRequired(each)
@@ -93,7 +93,7 @@ export async function readStackFolder(
 
 const overridesOf = (main: string): string[] =>
   /^(docker-)?compose\.ya?ml$/.test(main)
-    ? ['.override.yaml', '.override.yml'].map((end) => main.replace(/\.ya?ml$/, end))
+    ? ['.override.yaml', '.override.yml'].map((suffix) => main.replace(/\.ya?ml$/, suffix))
     : []
 
 /**
@@ -138,13 +138,14 @@ async function composeFileNotFoundError(directory: string, root: string): Promis
   const choices = yaml
     .filter((_, index) => /^["']?services["']?\s*:/m.test(texts[index] ?? ''))
     .slice(0, MAX_SUGGESTED_FILES)
-  const where = directory === '' ? 'at the root of the repository' : `in ${directory} of the repository`
+  const locationText =
+    directory === '' ? 'at the root of the repository' : `in ${directory} of the repository`
   if (choices.length === 0)
     return invalidPathError(
-      `There is no Compose file ${where} or in any other folder.`,
+      `There is no Compose file ${locationText} or in any other folder.`,
       'Check the branch and the path.',
     )
-  const message = `There is no default Compose file ${where}. Choose one of: ${choices.join(', ')}.`
+  const message = `There is no default Compose file ${locationText}. Choose one of: ${choices.join(', ')}.`
   return new AppError('input.invalid', message, {
     hint: 'Enter the path of the Compose file in the repository.',
     field: 'path',
@@ -218,11 +219,11 @@ class StackFileReader {
 
   async #readMountedFolder(path: string, fullPath: string): Promise<void> {
     const all = await readdir(fullPath, { recursive: true, withFileTypes: true }).catch(() => [])
-    const found = all.filter((each) => !`${each.parentPath}${sep}`.includes(`${sep}.git${sep}`))
-    const files = found.filter(
+    const entries = all.filter((each) => !`${each.parentPath}${sep}`.includes(`${sep}.git${sep}`))
+    const files = entries.filter(
       (each) => each.isFile() && !this.#index.textLinks.has(join(each.parentPath, each.name)),
     )
-    if (files.length > MAX_MOUNT_FILES || found.length > 10 * MAX_MOUNT_FILES) return
+    if (files.length > MAX_MOUNT_FILES || entries.length > 10 * MAX_MOUNT_FILES) return
     const sizes = await Promise.all(
       files.map(async (each) => (await stat(join(each.parentPath, each.name))).size),
     )

@@ -9,7 +9,7 @@ import { loadStack } from '../../../core/compose/loadStack.ts'
 import * as inheritedVariables from '../inheritedVariables.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import { DIGEST_ALIASES } from './digestAliases.ts'
-import { findDeployedOrigin } from './firstVisit.ts'
+import { findDeployedOrigin } from './accessInstructions.ts'
 import { builtInTemplates } from './builtIn/index.ts'
 
 let app: TestApp

@@ -63,10 +63,10 @@ export class Catalogs {
   /** Sorted by URL. */
   async all(): Promise<readonly LoadedCatalog[]> {
     const names = await readdir(this.#folder).catch(() => [])
-    const found = await Promise.all(
+    const entries = await Promise.all(
       names.filter((name) => name.endsWith('.json')).map((name) => this.#load(join(this.#folder, name))),
     )
-    return found
+    return entries
       .flatMap((read) => (read === null ? [] : [this.#withFailure(read)]))
       .toSorted((a, b) => a.catalog.url.localeCompare(b.catalog.url))
   }
@@ -123,9 +123,9 @@ export class Catalogs {
   }
 
   /** Starts a background refresh of catalogs that have not been checked for a day. */
-  refreshStale(all: readonly LoadedCatalog[]): void {
+  refreshStale(catalogs: readonly LoadedCatalog[]): void {
     const now = Date.now()
-    for (const { catalog } of all) {
+    for (const { catalog } of catalogs) {
       const { url, readAt } = catalog
       if (now - Date.parse(readAt) < REFRESH_AFTER_MS) continue
       if (now - (this.#triedAt.get(url) ?? 0) < RETRY_AFTER_MS) continue
@@ -182,10 +182,10 @@ async function fetchCatalogFiles(
   return withClone({ url, ref, path }, git, signal, async (target, root, _git, { textLinks }) => {
     const isFile = (await stat(target)).isFile()
     // Read only regular files, because a symbolic link may point outside the clone.
-    const found = isFile ? [] : await readdir(target, { recursive: true, withFileTypes: true })
-    const wanted = isFile
+    const entries = isFile ? [] : await readdir(target, { recursive: true, withFileTypes: true })
+    const templatePaths = isFile
       ? ['']
-      : found
+      : entries
           .filter((each) => each.isFile())
           .map((each) => join(each.parentPath, each.name))
           .filter((file) => !textLinks.has(file))
@@ -193,7 +193,7 @@ async function fetchCatalogFiles(
           .filter(isTemplateFile)
     const files: Record<string, string> = {}
     let bytes = 0
-    for (const name of wanted) {
+    for (const name of templatePaths) {
       signal.throwIfAborted()
       const fullPath = join(target, name)
       const { size } = await stat(fullPath)
@@ -209,7 +209,7 @@ async function fetchCatalogFiles(
       // Normalize Windows line endings and encodings, which would break a template's scripts in a container.
       files[name === '' ? basename(target) : name] = decodeTextFile(await readFile(fullPath))
     }
-    if (wanted.length === 0)
+    if (templatePaths.length === 0)
       throw new AppError('input.invalid', `There are no templates in ${redactUrl(url)}.`, {
         field: 'url',
         hint: 'A catalog needs a templates.json (Portainer format), or one folder per app with docker-compose.yml and template.toml (Dokploy format).',
@@ -236,26 +236,26 @@ async function parseCatalog(
     try {
       templates.push(read())
     } catch (error) {
-      leftOut.push({ id, reason: reasonOf(error) })
+      leftOut.push({ id, reason: describeParseError(error) })
     }
   }
-  for (const [name, toml] of Object.entries(files)) {
+  for (const [name, content] of Object.entries(files)) {
     const folder = /^(.*?)\/?template\.toml$/.exec(name)?.[1]
     if (folder !== undefined) {
-      const last = basename(folder)
-      const id = templates.some(({ entry }) => entry.id === last) ? folder : last
+      const folderName = basename(folder)
+      const id = templates.some(({ entry }) => entry.id === folderName) ? folder : folderName
       const compose = files[`${folder}/docker-compose.yml`] ?? files[`${folder}/docker-compose.yaml`]
       await addTemplate(id, () => {
         if (compose === undefined) throw new Error('It has no docker-compose.yml.')
-        return parseDokployTemplate({ id, compose, toml, meta: files[`${folder}/meta.json`] }, url)
+        return parseDokployTemplate({ id, compose, toml: content, meta: files[`${folder}/meta.json`] }, url)
       })
     } else if (name.endsWith('.json') && !name.endsWith('meta.json')) {
       try {
-        for (const { id, template } of parsePortainerCatalog(toml, url, readStack))
+        for (const { id, template } of parsePortainerCatalog(content, url, readStack))
           // Skip duplicates, because a template may be in both templates.json and templates-2.0.json.
           if (!templates.some(({ entry }) => entry.id === id)) await addTemplate(id, template)
       } catch (error) {
-        leftOut.push({ id: name, reason: reasonOf(error) })
+        leftOut.push({ id: name, reason: describeParseError(error) })
       }
     }
   }
@@ -266,7 +266,7 @@ async function parseCatalog(
   }
 }
 
-function reasonOf(error: unknown): string {
+function describeParseError(error: unknown): string {
   const [first] = error instanceof ZodError ? error.issues : []
   if (first !== undefined) return `${first.path.join('.') || 'The file'}: ${first.message}`
   const message = errorMessage(error)

@@ -8,7 +8,7 @@ import {
   digestOf,
   summarizeCompose,
   type RenderedTemplate,
-  type Origin,
+  type TemplateOrigin,
   type Template,
   type RenderOptions,
 } from './template.ts'
@@ -43,7 +43,7 @@ export interface TemplateDefinition {
    * Some form values and old template versions leave the app open to anyone. If `applies` returns true for a
    * deployed stack, `note` is shown as a warning instead of the `firstVisit` instructions.
    */
-  readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
+  readonly openIf?: { readonly applies: (origin: TemplateOrigin) => boolean; readonly note: string }
   readonly asks?: ReadonlyArray<z.input<typeof templateField>>
   /**
    * Maps a variable or secret name to the generator for its value, such as `base64:64` (see `generateValue`).

@@ -70,7 +70,7 @@ function parseAssignment(line: string): [string, string] {
 }
 
 const stripLeadingSlashes = (path: string): string => path.replace(/^(?:\.?\/)+/, '')
-const usesDomain = (text: string): boolean => text.includes('${domain}')
+const usesDomainPlaceholder = (text: string): boolean => text.includes('${domain}')
 
 /** Throws a descriptive Error if the template is invalid. */
 export function parseDokployTemplate(folder: DokployFolder, catalog: string): Template {
@@ -87,13 +87,17 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
   const routes = domains.flatMap(({ serviceName, port, ...rest }) =>
     serviceName === undefined || port === undefined ? [] : [{ service: serviceName, port, ...rest }],
   )
-  const [first] = routes
+  const [firstRoute] = routes
   // The form's main domain field sets one domain variable. Every other domain variable gets an extra field.
-  const hosts = Object.keys(variables).filter((name) => usesDomain(variables[name] ?? ''))
-  const mainDomainVariable = hosts.find((name) => first?.host.includes(`\${${name}}`)) ?? hosts[0]
-  const others = first === undefined ? [] : hosts.filter((name) => name !== mainDomainVariable)
+  const domainVariables = Object.keys(variables).filter((name) =>
+    usesDomainPlaceholder(variables[name] ?? ''),
+  )
+  const mainDomainVariable =
+    domainVariables.find((name) => firstRoute?.host.includes(`\${${name}}`)) ?? domainVariables[0]
+  const extraDomainVariables =
+    firstRoute === undefined ? [] : domainVariables.filter((name) => name !== mainDomainVariable)
   const fields = [
-    ...others.map((name) => domainField(name)),
+    ...extraDomainVariables.map((name) => domainField(name)),
     ...Object.entries(variables).flatMap(([name, text]) => fieldOf(name, text) ?? []),
     // Add a field for each variable that the template leaves empty but the Compose file requires.
     ...env
@@ -113,7 +117,10 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       version: meta.version ?? '',
       memory: '',
       storage: '',
-      site: first === undefined ? null : { port: first.port < 1024 ? 8080 : first.port, domain: 'optional' },
+      site:
+        firstRoute === undefined
+          ? null
+          : { port: firstRoute.port < 1024 ? 8080 : firstRoute.port, domain: 'optional' },
       place,
       fields,
       firstVisit: UNCHECKED_FIRST_VISIT,
@@ -135,7 +142,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
         if (found !== undefined) return found
         resolving.add(name)
         const text = variables[name] ?? ''
-        const presetValue = usesDomain(text)
+        const presetValue = usesDomainPlaceholder(text)
           ? text.replaceAll('${domain}', () => hostOf(name))
           : (previousValues[name] ?? (answers.values[name] || undefined))
         // If the whole value is a generator such as `${password}`, generate a new value. This applies even if
@@ -143,8 +150,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
         const helper = /^\$\{([^}]+)\}$/.exec(text)?.[1] ?? ''
         const next =
           presetValue === undefined
-            ? (generateValue(helper, context) ?? interpolate(withDefaults(text)))
-            : usesDomain(text)
+            ? (generateValue(helper, context) ?? interpolate(applyDefaults(text)))
+            : usesDomainPlaceholder(text)
               ? interpolate(presetValue)
               : presetValue
         resolving.delete(name)
@@ -185,7 +192,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
           // so that a template update can change them.
           (text === '' ? answers.values[name] : undefined) ??
             (text.includes('${') ? previousValues[name] : undefined) ??
-            interpolate(withDefaults(text), environment),
+            interpolate(applyDefaults(text), environment),
         )
       const files: StackFile[] = mounts.flatMap(({ filePath, content }) =>
         filePath === undefined
@@ -208,7 +215,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
         const hostname = interpolate(text)
         if (hostname.endsWith(domain) || Object.values(answers.values).includes(hostname)) return hostname
         // The template uses a placeholder such as app.yourdomain.com, so substitute the user's domain.
-        return text === first?.host ? domain : `${hostname.split('.')[0]}.${domain}`
+        return text === firstRoute?.host ? domain : `${hostname.split('.')[0]}.${domain}`
       }
       const resolvedVariables = Object.fromEntries(
         Object.keys(variables).map((name) => [name, resolve(name)]),
@@ -237,7 +244,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
  * Replaces `${NAME:-default}` with its default. Dokploy writes these values to `.env` and relies on
  * Compose to do this.
  */
-const withDefaults = (text: string): string => text.replaceAll(/\$\{\w+:?-([^${}]*)\}/g, '$1')
+const applyDefaults = (text: string): string => text.replaceAll(/\$\{\w+:?-([^${}]*)\}/g, '$1')
 
 /** Compose expands variables inside double quotes, so dollar signs are doubled. */
 const quoteForEnvFile = (text: string): string =>
@@ -272,9 +279,9 @@ function fieldOf(name: string, text: string): TemplateField | null {
   if (text === '${email}') return { ...field, of: 'text', value: 'admin@example.com' }
   if (isInternal) return null
   if (text === '${username}') return { ...field, of: 'text', value: 'admin' }
-  const isLogin = /admin|login|dashboard|superuser|initial/i.test(name)
-  if (isLogin && /^\$\{password(?::\d+)?\}$/.test(text)) return { ...field, of: 'password', value: '' }
-  return isLogin && /user|email|name/i.test(name) && !text.includes('${')
+  const isCredential = /admin|login|dashboard|superuser|initial/i.test(name)
+  if (isCredential && /^\$\{password(?::\d+)?\}$/.test(text)) return { ...field, of: 'password', value: '' }
+  return isCredential && /user|email|name/i.test(name) && !text.includes('${')
     ? { ...field, of: 'text', value: text }
     : null
 }
@@ -303,14 +310,14 @@ function adaptDokployCompose(compose: string): string {
           !isScalar(item) || all.findIndex((each) => isScalar(each) && each.value === item.value) === index,
       )
     const networks = service.get('networks')
-    if (isMap(networks)) networks.delete(proxyNetwork)
+    if (isMap(networks)) networks.delete(DOKPLOY_NETWORK)
     else if (isSeq(networks))
-      networks.items = networks.items.filter((item) => !isScalar(item) || item.value !== proxyNetwork)
+      networks.items = networks.items.filter((item) => !isScalar(item) || item.value !== DOKPLOY_NETWORK)
     if ((isMap(networks) || isSeq(networks)) && networks.items.length === 0)
       document.deleteIn(['services', key, 'networks'])
   }
   const networks = document.get('networks')
-  if (isMap(networks)) networks.delete(proxyNetwork)
+  if (isMap(networks)) networks.delete(DOKPLOY_NETWORK)
   return document.toString({ lineWidth: 0, flowCollectionPadding: false })
 }
-const proxyNetwork = 'dokploy-network'
+const DOKPLOY_NETWORK = 'dokploy-network'

@@ -15,7 +15,7 @@ export interface GeneratorContext {
 /** Returns null for an unknown helper. */
 export function generateValue(helper: string, { domain, freePort, values }: GeneratorContext): string | null {
   const [name = '', first = '', second = ''] = helper.split(':')
-  const length = (fallback: number): number => Math.min(Number(first) || fallback, 4096)
+  const length = (defaults: number): number => Math.min(Number(first) || defaults, 4096)
   const dateArgument = helper.slice(name.length + 1)
   const now = dateArgument === '' ? Date.now() : Date.parse(dateArgument)
   switch (name) {
@@ -59,9 +59,9 @@ export function generateValue(helper: string, { domain, freePort, values }: Gene
 
 /** @param payload the claims as JSON. It is ignored if it is not a valid JSON object. */
 function signJwt(secret: string, payload: string): string {
-  const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
-  const fallback = { iss: 'dokploy', iat: Math.floor(Date.now() / 1000), exp: JWT_EXPIRY_SECONDS }
-  const signed = `${part({ alg: 'HS256', typ: 'JWT' })}.${part({ ...fallback, ...parseObject(payload) })}`
+  const encodeSegment = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
+  const defaults = { iss: 'dokploy', iat: Math.floor(Date.now() / 1000), exp: JWT_EXPIRY_SECONDS }
+  const signed = `${encodeSegment({ alg: 'HS256', typ: 'JWT' })}.${encodeSegment({ ...defaults, ...parseObject(payload) })}`
   return `${signed}.${createHmac('sha256', secret).update(signed).digest('base64url')}`
 }
 

@@ -5,12 +5,12 @@ import { loadBuiltInTemplates, type TemplateLibrary } from './templateLibrary.ts
 
 export const templatesHandlers = (library: TemplateLibrary, catalogs: Catalogs): Handlers['templates'] => ({
   list: async () => {
-    const added = await catalogs.all()
-    catalogs.refreshStale(added)
-    const templates = [...(await loadBuiltInTemplates()), ...added.flatMap((each) => each.templates)]
+    const addedCatalogs = await catalogs.all()
+    catalogs.refreshStale(addedCatalogs)
+    const templates = [...(await loadBuiltInTemplates()), ...addedCatalogs.flatMap((each) => each.templates)]
     return {
       templates: templates.flatMap(({ entry, isHidden }) => (isHidden ? [] : [entry])),
-      catalogues: added.map((each) => each.catalog),
+      catalogues: addedCatalogs.map((each) => each.catalog),
     }
   },
   addCatalogue: (source, { signal }) => catalogs.add(source, signal),

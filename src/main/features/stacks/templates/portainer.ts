@@ -33,7 +33,7 @@ export type ReadStack = (place: { url: string; path: string }, signal: AbortSign
 export function parsePortainerCatalog(
   json: string,
   catalog: string,
-  read: ReadStack,
+  readStack: ReadStack,
 ): ReadonlyArray<{ readonly id: string; readonly template: () => Template }> {
   const parsed: unknown = JSON.parse(json)
   const { version, templates } = listFile.parse(
@@ -44,17 +44,17 @@ export function parsePortainerCatalog(
       'input.invalid',
       `templates.json has version ${version}, but only versions 2 and 3 are supported.`,
     )
-  const ids = new Map<string, number>()
+  const titleCounts = new Map<string, number>()
   return templates.map((input, index) => {
     const title = z.object({ title: z.string() }).safeParse(input).data?.title ?? `entry ${index + 1}`
-    const count = (ids.get(title) ?? 0) + 1
-    ids.set(title, count)
+    const count = (titleCounts.get(title) ?? 0) + 1
+    titleCounts.set(title, count)
     const id = count === 1 ? title : `${title} ${count}`
-    return { id, template: () => parsePortainerTemplate(input, id, catalog, read) }
+    return { id, template: () => parsePortainerTemplate(input, id, catalog, readStack) }
   })
 }
 
-function parsePortainerTemplate(input: unknown, id: string, catalog: string, read: ReadStack): Template {
+function parsePortainerTemplate(input: unknown, id: string, catalog: string, readStack: ReadStack): Template {
   const { type, title, description, categories, env } = entrySchema.parse(input)
   if (![1, 2, 3].includes(type))
     throw new Error(`The template has type ${type}, which is neither a container nor a stack.`)
@@ -79,7 +79,7 @@ function parsePortainerTemplate(input: unknown, id: string, catalog: string, rea
       each.name,
       answers.values[each.name] ||
         (each.preset ? '' : previousValues[toVariableName(each.name)]) ||
-        valueOf(each),
+        defaultValueOf(each),
     ])
   if (type === 1) {
     const { compose, ports } = containerToCompose(
@@ -114,13 +114,13 @@ function parsePortainerTemplate(input: unknown, id: string, catalog: string, rea
     entry: { ...entry, place: 'any', creates: null },
     digest,
     render: async (options, signal) => {
-      const source = await read({ url: repository.url, path: repository.stackfile }, signal)
+      const source = await readStack({ url: repository.url, path: repository.stackfile }, signal)
       return { source: { ...source, env: Object.fromEntries(valuesOf(options)) }, sites: [] }
     },
   }
 }
 
-const valueOf = ({ default: defaultValue, select }: z.output<typeof variable>): string =>
+const defaultValueOf = ({ default: defaultValue, select }: z.output<typeof variable>): string =>
   defaultValue || (select?.find((each) => each.default)?.value ?? '')
 
 function fieldOf(input: z.output<typeof variable>): TemplateField {
@@ -131,7 +131,7 @@ function fieldOf(input: z.output<typeof variable>): TemplateField {
     label: label || name,
     description,
     of: select?.length ? 'choice' : isPassword ? 'password' : 'text',
-    value: valueOf(input),
+    value: defaultValueOf(input),
     choices: (select ?? []).map((each) => ({ value: each.value, label: each.text })),
     required: false,
   }

@@ -34,7 +34,7 @@ export interface RenderOptions {
 }
 
 /** Records the template and the form values that a stack was created from. */
-export type Origin = NonNullable<StackSource['template']>
+export type TemplateOrigin = NonNullable<StackSource['template']>
 
 export interface Template {
   readonly entry: TemplateEntry
@@ -43,7 +43,7 @@ export interface Template {
   /** If true, the template is omitted from the list of templates. */
   readonly isHidden?: boolean
   /** Returns the first-login instructions for a deployed stack, which may differ from `entry.firstVisit`. */
-  readonly firstVisitOf?: (origin: Origin) => FirstVisit
+  readonly firstVisitOf?: (origin: TemplateOrigin) => FirstVisit
   /** The service and container port of the app's web interface. */
   readonly site?: Pick<Site, 'service' | 'port'> | undefined
   /** Throws a `git.*` error or `input.invalid` if the template's repository cannot be read. */

@@ -8,7 +8,7 @@ import type { AllNodeLinks } from '../../../core/nodeLinks/nodeLinkManager.ts'
 import type { RevisionTable } from '../revisionTable.ts'
 import type { Catalogs } from './catalogs.ts'
 import type { TemplateTarget } from './fillTemplate.ts'
-import { describeFirstVisit, findDeployedOrigin } from './firstVisit.ts'
+import { describeFirstVisit, findDeployedOrigin } from './accessInstructions.ts'
 import type { Template } from './template.ts'
 
 interface TemplateLibraryDeps {

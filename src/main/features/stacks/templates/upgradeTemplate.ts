@@ -7,13 +7,13 @@ import type { StackSource } from '../../../../shared/model/stack.ts'
 import { createGitRunner, type GitDeps } from '../../../core/git/runGit.ts'
 import { mergeFiles } from '../files/fetchNewestFiles.ts'
 import { fillTemplate, type TemplateTarget } from './fillTemplate.ts'
-import { digestOf, type Origin, type Template } from './template.ts'
+import { digestOf, type TemplateOrigin, type Template } from './template.ts'
 
 /**
  * Whether the template has changed since the stack was deployed. Returns false if the template has a lower
  * app version, so that a downgrade is never offered.
  */
-export const isNewer = ({ entry, digest }: Template, created: Origin): boolean =>
+export const isNewer = ({ entry, digest }: Template, created: TemplateOrigin): boolean =>
   digest !== created.digest && byName(entry.version, created.version) >= 0
 
 /**
@@ -34,9 +34,9 @@ export async function upgradeTemplate(
   const created = await fillTemplate(template, { stack, answers, previousValues }, target, signal)
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-template-'))
   try {
-    const newest = created.files.filter(({ path }) => deployedSource.kept?.includes(path) !== true)
-    const next = await Promise.all(
-      newest.map(async (theirs) => {
+    const templateFiles = created.files.filter(({ path }) => deployedSource.kept?.includes(path) !== true)
+    const mergedFiles = await Promise.all(
+      templateFiles.map(async (theirs) => {
         const ours = deployedSource.files.find(({ path }) => path === theirs.path)
         if (ours === undefined || digestOf(ours.text) === files[theirs.path]) return theirs
         if (theirs.path !== created.compose[0]) return ours
@@ -50,12 +50,12 @@ export async function upgradeTemplate(
         return { ...theirs, text }
       }),
     )
-    const added = deployedSource.files.filter(
-      ({ path }) => !Object.hasOwn(files, path) && next.every((each) => each.path !== path),
+    const userFiles = deployedSource.files.filter(
+      ({ path }) => !Object.hasOwn(files, path) && mergedFiles.every((each) => each.path !== path),
     )
     return {
       ...deployedSource,
-      files: [...next, ...added],
+      files: [...mergedFiles, ...userFiles],
       // Return only changed variables. The others are inherited from the previous revision.
       env: Object.fromEntries(
         Object.entries(created.env).filter(([name, value]) => previousValues[name] !== value),

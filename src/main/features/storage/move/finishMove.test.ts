@@ -5,11 +5,11 @@ import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { byId, nodeOf } from '../../../../testing/services/swarmFixtures.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
-import type { Pin, PinJournal } from '../../../core/actions/tools.ts'
+import type { Pin, PinJournal } from '../../../core/actions/actionTools.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { removePin } from '../nodePin.ts'
 import { finishMove } from './finishMove.ts'
-import { holdsPin, Move, MOVE_LABEL, type MoveRecord, type Side } from './moveRecord.ts'
+import { moveNeedsPin, Move, MOVE_LABEL, type MoveRecord, type Side } from './moveRecord.ts'
 
 const constraints = { source: ['node.hostname==old'], target: ['node.hostname==new'] }
 const volume = { source: 'data', target: 'data-2' }
@@ -74,7 +74,7 @@ test.each([
     add() {},
     remove: () => void (pin = null),
     releaseLater() {},
-    isHeld: (id) => holdsPin(entry, id),
+    isHeld: (id) => moveNeedsPin(entry, id),
   }
   const nodes = byId(['old', 'new'].map((id) => nodeOf(id, { id })))
   const state = { ...emptyClusterState({ state: 'idle' }), nodes }

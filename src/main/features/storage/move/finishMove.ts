@@ -3,7 +3,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/consequence.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import {
   readService,
@@ -15,8 +15,8 @@ import { changeService } from '../../services/index.ts'
 import { removePinCommand } from '../nodePin.ts'
 import { returnToNode, scaledTo } from '../stopServices.ts'
 import { inspectVolume, removeVolume } from '../volumeApi.ts'
-import { helperName, MOVE_LABEL, placeSpec, type Move, type MovedService, type Side } from './moveRecord.ts'
-import { isOnTarget, request, switchService, type Progress } from './switchServices.ts'
+import { helperName, MOVE_LABEL, specForSide, type Move, type MovedService, type Side } from './moveRecord.ts'
+import { isOnTarget, requestOrThrow, switchService, type Progress } from './switchServices.ts'
 
 const CLEANUP_TIMEOUT_MS = 30_000
 
@@ -29,7 +29,7 @@ export async function* finishMove(move: Move, tools: StepTools, signal: AbortSig
     return
   }
   try {
-    yield* settleServices(move, tools, signal)
+    yield* resumeServices(move, tools, signal)
     move.save({ phase: 'settled', hasAbandonedCopy: move.result === 'source' })
     await cleanUp(move)
     if (pins && move.result === 'source')
@@ -39,7 +39,7 @@ export async function* finishMove(move: Move, tools: StepTools, signal: AbortSig
   }
 }
 
-async function* settleServices(move: Move, tools: StepTools, signal: AbortSignal): Progress {
+async function* resumeServices(move: Move, tools: StepTools, signal: AbortSignal): Progress {
   const { phase } = move.record
   const specs = yield* readSpecs(move, tools, signal)
   if (phase === 'committed' && ![...specs].some(([service, spec]) => isOnTarget(spec, service))) {
@@ -70,7 +70,9 @@ async function* readSpecs({ record }: Move, tools: StepTools, signal: AbortSigna
   const specs = new Map<MovedService, RawSpec>()
   for (const service of record.services) {
     try {
-      const { Spec } = yield* request(tools, signal, (engine, each) => readService(engine, service.id, each))
+      const { Spec } = yield* requestOrThrow(tools, signal, (engine, each) =>
+        readService(engine, service.id, each),
+      )
       specs.set(service, Spec)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
@@ -94,7 +96,7 @@ export async function* startService(
   const { id, name, replicas } = service
   const apply = ({ Spec }: RawService): RawSpec => (replicasOf(Spec) === 0 ? scaledTo(Spec, replicas) : Spec)
   move.tools.replicaJournal.note({ id, name, from: replicas, to: 0 })
-  yield* request(tools, signal, async (engine, each) => {
+  yield* requestOrThrow(tools, signal, async (engine, each) => {
     if (isKnownStopped || replicasOf((await readService(engine, id, each)).Spec) === 0)
       await changeService(engine, id, { apply }, each)
   })
@@ -127,10 +129,10 @@ async function* updateReferences(
       yield { detail: 'Updating backup rules', log: [`Updated the backup rules ${formatList(rules)}`] }
   }
   for (const [service, spec] of specs) {
-    const before = placeSpec(spec, service, record, 'source')
-    const after = placeSpec(spec, service, record, 'target')
+    const before = specForSide(spec, service, record, 'source')
+    const after = specForSide(spec, service, record, 'target')
     try {
-      const save = yield* request(steps, signal, (engine, each) =>
+      const save = yield* requestOrThrow(steps, signal, (engine, each) =>
         tools.stackFile.prepareWrite(
           { engine, tools, signal: each },
           { service: service.id, stackFile, before },
@@ -171,7 +173,7 @@ async function cleanUpTarget(move: Move): Promise<void> {
  * Makes the services' temporary placement constraints permanent, so that no service starts on the leftover
  * copy. Deleting the constraints from the journal is enough, because Swarmdeck then never removes them.
  */
-function keepPins({ record, tools, warnings }: Move, volume: string): void {
+function makePinsPermanent({ record, tools, warnings }: Move, volume: string): void {
   const { pins } = tools.replicaJournal
   warnings.add(
     `The copied volume ${volume} stays on ${record.nodes.target.hostname}, because a container may have used it`,
@@ -194,11 +196,11 @@ async function cleanUpNode(move: Move, side: Side): Promise<void> {
     if (side === 'source' || hasAbandonedCopy !== true) continue
     if ((await inspectVolume(engine, volume, signal))?.Labels?.[MOVE_LABEL] !== id) continue
     try {
-      if (keepsCopies) keepPins(move, volume)
+      if (keepsCopies) makePinsPermanent(move, volume)
       else await removeVolume(engine, volume, false, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'volume.inUse') throw error
-      keepPins(move, volume)
+      makePinsPermanent(move, volume)
     }
   }
 }

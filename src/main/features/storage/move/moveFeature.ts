@@ -3,7 +3,7 @@
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { bindTools, defineAction } from '../../../core/actions/defineAction.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
-import type { ActionTools, GetTools } from '../../../core/actions/tools.ts'
+import type { ActionTools, GetTools } from '../../../core/actions/actionTools.ts'
 import type { Core } from '../../../core/core.ts'
 import { finishMove } from './finishMove.ts'
 import { previewMove } from './movePreview.ts'
@@ -60,28 +60,28 @@ export function createMoveFeature(
       save: (id, record) => journal.setRecovery(id, record),
       release: (id, serviceIds) => {
         if (serviceIds.length > 0) leftStopped.set(id, serviceIds)
-        schedule(id, RETRY_DELAY_MS)
+        scheduleRecovery(id, RETRY_DELAY_MS)
       },
       moveBackupHistory: (relocation) => moveBackupHistory(common.connection.id, relocation),
     },
   })
 
-  function schedule(operationId: string, delayMs: number): void {
-    setTimeout(() => void attempt(operationId), delayMs).unref()
+  function scheduleRecovery(operationId: string, delayMs: number): void {
+    setTimeout(() => void tryRecovery(operationId), delayMs).unref()
   }
 
-  async function attempt(operationId: string): Promise<void> {
+  async function tryRecovery(operationId: string): Promise<void> {
     if (work.signal.aborted) return
     try {
       const entry = readEntries().find(({ id }) => id === operationId)
       if (entry === undefined) return
       if (!(await recover(operationId, entry.connectionId, entry.record)))
-        return schedule(operationId, POLL_INTERVAL_MS)
+        return scheduleRecovery(operationId, POLL_INTERVAL_MS)
       journal.forget(operationId)
     } catch (error) {
       deps.log('warn', 'An interrupted move could not be finished yet', { error: errorMessage(error) })
     }
-    schedule(operationId, RETRY_DELAY_MS)
+    scheduleRecovery(operationId, RETRY_DELAY_MS)
   }
 
   /** Finishes an interrupted move. Returns false if the cluster has not synced yet or the connection is read-only. */
@@ -115,6 +115,6 @@ export function createMoveFeature(
 
   // Do not recover moves from a CLI command, because the command could exit before the recovery finishes.
   if (!deps.isOneShot)
-    for (const { id, isForeign } of readEntries()) if (!isForeign) schedule(id, POLL_INTERVAL_MS)
+    for (const { id, isForeign } of readEntries()) if (!isForeign) scheduleRecovery(id, POLL_INTERVAL_MS)
   return { actions: bindTools(moveActions, extendTools) }
 }

@@ -7,7 +7,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
-import { formatList } from '../../../core/actions/consequence.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -19,9 +19,9 @@ import {
   locateData,
   nodeNames,
   readMountedTasks,
-  specFacts,
+  summarizeSpec,
 } from '../../services/index.ts'
-import { ownConstraints, withConstraints } from '../nodePin.ts'
+import { constraintsWithoutPin, withConstraints } from '../nodePin.ts'
 import { readServiceMounts } from '../serviceMounts.ts'
 import { inspectVolume, listVolumeContainers } from '../volumeApi.ts'
 import { compareLocations } from '../volumeLocation.ts'
@@ -37,7 +37,8 @@ export interface MovePlan {
   readonly nodes: Readonly<Record<Side, SwarmNode>>
 }
 
-const refuse = (message: string, hint: string): AppError => new AppError('engine.conflict', message, { hint })
+const conflictError = (message: string, hint: string): AppError =>
+  new AppError('engine.conflict', message, { hint })
 const nodeError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
 
@@ -59,12 +60,12 @@ export async function planMove(
   ])
   const id = running?.id ?? randomBytes(6).toString('hex')
   const { Name: name } = requested.Spec
-  if (specFacts(requested.Spec).localVolumes.length === 0) throw noVolumeError(name)
+  if (summarizeSpec(requested.Spec).localVolumes.length === 0) throw noVolumeError(name)
   assertMovable(requested, state)
   const source = await locateService(requested, state, context)
   if (source.id === target.id) throw nodeError(`The data of ${name} is already on ${target.hostname}.`)
   if (source.state === 'down')
-    throw refuse(
+    throw conflictError(
       `${source.hostname}, which has the data of ${name}, is down.`,
       'Start the node, or restore a backup on another node.',
     )
@@ -80,7 +81,7 @@ export async function planMove(
   // Services that share a volume must move together. The loop adds them to `services`, so their volumes are
   // checked in later iterations.
   for (const { raw } of services.values()) {
-    for (const volume of specFacts(raw.Spec).localVolumes) {
+    for (const volume of summarizeSpec(raw.Spec).localVolumes) {
       if (
         volumes.some((each) => each.source === volume) ||
         !(await needsCopy(volume, engines, nodes, signal))
@@ -96,7 +97,7 @@ export async function planMove(
         assertMovable(other, state)
         const node = await locateService(other, state, context)
         if (node.id !== source.id)
-          throw refuse(
+          throw conflictError(
             `${user.name} uses another volume named ${volume}, on ${node.hostname}.`,
             'Give the two volumes different names first.',
           )
@@ -121,44 +122,44 @@ export async function planMove(
 }
 
 const noVolumeError = (service: string): AppError =>
-  refuse(
+  conflictError(
     `${service} has no local volume to move.`,
     'To run the service on another node, edit its constraints.',
   )
 
 export function assertNotMoving({ id, services }: MoveRecord, { moves }: MoveTools): void {
-  const busy = moves
+  const movingService = moves
     .list()
     .flatMap((other) => (other.id === id || other.phase === 'settled' ? [] : other.services))
     .find((service) => services.some((each) => each.id === service.id))
-  if (busy !== undefined)
-    throw refuse(`${busy.name} is already being moved.`, 'Wait until that move has finished.')
+  if (movingService !== undefined)
+    throw conflictError(`${movingService.name} is already being moved.`, 'Wait until that move has finished.')
 }
 
 function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterState): void {
   const { Name: name } = Spec
   if (!Spec.Mode.Replicated)
-    throw refuse(
+    throw conflictError(
       `${name} is a global service or a job, so it cannot be stopped for the move.`,
       'Remove that service, or unmount the volume from it.',
     )
   if (UpdateStatus?.State === 'updating' || UpdateStatus?.State === 'rollback_started')
-    throw refuse(`${name} is being updated.`, 'Wait until the update has finished.')
-  const { hostPaths } = specFacts(Spec)
+    throw conflictError(`${name} is being updated.`, 'Wait until the update has finished.')
+  const { hostPaths } = summarizeSpec(Spec)
   if (hostPaths.length > 0)
-    throw refuse(
+    throw conflictError(
       `${name} writes to the host path ${formatList(hostPaths)}, which cannot be moved.`,
       'Put that data in a volume, or make the mount read-only.',
     )
   const dataNodes = state.services.get(ID)?.withoutData.map(({ node }) => node) ?? []
   if (dataNodes.length > 0)
-    throw refuse(
+    throw conflictError(
       `${name} is running without its data, which is on ${nodeNames(dataNodes, state.nodes)}.`,
       'Return the service to that node first, or restore a backup.',
     )
   const database = state.services.get(ID)?.database
   if (database?.mount === null)
-    throw refuse(
+    throw conflictError(
       `No named volume holds ${database.folder}, so stopping ${name} would delete its database.`,
       'Back up the database, and restore it into a new volume on the other node.',
     )
@@ -172,7 +173,7 @@ async function locateService(
   const tasks = replicasOf(Spec) === 0 ? [] : await readMountedTasks(engine, { service: [ID] }, signal)
   let ids = locateData(tasks)?.nodes
   if (ids === undefined) {
-    const { constraints, localVolumes } = specFacts(Spec)
+    const { constraints, localVolumes } = summarizeSpec(Spec)
     const allowed = [...nodes.values()]
       .filter((node) => meetsConstraints(node, constraints))
       .map(({ id }) => id)
@@ -181,13 +182,13 @@ async function locateService(
     ids = allowed.filter((id) => found.get(id)?.some(({ name }) => localVolumes.includes(name)) ?? true)
   }
   if (ids.length > 1)
-    throw refuse(
+    throw conflictError(
       `${Spec.Name} may have data on ${nodeNames(ids, nodes)}, and volumes cannot be merged.`,
       'Add a placement constraint that restricts the service to the node with the current data. Then move the service.',
     )
   const node = nodes.get(ids[0] ?? '')
   if (node !== undefined) return node
-  throw refuse(
+  throw conflictError(
     `The data of ${Spec.Name} was not found on any node that the service is allowed to run on.`,
     'Check the service’s constraints, or restore a backup.',
   )
@@ -200,23 +201,26 @@ function describeService(
   tools: MoveTools,
 ): MovedService {
   const { Name: name } = spec
-  const before = ownConstraints(spec, tools.replicaJournal.pins?.get(id) ?? null)
-  const kept = before.filter(
+  const originalConstraints = constraintsWithoutPin(spec, tools.replicaJournal.pins?.get(id) ?? null)
+  const retainedConstraints = originalConstraints.filter(
     (each) =>
       isImageConstraint(each) || each.startsWith('node.platform.') || meetsConstraints(target, [each]),
   )
-  const required = withConstraints(
+  const targetSpec = withConstraints(
     spec,
-    kept.filter((each) => !isImageConstraint(each)),
+    retainedConstraints.filter((each) => !isImageConstraint(each)),
   )
-  const [obstacle] = findUnschedulable([{ name, spec: required }], [target])
+  const [obstacle] = findUnschedulable([{ name, spec: targetSpec }], [target])
   if (obstacle !== undefined)
     throw nodeError(obstacle.message.replace('No node can', `${target.hostname} cannot`))
-  if (before.some(isImageConstraint) && source.architecture !== target.architecture)
+  if (originalConstraints.some(isImageConstraint) && source.architecture !== target.architecture)
     throw nodeError(
       `The image of ${name} was built for ${source.architecture}, but ${target.hostname} is ${target.architecture}.`,
     )
-  const constraints = { source: before, target: [...new Set([...kept, constraintFor(target, nodes)])] }
+  const constraints = {
+    source: originalConstraints,
+    target: [...new Set([...retainedConstraints, constraintFor(target, nodes)])],
+  }
   return { id, name, replicas: replicasOf(spec) ?? 0, constraints }
 }
 
@@ -237,7 +241,7 @@ async function needsCopy(
 ): Promise<boolean> {
   const volume = await inspectVolume(engines.source, name, signal)
   if (volume === null)
-    throw refuse(
+    throw conflictError(
       `${source.hostname} has no volume ${name}.`,
       'Start the service once, or unmount the volume.',
     )
@@ -246,7 +250,7 @@ async function needsCopy(
   const kind = volumeKind(driver, options)
   if (kind === 'tmpfs') return false
   if (kind !== 'nfs' && kind !== 'cifs')
-    throw refuse(
+    throw conflictError(
       `${name} uses a host folder, a device or a plugin, so it cannot be moved.`,
       'Migrate it to a plain local volume first.',
     )
@@ -256,7 +260,7 @@ async function needsCopy(
     compareLocations({ driver, options }, { driver: other.Driver, options: other.Options }) === 'same'
   )
     return false
-  throw refuse(
+  throw conflictError(
     `The share ${name} is not set up on ${target.hostname}.`,
     'Create a volume with the same name and options on that node.',
   )

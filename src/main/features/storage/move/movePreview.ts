@@ -1,13 +1,13 @@
 import { readDatabaseRecord } from '../../../../shared/databases/databaseRecord.ts'
 import type { Consequence } from '../../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { consequence, formatList } from '../../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import { mountsOf } from '../../services/index.ts'
 import { withStackFiles } from '../migrationPreview.ts'
 import { planMove, type MoveAction, type MovePlan } from './movePlan.ts'
-import { placeSpec, type MoveTools } from './moveRecord.ts'
+import { specForSide, type MoveTools } from './moveRecord.ts'
 
 export async function previewMove(
   action: MoveAction,
@@ -28,8 +28,8 @@ export async function previewMove(
   const changes = services.map(({ raw, moved }) => ({
     id: moved.id,
     specs: [
-      placeSpec(raw.Spec, moved, record, 'source'),
-      placeSpec(raw.Spec, moved, record, 'target'),
+      specForSide(raw.Spec, moved, record, 'source'),
+      specForSide(raw.Spec, moved, record, 'target'),
     ] as const,
   }))
   return withStackFiles(body, context, action.stackFile, changes, (stack) => [

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { readAppRecord, toAppRecordLabel } from '../../../../shared/apps/appRecord.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { ActionTools } from '../../../core/actions/tools.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import type { RawSpec } from '../../../core/state/read/rawService.ts'
@@ -48,7 +48,7 @@ export type MovedService = MoveRecord['services'][number]
  * Whether the journal entry is a move that still needs the service's temporary placement constraint. Without
  * the constraint, the service could start on an incomplete copy of its data.
  */
-export function holdsPin(entry: unknown, serviceId: string): boolean {
+export function moveNeedsPin(entry: unknown, serviceId: string): boolean {
   const record = moveRecord.safeParse(entry).data
   if (record === undefined || !record.services.some(({ id }) => id === serviceId)) return false
   return record.phase !== 'settled' || record.hasAbandonedCopy === true
@@ -124,7 +124,7 @@ export const helperName = (moveId: string, volume: string): string =>
   `${MOVE_HELPER_PREFIX}${moveId}-${volume}`
 
 /** Returns the spec with the placement constraints and volume names for the source node or the target node. */
-export function placeSpec(
+export function specForSide(
   spec: RawSpec,
   service: MovedService,
   { volumes, nodes }: MoveRecord,

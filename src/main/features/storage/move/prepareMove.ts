@@ -25,7 +25,7 @@ const MAX_VOLUME_BYTES = 2 * 2 ** 40
  * Puts the services' images on the target node in advance, so that pulling them does not add to the
  * downtime.
  */
-export async function provideImages(
+export async function preloadImages(
   move: Move,
   { services, nodes }: MovePlan,
   manager: Engine,
@@ -34,8 +34,12 @@ export async function provideImages(
   const target = await move.connect('target', signal)
   for (const { raw, moved } of services) {
     const image = imageOf(raw.Spec)
-    const about = `image ${image}`
-    const isPresent = await requestJson(target, { path: `/images/${image}/json`, about }, signal).then(
+    const subject = `image ${image}`
+    const isPresent = await requestJson(
+      target,
+      { path: `/images/${image}/json`, about: subject },
+      signal,
+    ).then(
       () => true,
       () => false,
     )

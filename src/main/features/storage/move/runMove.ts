@@ -4,7 +4,7 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
-import { formatList } from '../../../core/actions/consequence.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { runSteps, watch, type Step } from '../../../core/actions/steps.ts'
 import { PULL_ALLOWANCE_MS } from '../../../core/actions/timeouts.ts'
@@ -15,8 +15,8 @@ import { suspendRecovery } from '../stopServices.ts'
 import { finishMove, startService } from './finishMove.ts'
 import { assertNotMoving, planMove, type MoveAction, type MovePlan } from './movePlan.ts'
 import { Move, type MoveTools } from './moveRecord.ts'
-import { prepareCopy, provideImages, type PreparedCopy } from './prepareMove.ts'
-import { isInUse, request, stopServices, switchService, type Progress } from './switchServices.ts'
+import { prepareCopy, preloadImages, type PreparedCopy } from './prepareMove.ts'
+import { isInUse, requestOrThrow, stopServices, switchService, type Progress } from './switchServices.ts'
 
 const MAX_LIVE_PASSES = 5
 /** If a copy pass sends fewer bytes than this, another pass would not shorten the downtime. */
@@ -132,12 +132,12 @@ async function* prepare(
   const { pins: journal } = move.tools.replicaJournal
   for (const { id } of move.record.services)
     if (journal)
-      yield* request(tools, signal, (engine, each) =>
+      yield* requestOrThrow(tools, signal, (engine, each) =>
         pinService(engine, id, [plan.nodes.source.id], { nodes: tools.state().nodes, journal }, each),
       )
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(PULL_ALLOWANCE_MS)])
   yield { detail: 'Getting the images' }
-  await provideImages(move, plan, await tools.engine(deadline), deadline)
+  await preloadImages(move, plan, await tools.engine(deadline), deadline)
   yield { detail: 'Checking the free space' }
   return await prepareCopy(move, plan, image, deadline)
 }

@@ -6,11 +6,11 @@ import { stallError, TASK_STOP_TIMEOUT_MS } from '../../../core/actions/timeouts
 import type { Engine } from '../../../core/docker/engine.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { replicasOf, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
-import { changeService, readMountedTasks, specFacts } from '../../services/index.ts'
+import { changeService, readMountedTasks, summarizeSpec } from '../../services/index.ts'
 import { addPin } from '../nodePin.ts'
 import { requestStop } from '../stopServices.ts'
 import { listVolumeContainers } from '../volumeApi.ts'
-import { placeSpec, type Move, type MovedService, type Side } from './moveRecord.ts'
+import { specForSide, type Move, type MovedService, type Side } from './moveRecord.ts'
 import { isImageConstraint } from '../../../../shared/apps/appRecord.ts'
 
 /** The interval is short, because the services are down while Swarmdeck polls. */
@@ -20,7 +20,7 @@ const STARTING_STATES = new Set(['new', 'pending', 'assigned', 'accepted', 'prep
 export type Progress<Result = void> = AsyncGenerator<StepProgress, Result>
 
 /** Like `retryRequest`, but throws if the operation is stopped. */
-export async function* request<T>(
+export async function* requestOrThrow<T>(
   tools: StepTools,
   signal: AbortSignal,
   send: (engine: Engine, signal: AbortSignal) => Promise<T>,
@@ -67,7 +67,9 @@ async function* hasStartingTask(
   signal: AbortSignal,
 ): Progress<boolean> {
   const service = record.services.map(({ id }) => id)
-  const tasks = yield* request(tools, signal, (engine, each) => readMountedTasks(engine, { service }, each))
+  const tasks = yield* requestOrThrow(tools, signal, (engine, each) =>
+    readMountedTasks(engine, { service }, each),
+  )
   return tasks.some(({ nodeId, state, isWanted }) =>
     STARTING_STATES.has(state)
       ? isWanted || nodeId === record.nodes[side].id
@@ -78,16 +80,18 @@ async function* hasStartingTask(
 /** Whether a running task on the given node uses a volume that is being moved. */
 export async function isInUse(move: Move, side: Side, signal: AbortSignal): Promise<boolean> {
   const engine = await move.connect(side, signal)
-  const users = await Promise.all(
+  const containers = await Promise.all(
     move.record.volumes.map((names) => listVolumeContainers(engine, names[side], signal)),
   )
-  return users
+  return containers
     .flat()
     .some(({ running, isRemoving = false, task, copy }) => running && !isRemoving && task && !copy)
 }
 
 export const isOnTarget = (spec: RawSpec, { constraints }: MovedService): boolean =>
-  constraints.target.every((each) => isImageConstraint(each) || specFacts(spec).constraints.includes(each))
+  constraints.target.every(
+    (each) => isImageConstraint(each) || summarizeSpec(spec).constraints.includes(each),
+  )
 
 /**
  * Assigns a stopped service to the source node or the target node. The service is started later, in a separate
@@ -107,10 +111,10 @@ export async function* switchService(
   const apply = (raw: RawService): RawSpec => {
     if (replicasOf(raw.Spec) !== 0)
       throw new AppError('engine.conflict', `Someone else started ${name} during the move.`)
-    const Spec = placeSpec(raw.Spec, service, record, side)
+    const Spec = specForSide(raw.Spec, service, record, side)
     return pins && side === 'source' ? addPin({ ...raw, Spec }, nodes, tools.state().nodes, pins) : Spec
   }
-  yield* request(tools, signal, (engine, each) => changeService(engine, id, { apply }, each))
+  yield* requestOrThrow(tools, signal, (engine, each) => changeService(engine, id, { apply }, each))
   // On the target node, the service has a permanent constraint, so there is no temporary one to remove later.
   if (side === 'target') pins?.add({ id, name, nodes, constraints: [] })
 }

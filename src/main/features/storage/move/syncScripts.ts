@@ -128,12 +128,14 @@ const isHashedByName = (file: FileEntry): boolean =>
 export function hashScript(selection: BlockSelection): string {
   const workers = Array.from({ length: HASH_WORKERS }, (_, worker) =>
     [...selection].flatMap(([file, blocks], index) => {
-      const own = blocks.filter((block) => (index + block) % HASH_WORKERS === worker)
-      if (own.length === 0 || isHashedByName(file)) return []
+      const workerBlocks = blocks.filter((block) => (index + block) % HASH_WORKERS === worker)
+      if (workerBlocks.length === 0 || isHashedByName(file)) return []
       const path = quote(file.path)
-      const whole = file.kind === 'symlink' ? `readlink ${path} | md5sum` : `md5sum <${path}`
-      const command = isLarge(file) ? `${DD} conv=sync if=${path} skip=$block count=1 | md5sum` : whole
-      return `for block in ${own.join(' ')}; do sum=$(${command}); echo "$sum:${index}:$block"; done`
+      const wholeFileCommand = file.kind === 'symlink' ? `readlink ${path} | md5sum` : `md5sum <${path}`
+      const command = isLarge(file)
+        ? `${DD} conv=sync if=${path} skip=$block count=1 | md5sum`
+        : wholeFileCommand
+      return `for block in ${workerBlocks.join(' ')}; do sum=$(${command}); echo "$sum:${index}:$block"; done`
     }),
   )
   return [

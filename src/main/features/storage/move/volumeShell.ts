@@ -149,10 +149,10 @@ interface HelperOptions {
 /** Starts a helper container that mounts the volume. The caller must remove the container, using `name`. */
 export async function openVolumeShell(
   connect: (signal: AbortSignal) => Promise<Engine>,
-  { name, volume, hostname, readOnly, images, logins }: HelperOptions,
+  { name, volume, hostname, readOnly, images, logins: registryAuth }: HelperOptions,
   signal: AbortSignal,
 ): Promise<VolumeShell> {
-  const about = `${volume} on ${hostname}`
+  const subject = `${volume} on ${hostname}`
   const engine = await connect(signal)
   const mount = { Type: 'volume', Source: volume, Target: '/volume', ReadOnly: readOnly }
   const body = {
@@ -166,10 +166,15 @@ export async function openVolumeShell(
   let reason = ''
   for (const Image of images) {
     try {
-      const id = await createContainer(engine, { ...body, Image }, { about, logins, name }, signal)
-      await engineRequest(engine, { method: 'POST', path: `/containers/${id}/start`, about }, signal)
+      const id = await createContainer(
+        engine,
+        { ...body, Image },
+        { about: subject, logins: registryAuth, name },
+        signal,
+      )
+      await engineRequest(engine, { method: 'POST', path: `/containers/${id}/start`, about: subject }, signal)
       const shell: VolumeShell = {
-        label: about,
+        label: subject,
         hasSessionLimit: engine.maxSockets !== undefined,
         async *exec(command, input, execSignal) {
           return yield* execStream(await connect(execSignal), id, command, { input, signal: execSignal })

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { posix } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import { pause } from '../../../../shared/util/pause.ts'
-import { pluralize } from '../../../core/actions/consequence.ts'
+import { pluralize } from '../../../core/actions/previewText.ts'
 import {
   hasSameAttributes,
   isUntouched,
@@ -121,14 +121,14 @@ export class VolumeSync {
     if (files.length !== before.size || files.some((file) => !hasSameAttributes(file, before.get(file.path))))
       return true
     const lastSecond = [...before.values()].reduce((max, { ctime }) => Math.max(max, ctime), 0)
-    const suspects = selectContents(
+    const possiblyChanged = selectContents(
       files.filter((file) => file.ctime >= lastSecond || !isUntouched(file, before.get(file.path))),
     )
     const [source, target] = await Promise.all([
-      hashFiles(this.#source, suspects, options),
-      hashFiles(this.#target, suspects, options),
+      hashFiles(this.#source, possiblyChanged, options),
+      hashFiles(this.#target, possiblyChanged, options),
     ])
-    return [...suspects].some(([file, blocks]) =>
+    return [...possiblyChanged].some(([file, blocks]) =>
       blocks.some((block) => source(file, block) === null || source(file, block) !== target(file, block)),
     )
   }

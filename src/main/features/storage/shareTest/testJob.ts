@@ -112,15 +112,20 @@ export async function readJobTasks(
   serviceId: string,
   signal: AbortSignal,
 ): Promise<JobTask[]> {
-  const about = 'the tasks of the share test'
+  const subject = 'the tasks of the share test'
   const response = await engineRequest(
     engine,
-    { method: 'GET', path: '/tasks', query: { filters: JSON.stringify({ service: [serviceId] }) }, about },
+    {
+      method: 'GET',
+      path: '/tasks',
+      query: { filters: JSON.stringify({ service: [serviceId] }) },
+      about: subject,
+    },
     signal,
   )
   const newest = new Map<string, z.infer<typeof taskRecord>>()
-  for (const raw of parseList(response, about)) {
-    const task = parseRecord(taskRecord, raw, about)
+  for (const raw of parseList(response, subject)) {
+    const task = parseRecord(taskRecord, raw, subject)
     const other = newest.get(task.NodeID)
     if (other === undefined || other.CreatedAt < task.CreatedAt) newest.set(task.NodeID, task)
   }
@@ -134,7 +139,7 @@ export async function readJobTasks(
   }))
 }
 
-export const hasEnded = ({ state }: JobTask): boolean =>
+export const hasFinished = ({ state }: JobTask): boolean =>
   ['complete', 'failed', 'rejected', 'shutdown', 'orphaned', 'remove'].includes(state)
 
 const LOG_TIMEOUT_MS = 10_000
@@ -232,40 +237,44 @@ export async function removeLeftovers(
   olderThanMs: number,
   signal: AbortSignal,
 ): Promise<number> {
-  const about = 'the leftovers of a share test'
+  const subject = 'the leftovers of a share test'
   const filters = JSON.stringify({ label: [testLabel] })
   const query = { filters }
   const containers = await engineRequest(
     engine,
-    { method: 'GET', path: '/containers/json', query: { ...query, all: 'true' }, about },
+    { method: 'GET', path: '/containers/json', query: { ...query, all: 'true' }, about: subject },
     signal,
   )
   let foundCount = 0
-  for (const raw of parseList(containers, about)) {
-    const { Id, Labels, Created } = parseRecord(containerRecord, raw, about)
-    const isOwn = Labels?.[testLabel] === testId
-    if (!isOwn && !(Date.now() - Created * 1000 > olderThanMs)) continue
-    if (isOwn) foundCount += 1
+  for (const raw of parseList(containers, subject)) {
+    const { Id, Labels, Created } = parseRecord(containerRecord, raw, subject)
+    const isFromThisTest = Labels?.[testLabel] === testId
+    if (!isFromThisTest && !(Date.now() - Created * 1000 > olderThanMs)) continue
+    if (isFromThisTest) foundCount += 1
     await ignoreNotFound(
       engineRequest(
         engine,
-        { method: 'DELETE', path: `/containers/${Id}`, query: { force: 'true', v: 'true' }, about },
+        { method: 'DELETE', path: `/containers/${Id}`, query: { force: 'true', v: 'true' }, about: subject },
         signal,
       ),
     ).catch(() => {})
   }
-  const volumes = await engineRequest(engine, { method: 'GET', path: '/volumes', query, about }, signal)
-  for (const raw of parseRecord(volumesRecord, volumes, about).Volumes) {
-    const { Name, CreatedAt } = parseRecord(volumeRecord, raw, about)
-    const isOwn = Name === testId
+  const volumes = await engineRequest(
+    engine,
+    { method: 'GET', path: '/volumes', query, about: subject },
+    signal,
+  )
+  for (const raw of parseRecord(volumesRecord, volumes, subject).Volumes) {
+    const { Name, CreatedAt } = parseRecord(volumeRecord, raw, subject)
+    const isFromThisTest = Name === testId
     const age = Date.now() - Date.parse(CreatedAt ?? '')
-    if (!isOwn && !(age > olderThanMs)) continue
-    if (isOwn) foundCount += 1
+    if (!isFromThisTest && !(age > olderThanMs)) continue
+    if (isFromThisTest) foundCount += 1
     try {
       await ignoreNotFound(
         engineRequest(
           engine,
-          { method: 'DELETE', path: `/volumes/${encodeURIComponent(Name)}`, about },
+          { method: 'DELETE', path: `/volumes/${encodeURIComponent(Name)}`, about: subject },
           signal,
         ),
       )

@@ -6,17 +6,17 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/share.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
-import type { ActionTools } from '../../../core/actions/tools.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountFailure.ts'
-import { checkShareTarget, containerRunner, describeShareFix, findShareFix } from '../shareTarget.ts'
+import { checkShareTarget, containerRunner, describeShareFix, findShareFix } from '../checkShareTarget.ts'
 import {
   removeLeftovers,
   createJob,
-  hasEnded,
+  hasFinished,
   readJobTasks,
   removeJobs,
   readTaskOutput,
@@ -63,16 +63,16 @@ const LEFTOVER_AGE_MS = 10 * 60_000
 /** Yields progress updates. The last update has `ended` set. If `signal` aborts, the test cleans up and stops. */
 export async function* testShare(
   { engine, state, tools, limits = defaultLimits }: ShareTestDeps,
-  { share, password, image, nodes: chosen, createFolder }: ShareTestInput,
+  { share, password, image, nodes: selectedNodeIds, createFolder }: ShareTestInput,
   signal: AbortSignal,
 ): AsyncGenerator<ShareTest> {
   const testId = `swarmdeck-share-test-${randomBytes(6).toString('hex')}`
   const all = [...state.nodes.values()].sort((a, b) => a.hostname.localeCompare(b.hostname))
-  const wanted = all.filter(({ id }) => chosen === undefined || chosen.includes(id))
-  const eligible = wanted.filter((node) => node.state === 'ready' && node.availability === 'active')
+  const selectedNodes = all.filter(({ id }) => selectedNodeIds === undefined || selectedNodeIds.includes(id))
+  const eligible = selectedNodes.filter((node) => node.state === 'ready' && node.availability === 'active')
   const excluded = all.filter((node) => !eligible.includes(node)).map(({ id }) => id)
   const lines = new Map<string, ShareTestLine>(
-    wanted.map((node) => {
+    selectedNodes.map((node) => {
       const isEligible = eligible.includes(node)
       const plain = isEligible
         ? ''
@@ -87,17 +87,17 @@ export async function* testShare(
       ]
     }),
   )
-  const set = (nodeId: string, change: Partial<ShareTestLine>): void => {
+  const updateLine = (nodeId: string, change: Partial<ShareTestLine>): void => {
     const line = lines.get(nodeId)
     if (line !== undefined) lines.set(nodeId, { ...line, ...change })
   }
-  const settle = (
+  const recordOutcome = (
     nodeId: string,
     outcome: NonNullable<ShareTestLine['outcome']>,
     more: { readonly cause?: string; readonly engine?: string | null } & Partial<ShareTestLine> = {},
   ): void => {
     const { cause = '', engine: rawError = null, ...metrics } = more
-    set(nodeId, {
+    updateLine(nodeId, {
       state: 'done',
       outcome,
       plain: describeOutcome(outcome, share, cause),
@@ -120,7 +120,7 @@ export async function* testShare(
     ...(fix === null ? {} : { fix }),
     ...more,
   })
-  const job = (part: Pick<TestJob, 'script' | 'volume'> & { readonly suffix: string }): TestJob => ({
+  const buildJob = (part: Pick<TestJob, 'script' | 'volume'> & { readonly suffix: string }): TestJob => ({
     name: `${testId}-${part.suffix}`,
     testId,
     image,
@@ -150,7 +150,7 @@ export async function* testShare(
       for (const [id, { state, since }] of unfinished) {
         const task = tasks.get(id)
         const unchangedSince = task === undefined || task.state === state ? since : Date.now()
-        if (task !== undefined && hasEnded(task)) {
+        if (task !== undefined && hasFinished(task)) {
           unfinished.delete(id)
           await onEnd(task)
         } else if (Date.now() - unchangedSince > limitMs) {
@@ -158,7 +158,7 @@ export async function* testShare(
           onTimeout(id, task)
         } else if (task !== undefined) {
           unfinished.set(id, { state: task.state, since: unchangedSince })
-          set(id, { state: 'running', plain: describeTaskState(task) })
+          updateLine(id, { state: 'running', plain: describeTaskState(task) })
         }
       }
       yield snapshot()
@@ -179,32 +179,36 @@ export async function* testShare(
     const port = portOf(share)
     if (port !== null) {
       detail = `Checking whether ${share.server} responds on port ${port}`
-      const portJob = job({ suffix: 'port', script: portScript(share.server, port), volume: null })
+      const portJob = buildJob({ suffix: 'port', script: portScript(share.server, port), volume: null })
       yield* runJob(
         portJob,
         limits.portMs,
         async (task) => {
           if (task.state !== 'complete' && isImageError(task)) {
-            settle(task.nodeId, 'no-image', { engine: task.error })
+            recordOutcome(task.nodeId, 'no-image', { engine: task.error })
             return
           }
           const portResult = parsePortOutput(await readTaskOutput(engine, task.id, signal))
           // Skip the mount test if the port check timed out, because mounting would block for minutes.
           if (portResult.kind === 'closed' && portResult.outcome === 'silent')
-            settle(task.nodeId, 'silent', { engine: portResult.message })
+            recordOutcome(task.nodeId, 'silent', { engine: portResult.message })
         },
-        (nodeId, task) => settle(nodeId, 'not-tried', { engine: task?.message ?? null }),
+        (nodeId, task) => recordOutcome(nodeId, 'not-tried', { engine: task?.message ?? null }),
       )
     }
-    const [reachable] = pendingNodes()
-    if (createFolder === true && reachable !== undefined && !signal.aborted) {
+    const [reachableNodeId] = pendingNodes()
+    if (createFolder === true && reachableNodeId !== undefined && !signal.aborted) {
       detail = 'Creating the folder'
       yield snapshot()
-      await checkShareTarget(await tools.nodeHost(reachable, signal), { ...target, createFolder }, signal)
+      await checkShareTarget(
+        await tools.nodeHost(reachableNodeId, signal),
+        { ...target, createFolder },
+        signal,
+      )
     }
     if (pendingNodes().length > 0 && !signal.aborted) {
       detail = 'Mounting, writing and reading'
-      const mountJob = job({
+      const mountJob = buildJob({
         suffix: 'mount',
         script: shareScript(share),
         volume: {
@@ -217,9 +221,9 @@ export async function* testShare(
       yield* runJob(
         mountJob,
         limits.mountMs,
-        async (task) => settleMount(task),
+        async (task) => recordMountOutcome(task),
         (nodeId, task) =>
-          settle(nodeId, 'failed', {
+          recordOutcome(nodeId, 'failed', {
             cause: `the mount made no progress for ${limits.mountMs / 1000} s`,
             engine: task?.message ?? null,
           }),
@@ -238,7 +242,7 @@ export async function* testShare(
     yield snapshot({ detail: 'Checking why the path was not found' })
     fix = await findFix(notFound[0].nodeId)
     if (fix !== null)
-      for (const { nodeId } of notFound) set(nodeId, { plain: capitalize(describeShareFix(fix)) })
+      for (const { nodeId } of notFound) updateLine(nodeId, { plain: capitalize(describeShareFix(fix)) })
   }
   if (signal.aborted) return
   yield snapshot({
@@ -258,7 +262,7 @@ export async function* testShare(
     }
   }
 
-  async function settleMount(task: JobTask): Promise<void> {
+  async function recordMountOutcome(task: JobTask): Promise<void> {
     if (
       task.state === 'complete' ||
       (task.exitCode !== null && task.exitCode > 0 && parseMountFailure(task.error) === null)
@@ -266,14 +270,15 @@ export async function* testShare(
       const result = parseShareOutput(await readTaskOutput(engine, task.id, signal), task.exitCode)
       const { outcome, message, writeBytesPerSecond, latencyMs, rootSquash } = result
       const note = rootSquash === true && outcome === 'ok' ? { rootSquash, plain: ROOT_SQUASH_NOTE } : {}
-      settle(task.nodeId, outcome, { engine: message, writeBytesPerSecond, latencyMs, ...note })
+      recordOutcome(task.nodeId, outcome, { engine: message, writeBytesPerSecond, latencyMs, ...note })
       return
     }
     const failure = parseMountFailure(task.error)
-    if (failure !== null) settle(task.nodeId, failure.outcome, { cause: failure.cause, engine: task.error })
-    else if (isImageError(task)) settle(task.nodeId, 'no-image', { engine: task.error })
+    if (failure !== null)
+      recordOutcome(task.nodeId, failure.outcome, { cause: failure.cause, engine: task.error })
+    else if (isImageError(task)) recordOutcome(task.nodeId, 'no-image', { engine: task.error })
     else
-      settle(task.nodeId, 'failed', {
+      recordOutcome(task.nodeId, 'failed', {
         cause: 'the test container did not run',
         engine: task.error || task.message,
       })
@@ -310,14 +315,14 @@ function describeTaskState({ state, message }: JobTask): string {
 }
 
 function summarizeResults(lines: readonly ShareTestLine[]): string {
-  const tried = lines.filter(({ outcome }) => outcome !== 'not-tried')
-  const good = tried.filter(({ outcome }) => outcome === 'ok').length
-  if (tried.length === 0) return 'No node could be tested'
-  if (good === tried.length)
-    return good === 1 ? 'The share works on the node' : `The share works on all ${good} nodes`
-  return good === 0
+  const tested = lines.filter(({ outcome }) => outcome !== 'not-tried')
+  const passedCount = tested.filter(({ outcome }) => outcome === 'ok').length
+  if (tested.length === 0) return 'No node could be tested'
+  if (passedCount === tested.length)
+    return passedCount === 1 ? 'The share works on the node' : `The share works on all ${passedCount} nodes`
+  return passedCount === 0
     ? 'The share does not work on any node'
-    : `The share works on ${good} of ${tried.length} nodes`
+    : `The share works on ${passedCount} of ${tested.length} nodes`
 }
 
 const CLEANUP_CONCURRENCY = 8

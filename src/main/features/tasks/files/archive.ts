@@ -116,8 +116,8 @@ export async function listArchive(
     // Docker prefixes each entry with the name of the listed folder, unless that folder is `/`.
     const relative = resolvedPath === '/' ? segments : segments.slice(1)
     const [name, ...nestedSegments] = relative
-    if (name === undefined) self = fileOf('.', entry.header)
-    else if (nestedSegments.length === 0) files.set(name, fileOf(name, entry.header))
+    if (name === undefined) self = toListedFile('.', entry.header)
+    else if (nestedSegments.length === 0) files.set(name, toListedFile(name, entry.header))
     entry.resume()
     if (bytesRead > MAX_ARCHIVE_BYTES || Date.now() > deadline) {
       isTruncated = true
@@ -150,13 +150,13 @@ async function resolveLinks(
 ): Promise<ListedFile[]> {
   const links = files.filter(({ kind }) => kind === 'link').slice(0, MAX_RESOLVED_LINKS)
   const pointsToFolder = new Map<string, boolean>()
-  const follow = async (): Promise<void> => {
+  const resolveRemainingLinks = async (): Promise<void> => {
     for (let link = links.pop(); link !== undefined; link = links.pop()) {
       const stat = await statPath(container, joinPath(folder, link.name), signal).catch(() => null)
       pointsToFolder.set(link.name, stat?.kind === 'folder')
     }
   }
-  await Promise.all(Array.from({ length: LINK_CONCURRENCY }, follow))
+  await Promise.all(Array.from({ length: LINK_CONCURRENCY }, resolveRemainingLinks))
   return files.map((file) => ({ ...file, opens: pointsToFolder.get(file.name) ?? file.opens }))
 }
 
@@ -168,7 +168,7 @@ const kinds: Partial<Record<Header['type'], ListedFile['kind']>> = {
   symlink: 'link',
 }
 
-function fileOf(name: string, header: Header): ListedFile {
+function toListedFile(name: string, header: Header): ListedFile {
   const { type, size, mtime, mode, uid, gid, uname, gname, linkname } = header
   const kind = kinds[type] ?? 'other'
   return {

@@ -81,17 +81,17 @@ async function* readFromArchive(
 async function* readWithExec(
   { engine, id }: TaskContainer,
   path: string,
-  missing: AppError,
+  notFoundError: AppError,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   let isEmpty = true
   const running = execStream(engine, id, ['sh', '-c', 'exec cat "$1"', 'sh', path], { signal, user: '0' })
   for (;;) {
     const next = await running.next().catch((error: unknown) => {
-      throw error instanceof AppError && error.code === 'terminal.noShell' ? missing : error
+      throw error instanceof AppError && error.code === 'terminal.noShell' ? notFoundError : error
     })
     if (next.done === true) {
-      if (next.value.code !== 0 && isEmpty) throw missing
+      if (next.value.code !== 0 && isEmpty) throw notFoundError
       return
     }
     isEmpty = false

@@ -6,7 +6,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { joinPath, MAX_TRANSFER_BYTES, firstSegmentOf } from '../../../../shared/model/containerFile.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { memoryFile, createTarStream, type TarEntry } from '../../../core/docker/tar.ts'
+import { createFileEntry, createTarStream, type TarEntry } from '../../../core/docker/tar.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { listFolder, type ListedFile } from './listFolder.ts'
 
@@ -197,8 +197,8 @@ function* entriesOf(
 ): Generator<TarEntry> {
   const created = new Set<string>()
   for (const { name, bytes } of files) {
-    const top = firstSegmentOf(name)
-    const path = `${tempNames.get(top) ?? top}${name.slice(top.length)}`
+    const topLevelName = firstSegmentOf(name)
+    const path = `${tempNames.get(topLevelName) ?? topLevelName}${name.slice(topLevelName.length)}`
     // When uploading without temporary names, omit folders from the archive, because they would reset the
     // permissions of existing folders. Docker still creates any missing folders.
     const segments = tempPrefix === null ? [] : path.split('/').slice(0, -1)
@@ -260,7 +260,7 @@ async function assertUploadVisible(
   file: string,
   signal: AbortSignal,
 ): Promise<void> {
-  await putArchive(container, folder, [memoryFile(file, new Uint8Array())], signal)
+  await putArchive(container, folder, [createFileEntry(file, new Uint8Array())], signal)
   const { engine, id, name } = container
   const { code } = await execInContainer(engine, id, ['sh', '-c', 'rm "$1"', 'sh', joinPath(folder, file)], {
     signal,

@@ -171,8 +171,8 @@ async function readTrigger(
     catchUp = currentSchedule?.catchUp ?? true,
   } = body
   // An interval schedule has a start date in local time, so it must be parsed again if the time zone changes.
-  const movesInterval = currentSchedule?.interval !== undefined && timeZone !== currentSchedule.timeZone
-  const text = body.schedule ?? (movesInterval ? currentSchedule.words : undefined)
+  const mustReparseInterval = currentSchedule?.interval !== undefined && timeZone !== currentSchedule.timeZone
+  const text = body.schedule ?? (mustReparseInterval ? currentSchedule.words : undefined)
   if (text === undefined) return currentSchedule && { ...currentSchedule, timeZone, catchUp }
   const { next: _, ...schedule } = await client.automation.readSchedule(
     { schedule: text, timeZone },

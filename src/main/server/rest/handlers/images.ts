@@ -72,8 +72,8 @@ export const prune: Handler = {
     } as const
     if (!dryRun)
       return data(await runAction(request, { kind: 'image.prune', nodes, ...input }, PRUNE_WAIT_SECONDS))
-    const reading = await readAll(request)
-    const plans = planNodes(reading, input, Date.now())
+    const inventory = await readAll(request)
+    const plans = planNodes(inventory, input, Date.now())
       .filter(({ nodeId }) => nodes.includes(nodeId))
       .map(({ hostname, bytes, goes, stays }) => ({
         node: hostname,
@@ -81,8 +81,8 @@ export const prune: Handler = {
         removes: goes.map(describeItem),
         keeps: stays.filter(({ kind }) => kind === 'image').map(describeItem),
       }))
-    const missing = reading.nodes.filter(({ nodeId }) => nodes.includes(nodeId))
-    return data(plans, { unreached: listUnreached(missing) })
+    const selectedNodes = inventory.nodes.filter(({ nodeId }) => nodes.includes(nodeId))
+    return data(plans, { unreached: listUnreached(selectedNodes) })
   },
 }
 

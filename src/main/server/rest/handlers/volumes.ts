@@ -45,12 +45,12 @@ function splitAddress(kind: 'nfs' | 'cifs', body: unknown): unknown {
   const given = withServer.safeParse(body).data
   const parsed = given === undefined ? null : parseShareAddress(given.server)
   if (given === undefined || parsed === null) return body
-  const { kind: found, ...fields } = parsed
+  const { kind: parsedKind, ...fields } = parsed
   const pathField = kind === 'nfs' ? 'path' : 'share'
-  if (found !== kind)
+  if (parsedKind !== kind)
     throw new AppError(
       'input.invalid',
-      `This address is for ${found.toUpperCase()}, not ${kind.toUpperCase()}.`,
+      `This address is for ${parsedKind.toUpperCase()}, not ${kind.toUpperCase()}.`,
       { field: 'server' },
     )
   if (given[pathField] !== undefined)
@@ -118,11 +118,11 @@ export const testNfs: Handler = {
     const { image, nodes, createFolder, ...nfs } = parseInput(testBody, splitAddress('nfs', given))
     const { client, signal } = request
     const connectionId = await resolveConnection(request)
-    const chosen = image ?? (await client.volumes.image({ connectionId }, { signal })).image
+    const testImage = image ?? (await client.volumes.image({ connectionId }, { signal })).image
     const input = {
       connectionId,
       share: { kind: 'nfs', ...nfs } as const,
-      image: chosen,
+      image: testImage,
       createFolder,
       ...(nodes === undefined ? {} : { nodes: await resolveNodeIds(request, nodes) }),
     }

@@ -72,7 +72,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
           />
         ) : (
           <div className={classes.checks} aria-live="polite">
-            <DnsLine domain={domain} entry={settings?.node ?? null} />
+            <DnsStatus domain={domain} entry={settings?.node ?? null} />
             {traefik === undefined ? (
               <StatusLabel status="warn">
                 Traefik, the reverse proxy that routes domains to apps, will be set up first
@@ -126,7 +126,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
  * Shows whether the domain resolves to the swarm and, if it does not, which DNS record to create.
  * @param entry The hostname of the node that accepts HTTP requests, or null if every node accepts them.
  */
-export function DnsLine({ domain, entry }: { readonly domain: string; readonly entry: string | null }) {
+export function DnsStatus({ domain, entry }: { readonly domain: string; readonly entry: string | null }) {
   const { connection, nodes } = useCluster()
   const client = useClient()
   const [debouncedDomain] = useDebouncedValue(domain, 500)

@@ -28,8 +28,8 @@ export function ImageDistributionPanel({ edits, errors, onChange }: ImageDistrib
   const { registry = null, buildOn = '' } = edits
   const readyNodes = nodes.filter(({ state, availability }) => state === 'ready' && availability === 'active')
   const disconnectedNodes = readyNodes.filter(({ id }) => missing.has(id))
-  const logins = useQuery(registriesQuery(useClient())).data ?? []
-  const servers = [...new Set(logins.map(({ server }) => server))].filter((server) => server !== '')
+  const savedCredentials = useQuery(registriesQuery(useClient())).data ?? []
+  const servers = [...new Set(savedCredentials.map(({ server }) => server))].filter((server) => server !== '')
   const hasSwarmRegistry = findRegistryStore(services) !== undefined
   const server = registry?.split('/')[0] ?? ''
   return (

@@ -26,7 +26,7 @@ import { ImageDistributionPanel } from './ImageDistributionPanel.tsx'
 import { DetectedSettingsPanel } from './DetectedSettingsPanel.tsx'
 import classes from './NewApp.module.css'
 import {
-  createSecret,
+  toCreateSecretAction,
   toDeployAction,
   findFormProblem,
   suggestAppName,
@@ -36,7 +36,7 @@ import {
   getSaveDockerfileOption,
   getVariables,
   toPlanOverrides,
-  withoutDockerfile,
+  withoutDockerfileEdits,
   withoutVariables,
   type Edits,
   type NewSecret,
@@ -76,7 +76,8 @@ export function NewAppPage() {
   const saveDockerfile = saveOption?.disabledReason === null && edits.saveDockerfile === true
   // An earlier deploy attempt may have committed the generated Dockerfile to the repository. The committed
   // file already includes the user's build settings, so remove those settings from the form.
-  if (found?.plan.type === 'dockerfile' && edits.saveDockerfile === true) setEdits(withoutDockerfile(edits))
+  if (found?.plan.type === 'dockerfile' && edits.saveDockerfile === true)
+    setEdits(withoutDockerfileEdits(edits))
 
   const traefik = services.find(({ image }) => isTraefik(image))
   const name = edits.name ?? suggestAppName(source)
@@ -298,7 +299,7 @@ function useNewSecrets(app: string, plan: AppPlan | null, edits: Edits) {
     createSecrets: async () => {
       for (const secret of wanted) {
         if (createdSecrets.includes(secret)) continue
-        await client.actions.run({ connectionId: connection.id, action: createSecret(secret) })
+        await client.actions.run({ connectionId: connection.id, action: toCreateSecretAction(secret) })
         setCreatedSecrets((previous) => [...previous, secret])
       }
     },

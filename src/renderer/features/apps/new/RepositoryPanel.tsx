@@ -35,7 +35,7 @@ const monoInputProps = {
 export function RepositoryPanel({ source, onChange, repository }: RepositoryPanelProps) {
   const { refs, isReading, error, read } = repository
   const url = source.url.trim()
-  const login = extractCredentials(url)
+  const credentials = extractCredentials(url)
   const branches = refs?.branches ?? []
   const knownRefs = new Set([...branches, ...(refs?.tags ?? [])])
   return (
@@ -43,7 +43,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
       <div
         className={classes.place}
         onKeyDown={(event) => {
-          if (event.key === 'Enter' && url !== '' && login === null && !isReading) read()
+          if (event.key === 'Enter' && url !== '' && credentials === null && !isReading) read()
         }}
       >
         <PathInput
@@ -79,10 +79,10 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
           onChange={(event) => onChange({ path: event.currentTarget.value.replace(/^\/+/, '') })}
         />
       </div>
-      {login === null ? (
+      {credentials === null ? (
         <RepositoryStatus {...{ source, repository }} />
       ) : (
-        <UrlCredentialsNotice login={login} onSaved={() => onChange({ url: login.url })} />
+        <UrlCredentialsNotice login={credentials} onSaved={() => onChange({ url: credentials.url })} />
       )}
       {error?.code === 'git.loginNeeded' && <GitCredentialsForm url={source.url} onSaved={read} />}
     </section>
@@ -94,12 +94,12 @@ interface UrlCredentialsNoticeProps {
   readonly onSaved: () => void
 }
 
-function UrlCredentialsNotice({ login, onSaved }: UrlCredentialsNoticeProps) {
+function UrlCredentialsNotice({ login: credentials, onSaved }: UrlCredentialsNoticeProps) {
   const storageNote = useSecretStorageNote()
   const client = useClient()
   const cache = useQueryClient()
   const save = useMutation({
-    mutationFn: () => client.apps.saveLogin(login),
+    mutationFn: () => client.apps.saveLogin(credentials),
     onSuccess: () => cache.invalidateQueries({ queryKey: keys.gitLogins }),
   })
   return (
@@ -128,7 +128,7 @@ function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'on
   const { found, refs, isCurrent, isReading, error, read, stop } = repository
   const isFolder = refs?.branches.length === 0
   const server = URL.parse(source.url)?.origin
-  const login = useQuery(gitLoginsQuery(useClient())).data?.find((each) => each.server === server)
+  const credentials = useQuery(gitLoginsQuery(useClient())).data?.find((each) => each.server === server)
   const compose = error?.details?.['compose']
   if (isReading)
     return (
@@ -180,7 +180,8 @@ function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'on
           </>
         )}{' '}
         {formatPlural(found.files, 'file')}, {formatBytes(found.bytes)}.
-        {login !== undefined && ` Read with the credentials saved for ${new URL(login.server).host}.`}
+        {credentials !== undefined &&
+          ` Read with the credentials saved for ${new URL(credentials.server).host}.`}
       </span>
       <Button size="compact-xs" variant="subtle" onClick={read}>
         Read again

@@ -198,7 +198,7 @@ export function getSaveDockerfileOption(
 }
 
 /** Clears the user's build settings. Call this after a Dockerfile that contains them has been committed. */
-export const withoutDockerfile = (edits: Edits): Edits => ({
+export const withoutDockerfileEdits = (edits: Edits): Edits => ({
   ...edits,
   type: undefined,
   version: undefined,
@@ -333,11 +333,11 @@ export function findFormProblem({
   const error = Object.entries(errors).findLast(([path]) => !path.includes('.'))
   if (error === undefined) return null
   const [field, reason] = error
-  return problem(`${labels[field] ?? 'Settings'}: ${reason.replace(/\.$/, '')}`)
+  return problem(`${fieldLabels[field] ?? 'Settings'}: ${reason.replace(/\.$/, '')}`)
 }
 
 /** Maps each field of the deploy action to its label in the form, for use in validation messages. */
-const labels: Readonly<Record<string, string>> = {
+const fieldLabels: Readonly<Record<string, string>> = {
   app: 'Name',
   port: 'Port',
   replicas: 'Replicas',
@@ -395,7 +395,7 @@ function findUnusedName(input: string, takenNames: ReadonlySet<string>): string 
   return takenNames.has(name) ? withSuffix(2) : name
 }
 
-export const createSecret = ({ name, text }: NewSecret): ActionInput => ({
+export const toCreateSecretAction = ({ name, text }: NewSecret): ActionInput => ({
   kind: 'secret.create',
   name,
   data: { from: 'text', text },

@@ -92,8 +92,8 @@ function getSharingFacts(app: string, shares: PreviewShares): Fact[] {
   const fact = (label: string, names: readonly string[]): Fact[] =>
     names.length === 0 ? [] : [{ label, value: <span className={classes.mono}>{names.join(', ')}</span> }]
   const { dataVariables, volumes, lacks } = shares
-  const data = [...dataVariables, ...volumes]
-  const shared = [
+  const sharedData = [...dataVariables, ...volumes]
+  const sharedFacts = [
     ...fact('Shared variables', shares.variables),
     ...fact('Shared secrets', shares.secrets),
     ...fact('Shared build secrets', shares.buildSecrets),
@@ -101,19 +101,19 @@ function getSharingFacts(app: string, shares: PreviewShares): Fact[] {
     ...fact('Shared command', shares.before === '' ? [] : [shares.before]),
   ]
   return [
-    ...(data.length === 0
+    ...(sharedData.length === 0
       ? []
       : [
           {
             label: 'Shared data',
             value: (
-              <StatusLabel status="warn">{`Can change the data of ${app}: ${data.join(', ')}`}</StatusLabel>
+              <StatusLabel status="warn">{`Can change the data of ${app}: ${sharedData.join(', ')}`}</StatusLabel>
             ),
           },
         ]),
-    ...(shared.length + data.length === 0
+    ...(sharedFacts.length + sharedData.length === 0
       ? [{ label: 'Shared', value: 'no variable, secret, network or volume' }]
-      : shared),
+      : sharedFacts),
     ...fact('Overrides', shares.ownVariables),
     ...fact(`Only ${app} has`, [...new Set([...lacks.variables, ...lacks.secrets, ...lacks.networks])]),
     ...fact(`Only ${app} runs`, lacks.before === '' ? [] : [lacks.before]),

@@ -47,7 +47,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
   const { connectionId, app, service, services, networks, control } = props
   const client = useClient()
   const { data: names } = useQuery(objectNamesQuery(client, connectionId))
-  const { data: raw } = useQuery(serviceInspectQuery(client, connectionId, app.serviceId))
+  const { data: serviceInspection } = useQuery(serviceInspectQuery(client, connectionId, app.serviceId))
   const form = useFormState({
     initial: toFormValues(service),
     validate: ({ pairs, ...settings }) =>
@@ -61,10 +61,10 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
   const { values, errors } = form
 
   const env = Object.fromEntries(
-    readSpecPairs(recordOf(recordOf(raw)['Spec']), 'env').filter(([name]) => name !== 'PORT'),
+    readSpecPairs(recordOf(recordOf(serviceInspection)['Spec']), 'env').filter(([name]) => name !== 'PORT'),
   )
   const variables = Object.keys(env)
-  const data = dataVariables(app.name, env, services)
+  const databaseVariables = dataVariables(app.name, env, services)
   const sharedNames = variables.filter((name) => values.shared.includes(name))
 
   return (
@@ -97,7 +97,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
         placeholder={sharedNames.length === 0 ? 'none' : ''}
         data={variables.map((name) => ({
           value: name,
-          label: data.includes(name) ? `${name} (database)` : name,
+          label: databaseVariables.includes(name) ? `${name} (database)` : name,
         }))}
         value={sharedNames}
         onChange={(shared) => form.set({ shared })}

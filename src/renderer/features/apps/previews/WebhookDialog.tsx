@@ -27,12 +27,12 @@ interface WebhookTarget {
   readonly repository: string
 }
 
-const keyOf = (connectionId: string) => [...keys.apps(connectionId), 'webhook'] as const
+const webhookQueryKey = (connectionId: string) => [...keys.apps(connectionId), 'webhook'] as const
 
 export function useWebhook(target: WebhookTarget) {
   const client = useClient()
   return useQuery({
-    queryKey: [...keyOf(target.connectionId), target.repository],
+    queryKey: [...webhookQueryKey(target.connectionId), target.repository],
     queryFn: ({ signal }) => client.webhooks.get(target, { signal }),
     refetchInterval: 3_000,
   })
@@ -41,13 +41,14 @@ export function useWebhook(target: WebhookTarget) {
 /** Returns the reason that the webhook cannot be set up, or null if it can. */
 export function useWebhookDisabledReason(): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
-  const role = useRoleBlock()
+  const roleBlock = useRoleBlock()
   const hasFullAccess = useClusterSelect(({ connection }) => connection.stacks === undefined)
   if (data?.host === 'desktop') return 'The desktop app cannot receive webhooks. Use the browser host instead'
-  return role ?? (hasFullAccess ? null : allStacksRequiredMessage)
+  return roleBlock ?? (hasFullAccess ? null : allStacksRequiredMessage)
 }
 
-export const urlOf = ({ address, path }: Webhook): string => `${address || window.location.origin}${path}`
+export const getWebhookUrl = ({ address, path }: Webhook): string =>
+  `${address || window.location.origin}${path}`
 
 export const openWebhook = (target: WebhookTarget): void =>
   openDialog('Webhook for new commits', (control) => <WebhookDialog target={target} control={control} />, 640)
@@ -60,9 +61,9 @@ interface CopyableTextProps {
   readonly children?: ReactNode
 }
 
-export const CopyableText = ({ text, label, shown = text, children }: CopyableTextProps) => (
+export const CopyableText = ({ text, label, shown: displayText = text, children }: CopyableTextProps) => (
   <div className={classes.copied}>
-    <code>{shown}</code>
+    <code>{displayText}</code>
     <CopyButton text={text} label={label} />
     {children}
   </div>
@@ -113,7 +114,7 @@ function WebhookDialog({
   const cache = useQueryClient()
   const { data: webhook, error } = useWebhook(target)
   const secret = useQuery({
-    queryKey: [...keyOf(connectionId), 'secret'],
+    queryKey: [...webhookQueryKey(connectionId), 'secret'],
     queryFn: ({ signal }) => client.webhooks.secret({ connectionId }, { signal }),
     gcTime: 0,
   })
@@ -121,7 +122,7 @@ function WebhookDialog({
   const change = useMutation({
     mutationFn: async (method: keyof typeof confirmations) => {
       await client.webhooks[method]({ connectionId })
-      await cache.invalidateQueries({ queryKey: keyOf(connectionId) })
+      await cache.invalidateQueries({ queryKey: webhookQueryKey(connectionId) })
       setConfirming(null)
     },
   })
@@ -164,7 +165,7 @@ function WebhookDialog({
       <AddressField connectionId={connectionId} webhook={webhook} />
       <FactList
         facts={[
-          { label: 'Webhook URL', value: <CopyableText text={urlOf(webhook)} label="Copy URL" /> },
+          { label: 'Webhook URL', value: <CopyableText text={getWebhookUrl(webhook)} label="Copy URL" /> },
           { label: 'Secret', value: secret.data?.secret ? <Secret secret={secret.data.secret} /> : '…' },
           { label: 'Last delivery', value: <LastDelivery webhook={webhook} /> },
         ]}
@@ -176,13 +177,13 @@ function WebhookDialog({
       )}
       <Tabs defaultValue={webhook.last?.server ?? guessServer(target.repository)}>
         <Tabs.List aria-label="Git server">
-          {Object.keys(steps).map((server) => (
+          {Object.keys(setupSteps).map((server) => (
             <Tabs.Tab key={server} value={server}>
               {server}
             </Tabs.Tab>
           ))}
         </Tabs.List>
-        {Object.entries(steps).map(([server, list]) => (
+        {Object.entries(setupSteps).map(([server, list]) => (
           <Tabs.Panel key={server} value={server}>
             <ol className={classes.steps}>{list}</ol>
           </Tabs.Panel>
@@ -233,12 +234,12 @@ function AddressField({
   const [addressInput, setAddressInput] = useState(webhook.address)
   const save = useMutation({
     mutationFn: (address: string) => client.webhooks.setAddress({ connectionId, address }),
-    onSuccess: () => cache.invalidateQueries({ queryKey: keyOf(connectionId) }),
+    onSuccess: () => cache.invalidateQueries({ queryKey: webhookQueryKey(connectionId) }),
   })
   const saveIfChanged = (): void => {
     if (publicAddress.safeParse(addressInput).data !== webhook.address) save.mutate(addressInput)
   }
-  const isLocal = /^https?:\/\/(?:localhost|127\.[\d.]+|\[::1\])[:/]/.test(urlOf(webhook))
+  const isLocal = /^https?:\/\/(?:localhost|127\.[\d.]+|\[::1\])[:/]/.test(getWebhookUrl(webhook))
   return (
     <TextInput
       label="Address that the Git server uses to reach this host"
@@ -266,7 +267,7 @@ function AddressField({
 const guessServer = (url: string): WebhookDelivery['server'] =>
   /gitlab/i.test(url) ? 'GitLab' : /gitea|forgejo|codeberg/i.test(url) ? 'Gitea' : 'GitHub'
 
-const steps: Readonly<Record<WebhookDelivery['server'], ReactNode>> = {
+const setupSteps: Readonly<Record<WebhookDelivery['server'], ReactNode>> = {
   GitHub: (
     <>
       <li>

@@ -12,7 +12,7 @@ import {
   CopyableText,
   LastDelivery,
   openWebhook,
-  urlOf,
+  getWebhookUrl,
   useWebhook,
   useWebhookDisabledReason,
 } from './WebhookDialog.tsx'
@@ -43,7 +43,7 @@ export function WebhookPanel({ app }: { readonly app: App }) {
         error === null && <LoadingRows label="Reading the webhook" rows={1} />
       ) : webhook.isOn ? (
         <>
-          <CopyableText text={urlOf(webhook)} label="Copy webhook URL" />
+          <CopyableText text={getWebhookUrl(webhook)} label="Copy webhook URL" />
           <LastDelivery webhook={webhook} />
         </>
       ) : (

@@ -19,9 +19,9 @@ export function NodeMapping({ connectionId, oldNodes, mapping, onChange }: NodeM
   if (oldNodes.length === 0) return null
   const byHostname = Map.groupBy(nodes, ({ hostname }) => hostname)
   const options = nodes.map(({ id, hostname, role, address, state, availability }) => {
-    const obstacle = state === 'ready' ? (availability === 'active' ? null : availability) : state
-    const detail = obstacle ?? (byHostname.get(hostname)?.length === 1 ? role : address)
-    return { value: id, label: `${hostname} (${detail})`, disabled: obstacle !== null }
+    const unavailableReason = state === 'ready' ? (availability === 'active' ? null : availability) : state
+    const detail = unavailableReason ?? (byHostname.get(hostname)?.length === 1 ? role : address)
+    return { value: id, label: `${hostname} (${detail})`, disabled: unavailableReason !== null }
   })
   return (
     <div className={classes.scroll}>

@@ -9,7 +9,7 @@ import type { RebuildPreset } from './RebuildDialog.tsx'
  * Returns the reason that the user cannot restore a cluster, or null if they can. Restoring requires the admin
  * role for all clusters, because a backup destination can hold the secrets of any cluster.
  */
-export function useRebuildBlock(): string | null {
+export function useRebuildDisabledReason(): string | null {
   const roleBlock = useGlobalRoleBlock()
   return useBlocked('admin') ?? roleBlock
 }
@@ -21,7 +21,7 @@ export function RebuildButton({
 }: ButtonProps & { readonly preset?: RebuildPreset }) {
   const connectionId = useConnectionId()
   return (
-    <DisabledReason reason={useRebuildBlock()}>
+    <DisabledReason reason={useRebuildDisabledReason()}>
       <Button variant="default" {...props} onClick={() => openRebuild(connectionId, preset)}>
         {children}
       </Button>

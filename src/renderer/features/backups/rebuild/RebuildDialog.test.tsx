@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import type { DefinitionSummary } from '../../../../shared/model/definitionManifest.ts'
 import { renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { sampleOperation } from '../../../../testing/shared/samples.ts'
-import { proposeDefinition } from './definitionChoice.ts'
+import { proposeDefinition } from './selectClusterDefinition.ts'
 import { RebuildDialog } from './RebuildDialog.tsx'
 
 const definition = (day: number, changes: Partial<DefinitionSummary> = {}): DefinitionSummary => ({

@@ -22,7 +22,7 @@ import {
   findNewerDefinition,
   formatDefinition,
   proposeDefinition,
-} from './definitionChoice.ts'
+} from './selectClusterDefinition.ts'
 import { RebuildForm } from './RebuildForm.tsx'
 import classes from './Rebuild.module.css'
 
@@ -45,7 +45,7 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
   const swarmId = useLiveCluster(connectionId)?.get().connection.swarmId
   const demoBlock = useDemoDisabledReason(connectionId)
   const [choice, setChoice] = useState(backup)
-  const [edited, setEdited] = useState<DestinationState | 'new' | null>(null)
+  const [editedDestination, setEditedDestination] = useState<DestinationState | 'new' | null>(null)
   const reload = () => void sources.refetch()
   const disabledFooter = <DialogFooter submitLabel="Restore" onCancel={onClose} disabled />
   if (sources.isFetching || !sources.isSuccess)
@@ -68,23 +68,24 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
   const definitions = sources.data.definitions.filter((each) => containsStack(each, stack))
   const name = (choice ?? proposeDefinition(definitions, swarmId, stack))?.destination
   const destination = destinations.find((each) => each.name === name) ?? destinations[0]
-  if (edited !== null || destination === undefined)
+  if (editedDestination !== null || destination === undefined)
     return (
       <DestinationForm
-        destination={edited === 'new' ? null : edited}
+        destination={editedDestination === 'new' ? null : editedDestination}
         isForRestore
         onSaved={(saved) => {
           setChoice({ destination: saved })
-          setEdited(null)
+          setEditedDestination(null)
           reload()
         }}
-        onCancel={() => (destination === undefined ? onClose() : setEdited(null))}
+        onCancel={() => (destination === undefined ? onClose() : setEditedDestination(null))}
       />
     )
 
-  const offered = definitions.filter((each) => each.destination === destination.name)
+  const availableDefinitions = definitions.filter((each) => each.destination === destination.name)
   const definition =
-    offered.find(({ path }) => path === choice?.path) ?? proposeDefinition(offered, swarmId, stack)
+    availableDefinitions.find(({ path }) => path === choice?.path) ??
+    proposeDefinition(availableDefinitions, swarmId, stack)
   const { problem } = destination
   const unreadable = destinations
     .filter((each) => each !== destination && each.problem !== null)
@@ -100,12 +101,12 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
           autoFocus
         />
         <DisabledReason reason={demoBlock}>
-          <Button variant="default" onClick={() => setEdited(destination)}>
+          <Button variant="default" onClick={() => setEditedDestination(destination)}>
             {destination.encrypted ? 'Edit…' : 'Enter passphrase…'}
           </Button>
         </DisabledReason>
         <DisabledReason reason={demoBlock}>
-          <Button variant="default" onClick={() => setEdited('new')}>
+          <Button variant="default" onClick={() => setEditedDestination('new')}>
             Add…
           </Button>
         </DisabledReason>
@@ -133,7 +134,7 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
         <BackupFields
           connectionId={connectionId}
           stack={stack}
-          offered={offered}
+          offered={availableDefinitions}
           definition={definition}
           onChoose={(path) => setChoice({ destination: destination.name, path })}
           onClose={onClose}
@@ -173,7 +174,13 @@ interface BackupFieldsProps extends Omit<RebuildDialogProps, 'backup'> {
   readonly onChoose: (path: string) => void
 }
 
-function BackupFields({ stack: presetStack, offered, definition, onChoose, ...form }: BackupFieldsProps) {
+function BackupFields({
+  stack: presetStack,
+  offered: availableDefinitions,
+  definition,
+  onChoose,
+  ...form
+}: BackupFieldsProps) {
   const [selection, setSelection] = useState(EVERYTHING)
   const fixedStack = presetStack ?? definition.stack
   const stack = fixedStack ?? (selection === EVERYTHING ? undefined : selection)
@@ -181,13 +188,13 @@ function BackupFields({ stack: presetStack, offered, definition, onChoose, ...fo
   // silently change to the whole cluster.
   const stacks = [...new Set([...definition.stacks, ...(stack === undefined ? [] : [stack])])]
   const source = { destination: definition.destination, copy: definition.path }
-  const newer = findNewerDefinition(offered, definition, stack)
+  const newer = findNewerDefinition(availableDefinitions, definition, stack)
   return (
     <>
       <div className={classes.backup}>
         <Select
           label="Backup"
-          data={offered.map((each) => ({ value: each.path, label: formatDefinition(each) }))}
+          data={availableDefinitions.map((each) => ({ value: each.path, label: formatDefinition(each) }))}
           value={definition.path}
           onChange={(path) => path !== null && onChoose(path)}
           {...searchableSelectProps}

@@ -60,9 +60,11 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
       return nodeId === null ? [] : [[key, nodeId] as const]
     }),
   )
-  const names = secrets.map(({ name }) => name)
-  const entered = [...secretValues].filter(([name, value]) => names.includes(name) && value !== '')
-  const missing = names.filter((name) => !secretValues.get(name))
+  const secretNames = secrets.map(({ name }) => name)
+  const enteredSecrets = [...secretValues].filter(
+    ([name, value]) => secretNames.includes(name) && value !== '',
+  )
+  const missingSecretNames = secretNames.filter((name) => !secretValues.get(name))
   // The fields are outside the `form` element, so that choosing a node with Enter cannot start the restore.
   return (
     <div className={classes.form}>
@@ -84,16 +86,18 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
           kind: 'cluster.rebuild',
           scope,
           nodes: Object.fromEntries(mapping),
-          secrets: Object.fromEntries(entered),
+          secrets: Object.fromEntries(enteredSecrets),
         }}
-        masked={{ secrets: entered.map(([name]) => name) }}
+        masked={{ secrets: enteredSecrets.map(([name]) => name) }}
         confirm="Restore"
         consentLabel="Continue despite these risks"
-        held={missing.length > 0}
+        held={missingSecretNames.length > 0}
         hasField={false}
       >
-        {missing.length > 0 && (
-          <StatusLabel status="warn">Enter a value for {formatList(missing, 2)} to continue</StatusLabel>
+        {missingSecretNames.length > 0 && (
+          <StatusLabel status="warn">
+            Enter a value for {formatList(missingSecretNames, 2)} to continue
+          </StatusLabel>
         )}
       </DraftActionForm>
     </div>

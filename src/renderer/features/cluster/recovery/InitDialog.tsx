@@ -14,7 +14,7 @@ import { validateAction } from '../../actions/validateAction.ts'
 import { NewKey } from '../UnlockKeyDialog.tsx'
 import { AvailabilitySelect } from './AvailabilitySelect.tsx'
 import classes from './Recovery.module.css'
-import { useAddresses } from './useAddresses.ts'
+import { useHostAddresses } from './useHostAddresses.ts'
 
 export interface InitDialogProps {
   readonly connection: Connection
@@ -22,13 +22,13 @@ export interface InitDialogProps {
 }
 
 export function InitDialog({ connection, control }: InitDialogProps) {
-  const { available, suggested } = useAddresses(connection)
+  const { available, suggested } = useHostAddresses(connection)
   const [isOpen, { toggle }] = useDisclosure(false)
   const [operation, setOperation] = useState<Operation | null>(null)
   const form = useFormState({
-    initial: emptyInit,
+    initial: emptyInitForm,
     suggested: { advertiseAddr: suggested },
-    validate: readInit,
+    validate: validateInitForm,
     quietIfEmpty: ['advertiseAddr'],
   })
   if (operation !== null) {
@@ -37,7 +37,7 @@ export function InitDialog({ connection, control }: InitDialogProps) {
   return (
     <DraftActionForm
       connectionId={connection.id}
-      action={form.data ?? placeholder}
+      action={form.data ?? placeholderAction}
       onTitle={control.setTitle}
       onClose={control.close}
       // If autolock is on, keep the dialog open to show the new unlock key.
@@ -114,7 +114,7 @@ export function InitDialog({ connection, control }: InitDialogProps) {
 }
 
 /** The form component requires an action even while the input is invalid. This one is never previewed or run. */
-const placeholder: ActionInput = { kind: 'swarm.init', advertiseAddr: '0.0.0.0' }
+const placeholderAction: ActionInput = { kind: 'swarm.init', advertiseAddr: '0.0.0.0' }
 
 export interface InitForm {
   readonly advertiseAddr: string
@@ -128,7 +128,7 @@ export interface InitForm {
   readonly availability: Availability
 }
 
-export const emptyInit: InitForm = {
+export const emptyInitForm: InitForm = {
   advertiseAddr: '',
   listenAddr: '0.0.0.0:2377',
   dataPathAddr: '',
@@ -140,7 +140,7 @@ export const emptyInit: InitForm = {
 }
 
 /** Converts the form to a `swarm.init` action. Empty fields use Docker's defaults. */
-export function readInit(form: InitForm): Validated<ActionInput> {
+export function validateInitForm(form: InitForm): Validated<ActionInput> {
   const pools = form.pools.split(/[\s,]+/).filter((each) => each !== '')
   const invalidPool = pools.find((each) => !/^[0-9a-f.:]+\/\d{1,3}$/i.test(each))
   const input = {

@@ -21,7 +21,7 @@ import { AvailabilitySelect } from './AvailabilitySelect.tsx'
 import { InitDialog } from './InitDialog.tsx'
 import classes from './Recovery.module.css'
 import { ProblemLayout } from './ProblemLayout.tsx'
-import { useAddresses } from './useAddresses.ts'
+import { useHostAddresses } from './useHostAddresses.ts'
 import { useRecoveryInProgress } from './useRecoveryInProgress.ts'
 
 export interface ProblemPageProps {
@@ -126,11 +126,11 @@ export interface JoinDialogProps {
 }
 
 export function JoinDialog({ connection, control }: JoinDialogProps) {
-  const { suggested } = useAddresses(connection)
+  const { suggested } = useHostAddresses(connection)
   const form = useFormState({
-    initial: emptyJoin,
+    initial: emptyJoinForm,
     suggested: { advertiseAddr: suggested },
-    validate: readJoin,
+    validate: validateJoinForm,
     quietIfEmpty: ['joinToken'],
   })
   const paste = (event: ClipboardEvent) => {
@@ -142,7 +142,7 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
   return (
     <DraftActionForm
       connectionId={connection.id}
-      action={form.data ?? placeholder}
+      action={form.data ?? placeholderAction}
       masked={{ joinToken: 'SWMTKN-1-…' }}
       onTitle={control.setTitle}
       onClose={control.close}
@@ -183,7 +183,7 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
 }
 
 /** The form component requires an action even while the input is invalid. This one is never previewed or run. */
-const placeholder: ActionInput = { kind: 'swarm.leave' }
+const placeholderAction: ActionInput = { kind: 'swarm.leave' }
 
 export interface JoinForm {
   /** One or more addresses, separated by commas or spaces. */
@@ -193,7 +193,7 @@ export interface JoinForm {
   readonly availability: Availability
 }
 
-export const emptyJoin: JoinForm = {
+export const emptyJoinForm: JoinForm = {
   managers: '',
   joinToken: '',
   advertiseAddr: '',
@@ -209,7 +209,7 @@ export function parseJoinCommand(
   return joinToken === undefined || managers === undefined ? null : { joinToken, managers }
 }
 
-export function readJoin(form: JoinForm): Validated<ActionInput> {
+export function validateJoinForm(form: JoinForm): Validated<ActionInput> {
   const input = {
     kind: 'swarm.join',
     remoteAddrs: form.managers.split(/[\s,]+/).filter((each) => each !== ''),

@@ -31,19 +31,26 @@ export interface RecoveryViewProps extends ProblemPageProps {
   readonly problem?: AppErrorData
 }
 
-export function RecoveryView({ connection, onRefresh, isKnownLost = true, problem }: RecoveryViewProps) {
+export function RecoveryView({
+  connection,
+  onRefresh,
+  isKnownLost: isQuorumKnownLost = true,
+  problem,
+}: RecoveryViewProps) {
   const client = useClient()
   const { data, error, refetch } = useQuery({
     ...recoveryQuery(client, connection.id),
     refetchInterval: POLL_INTERVAL_MS,
   })
-  const refused = (data?.managers ?? []).filter(({ state }) => state === 'loginRefused')
+  const managersRefusingLogin = (data?.managers ?? []).filter(({ state }) => state === 'loginRefused')
   const refresh = async () => {
     onRefresh()
     // Retry rejected credentials only when the user asks, because servers may ban clients after repeated
     // failed logins.
     await Promise.allSettled(
-      refused.map(({ nodeId }) => client.nodes.testLink({ connectionId: connection.id, node: nodeId })),
+      managersRefusingLogin.map(({ nodeId }) =>
+        client.nodes.testLink({ connectionId: connection.id, node: nodeId }),
+      ),
     )
     await refetch()
   }
@@ -51,7 +58,7 @@ export function RecoveryView({ connection, onRefresh, isKnownLost = true, proble
     <ProblemLayout
       connection={connection}
       {...(problem === undefined
-        ? quorumHeader(connection.name, data?.quorum ?? (isKnownLost ? false : null))
+        ? quorumHeader(connection.name, data?.quorum ?? (isQuorumKnownLost ? false : null))
         : errorHeader(connection.name))}
       onRefresh={refresh}
     >

@@ -13,11 +13,11 @@ export function suggestAdvertiseAddress(
   const connectionHost = endpoint.kind === 'ssh' || endpoint.kind === 'tls' ? endpoint.host : ''
   if (hostAddresses.length > 0)
     return hostAddresses.includes(connectionHost) ? connectionHost : (hostAddresses[0] ?? '')
-  return isAddress(connectionHost) && !isLoopback(connectionHost) ? connectionHost : ''
+  return isIpAddress(connectionHost) && !isLoopback(connectionHost) ? connectionHost : ''
 }
 
 /** Matches an IPv4 or IPv6 address. An IPv6 address may be enclosed in brackets. */
-const isAddress = (host: string): boolean =>
+const isIpAddress = (host: string): boolean =>
   /^\d{1,3}(\.\d{1,3}){3}$/.test(host) || /^\[?[0-9a-f:]*:[0-9a-f:.]*\]?$/i.test(host)
 const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1'
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import { suggestAdvertiseAddress, hostOf } from './advertiseAddress.ts'
-import { emptyInit, readInit } from './InitDialog.tsx'
-import { emptyJoin, parseJoinCommand, readJoin } from './NoSwarmPage.tsx'
+import { emptyInitForm, validateInitForm } from './InitDialog.tsx'
+import { emptyJoinForm, parseJoinCommand, validateJoinForm } from './NoSwarmPage.tsx'
 import { suggestManagerConnection, findSavedConnection } from './managerConnection.ts'
 import { describeQuorum } from './managerStatus.ts'
 import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
@@ -35,7 +35,7 @@ describe('creating a swarm', () => {
   })
 
   it('omits empty fields so that Docker uses its defaults', () => {
-    expect(readInit({ ...emptyInit, advertiseAddr: '10.0.0.1' })).toEqual({
+    expect(validateInitForm({ ...emptyInitForm, advertiseAddr: '10.0.0.1' })).toEqual({
       data: {
         kind: 'swarm.init',
         advertiseAddr: '10.0.0.1',
@@ -47,8 +47,8 @@ describe('creating a swarm', () => {
   })
 
   it('accepts pools separated by commas or spaces', () => {
-    const result = readInit({
-      ...emptyInit,
+    const result = validateInitForm({
+      ...emptyInitForm,
       advertiseAddr: '10.0.0.1',
       pools: '10.10.0.0/16, 10.11.0.0/16',
       subnetSize: '26',
@@ -69,7 +69,7 @@ describe('creating a swarm', () => {
     ],
     [{ subnetSize: '99' }, 'subnetSize', 'Must be at most 32.'],
   ])('rejects %o with a field error', (overrides, field, reason) => {
-    const result = readInit({ ...emptyInit, advertiseAddr: '10.0.0.1', ...overrides })
+    const result = validateInitForm({ ...emptyInitForm, advertiseAddr: '10.0.0.1', ...overrides })
     expect(result.errors?.[field]).toEqual(
       typeof reason === 'string' ? reason : expect.stringMatching(reason),
     )
@@ -91,7 +91,7 @@ describe('joining a swarm', () => {
   })
 
   it('trims the token', () => {
-    const result = readJoin({ ...emptyJoin, managers: '10.0.0.1:2377', joinToken: ` ${token} ` })
+    const result = validateJoinForm({ ...emptyJoinForm, managers: '10.0.0.1:2377', joinToken: ` ${token} ` })
     expect(result).toMatchObject({ data: { joinToken: token, remoteAddrs: ['10.0.0.1:2377'] } })
   })
 
@@ -104,7 +104,12 @@ describe('joining a swarm', () => {
       'A join token starts with SWMTKN-1- followed by two more parts.',
     ],
   ])('rejects %o with a field error', (overrides, field, reason) => {
-    const result = readJoin({ ...emptyJoin, managers: '10.0.0.1', joinToken: token, ...overrides })
+    const result = validateJoinForm({
+      ...emptyJoinForm,
+      managers: '10.0.0.1',
+      joinToken: token,
+      ...overrides,
+    })
     expect(result.errors?.[field]).toBe(reason)
   })
 })

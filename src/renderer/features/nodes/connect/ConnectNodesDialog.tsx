@@ -11,12 +11,12 @@ import { HopFields } from '../../connections/HopFields.tsx'
 import { HostKeyComparison } from '../../connections/HostKeyComparison.tsx'
 import { describeSecretStorage } from '../../connections/secretStorageNote.ts'
 import { NodeAuthPrompt } from '../NodeAuthPrompt.tsx'
-import { isReady, type ConnectRow, type LoginChoice } from './connectRows.ts'
-import { sharedPath, useConnectNodes, type ConnectNodes } from './useConnectNodes.ts'
+import { isReady, type ConnectRow, type CredentialsChoice } from './connectRows.ts'
+import { SHARED_FORM_KEY, useConnectNodes, type ConnectNodes } from './useConnectNodes.ts'
 import dialog from '../../connections/Dialog.module.css'
 import classes from './ConnectNodes.module.css'
 
-const loginOptions: readonly { readonly value: LoginChoice; readonly label: string }[] = [
+const loginOptions: readonly { readonly value: CredentialsChoice; readonly label: string }[] = [
   { value: 'connection', label: 'Same as cluster' },
   { value: 'shared', label: 'Shared login' },
   { value: 'own', label: 'Separate login' },
@@ -54,7 +54,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
         noValidate
       >
         <p className={dialog.intro} role="status">
-          {headline(nodes, unconnected.length)}
+          {formatHeadline(nodes, unconnected.length)}
         </p>
         {rows === null && <LoadingRows label="Loading connections" rows={3} />}
         {rows !== null && rows.length > 0 && (
@@ -70,7 +70,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
             <HopFields
               hop={shared}
               onChange={setShared}
-              errors={errors[sharedPath] ?? {}}
+              errors={errors[SHARED_FORM_KEY] ?? {}}
               path="target"
               secretKnown={false}
               withHost={false}
@@ -105,7 +105,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
   )
 }
 
-function headline({ rows, connected }: ConnectNodes, missing: number): string {
+function formatHeadline({ rows, connected }: ConnectNodes, missing: number): string {
   if (rows === null) return 'Checking the connections to all nodes.'
   const total = rows.length + connected.length
   if (missing === 0) return `All ${formatPlural(total, 'node')} connected.`

@@ -5,7 +5,13 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { NodeLink, NodeLinkState } from '../../../../shared/model/nodeLink.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import type { LabeledStatus } from '../../../ui/status.ts'
-import { emptyForm, emptyHop, formOf, readForm, type HopForm } from '../../connections/connectionForm.ts'
+import {
+  emptyForm,
+  emptyHop,
+  toConnectionForm,
+  validateConnectionForm,
+  type HopForm,
+} from '../../connections/connectionForm.ts'
 import { needsUserInput, hostKeyOf, type HostKeyDetails } from '../../connections/sshErrorDetails.ts'
 import { linkStatus } from '../nodeLinkFormat.ts'
 
@@ -15,7 +21,7 @@ import { linkStatus } from '../nodeLinkFormat.ts'
  * - `shared`: credentials that the user enters once for several nodes
  * - `own`: credentials that the user enters for this node only
  */
-export type LoginChoice = 'connection' | 'shared' | 'own'
+export type CredentialsChoice = 'connection' | 'shared' | 'own'
 
 export interface ConnectRow {
   readonly link: NodeLink
@@ -26,7 +32,7 @@ export interface ConnectRow {
   readonly error: AppErrorData | null
   /** Set if the node's SSH host key is unknown. The user must verify the key before Swarmdeck connects. */
   readonly key: HostKeyDetails | null
-  readonly login: LoginChoice
+  readonly login: CredentialsChoice
 }
 
 /** Error codes that mean the node responded but authentication failed. */
@@ -50,7 +56,7 @@ export function toConnectRow(
   link: NodeLink,
   node: SwarmNode | undefined,
   loginError: AppErrorData | undefined,
-  chosen: LoginChoice | undefined,
+  chosen: CredentialsChoice | undefined,
 ): ConnectRow {
   const { state } = link
   const address = node === undefined || node.address === '0.0.0.0' ? '' : node.address
@@ -63,7 +69,7 @@ export function toConnectRow(
     detail: detailOf(state, error, key),
     error,
     key,
-    login: chosen ?? suggestLogin(error, address),
+    login: chosen ?? suggestCredentialsChoice(error, address),
   }
 }
 
@@ -89,7 +95,7 @@ function toErrorStatus(error: AppErrorData): LabeledStatus {
   return { status: 'bad', word: 'Unreachable' }
 }
 
-function suggestLogin(error: AppErrorData | null, address: string): LoginChoice {
+function suggestCredentialsChoice(error: AppErrorData | null, address: string): CredentialsChoice {
   if (error?.code === 'nodeLink.otherMachine') return 'own'
   if (error?.code === 'nodeLink.none') return address === '' ? 'own' : 'shared'
   return error !== null && authErrorCodes.has(error.code) && !needsUserInput(error) ? 'shared' : 'connection'
@@ -99,19 +105,21 @@ function suggestLogin(error: AppErrorData | null, address: string): LoginChoice 
  * Returns the initial form values for a node that rejected the cluster's credentials: the same SSH user, but
  * with password authentication.
  */
-export function defaultLogin(connection: Connection | null): HopForm {
+export function getDefaultCredentials(connection: Connection | null): HopForm {
   const { endpoint } = connection ?? {}
   return { ...emptyHop(), auth: 'password', user: endpoint?.kind === 'ssh' ? endpoint.user : '' }
 }
 
 /** Returns the node's saved SSH settings. If there are none, returns `defaults` with the node's address. */
-export function nodeLogin({ link: { own }, address }: ConnectRow, defaults: HopForm): HopForm {
-  const savedForm = own === null ? null : formOf({ name: '', readOnly: false, endpoint: own })
+export function getInitialCredentials({ link: { own }, address }: ConnectRow, defaults: HopForm): HopForm {
+  const savedForm = own === null ? null : toConnectionForm({ name: '', readOnly: false, endpoint: own })
   return savedForm?.kind === 'ssh' ? savedForm.target : { ...defaults, host: address }
 }
 
-export function readLogin(hop: HopForm): { readonly login: SshHop } | { readonly errors: FieldErrors } {
-  const parsed = readForm({ ...emptyForm(), name: 'node', target: hop })
+export function parseCredentials(
+  hop: HopForm,
+): { readonly login: SshHop } | { readonly errors: FieldErrors } {
+  const parsed = validateConnectionForm({ ...emptyForm(), name: 'node', target: hop })
   if ('errors' in parsed) return parsed
   const { endpoint } = parsed.draft
   if (endpoint.kind !== 'ssh') return { errors: {} }

@@ -14,17 +14,17 @@ import { notifyError } from '../../connections/notifyError.ts'
 import { useNodeLinks } from '../useNodeLinks.ts'
 import {
   toConnectRow,
-  defaultLogin,
+  getDefaultCredentials,
   isReady,
   isInProgress,
-  nodeLogin,
-  readLogin,
+  getInitialCredentials,
+  parseCredentials,
   type ConnectRow,
-  type LoginChoice,
+  type CredentialsChoice,
 } from './connectRows.ts'
 
 /** Validation errors are stored by node ID. The form for shared credentials has no node, so it uses this key. */
-export const sharedPath = 'shared'
+export const SHARED_FORM_KEY = 'shared'
 
 export interface ConnectNodes {
   /** Null while loading. */
@@ -32,7 +32,7 @@ export interface ConnectNodes {
   /** Names of the nodes that were already connected. */
   readonly connected: readonly string[]
   readonly comparison: KeyComparison
-  readonly choose: (nodeId: string, login: LoginChoice) => void
+  readonly choose: (nodeId: string, login: CredentialsChoice) => void
   readonly shared: HopForm
   readonly setShared: (hop: HopForm) => void
   readonly getNodeLogin: (row: ConnectRow) => HopForm
@@ -51,9 +51,11 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   const connection = useClusterSelect((state) => state.connection)
   const nodes = useClusterSelect((state) => state.nodes)
   const { links } = useNodeLinks(connectionId)
-  const [loginChoices, setLoginChoices] = useState<ReadonlyMap<string, LoginChoice>>(new Map())
-  const [shared, setShared] = useState<HopForm>(() => defaultLogin(connection))
-  const [nodeLogins, setNodeLogins] = useState<ReadonlyMap<string, HopForm>>(new Map())
+  const [credentialsChoices, setCredentialsChoices] = useState<ReadonlyMap<string, CredentialsChoice>>(
+    new Map(),
+  )
+  const [shared, setShared] = useState<HopForm>(() => getDefaultCredentials(connection))
+  const [credentialsByNode, setCredentialsByNode] = useState<ReadonlyMap<string, HopForm>>(new Map())
   const [loginErrors, setLoginErrors] = useState<ReadonlyMap<string, AppErrorData>>(new Map())
   const [errors, setErrors] = useState<Readonly<Record<string, FieldErrors>>>({})
   const [busy, setBusy] = useState(false)
@@ -80,7 +82,7 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
     .filter(({ nodeId }) => listedNodeIds.has(nodeId))
     .map((link) => {
       const node = nodes.find(({ id }) => id === link.nodeId)
-      return toConnectRow(link, node, loginErrors.get(link.nodeId), loginChoices.get(link.nodeId))
+      return toConnectRow(link, node, loginErrors.get(link.nodeId), credentialsChoices.get(link.nodeId))
     })
   const comparison = useKeyComparison(
     rows.flatMap(({ key, link }) => (key === null ? [] : [{ key, label: link.hostname }])),
@@ -90,8 +92,8 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
     ({ link, key }) =>
       !isReady(link) && !isInProgress(link) && (key === null || trustedFingerprints.has(key.fingerprint)),
   )
-  const getNodeLogin = (row: ConnectRow): HopForm =>
-    nodeLogins.get(row.link.nodeId) ?? nodeLogin(row, defaultLogin(connection))
+  const getNodeCredentials = (row: ConnectRow): HopForm =>
+    credentialsByNode.get(row.link.nodeId) ?? getInitialCredentials(row, getDefaultCredentials(connection))
 
   /** Builds the request for each node. If any field is invalid, shows the errors and returns null. */
   const prepareRequests = ():
@@ -101,10 +103,12 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
       const node = row.link.nodeId
       if (row.login === 'connection')
         return { row, send: () => client.nodes.testLink({ connectionId, node, ask: true }) }
-      const parsed = readLogin(row.login === 'own' ? getNodeLogin(row) : { ...shared, host: row.address })
+      const parsed = parseCredentials(
+        row.login === 'own' ? getNodeCredentials(row) : { ...shared, host: row.address },
+      )
       if ('login' in parsed)
         return { row, send: () => client.nodes.setLogin({ connectionId, node, login: parsed.login }) }
-      fieldErrors[row.login === 'own' ? node : sharedPath] = parsed.errors
+      fieldErrors[row.login === 'own' ? node : SHARED_FORM_KEY] = parsed.errors
       return []
     })
     setErrors(fieldErrors)
@@ -143,11 +147,11 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
     rows: links === null ? null : rows,
     connected: all.filter(({ nodeId }) => !listedNodeIds.has(nodeId)).map(({ hostname }) => hostname),
     comparison,
-    choose: (nodeId, login) => setLoginChoices(new Map(loginChoices).set(nodeId, login)),
+    choose: (nodeId, login) => setCredentialsChoices(new Map(credentialsChoices).set(nodeId, login)),
     shared,
     setShared,
-    getNodeLogin,
-    setNodeLogin: (nodeId, hop) => setNodeLogins(new Map(nodeLogins).set(nodeId, hop)),
+    getNodeLogin: getNodeCredentials,
+    setNodeLogin: (nodeId, hop) => setCredentialsByNode(new Map(credentialsByNode).set(nodeId, hop)),
     errors,
     busy,
     ready,

@@ -43,7 +43,7 @@ export function ConnectivityGrid({
   selected,
   onSelect,
 }: ConnectivityGridProps) {
-  const isSmall = ids.length > MAX_FULL_SIZE_NODES
+  const isCompact = ids.length > MAX_FULL_SIZE_NODES
   const [focusedPair, setFocusedPair] = useState<string | null>(null)
   const first = ids[1] === undefined ? null : `${ids[0]}>${ids[1]}`
   const tabStop = focusedPair ?? selected ?? first
@@ -65,7 +65,7 @@ export function ConnectivityGrid({
       choose(event)
       return
     }
-    const step = arrows[event.key]
+    const step = arrowKeyOffsets[event.key]
     if (step === undefined) return
     event.preventDefault()
     const next = findNeighbor(ids, pair, step)
@@ -74,12 +74,12 @@ export function ConnectivityGrid({
     event.currentTarget.querySelector<HTMLElement>(`[data-pair="${CSS.escape(next)}"]`)?.focus()
   }
   return (
-    <div className={classes.scroller} data-small={isSmall || undefined}>
+    <div className={classes.scroller} data-small={isCompact || undefined}>
       <table
         role="grid"
         aria-label={label}
         className={classes.grid}
-        data-small={isSmall || undefined}
+        data-small={isCompact || undefined}
         onClick={choose}
         onKeyDown={onKeyDown}
       >
@@ -95,7 +95,7 @@ export function ConnectivityGrid({
             {ids.map((id) => (
               <th key={id} scope="col" data-bad={blockedTargets.has(id) || undefined} title={names.get(id)}>
                 <span>{names.get(id) ?? id}</span>
-                {!isSmall && notes?.get(id) !== undefined && (
+                {!isCompact && notes?.get(id) !== undefined && (
                   <span className={classes.note}> {notes.get(id)}</span>
                 )}
               </th>
@@ -113,7 +113,7 @@ export function ConnectivityGrid({
               cells={ids.map((to) => cells.get(`${from}>${to}`) ?? null)}
               selected={pairInRow(selected, from)}
               tabStop={pairInRow(tabStop, from)}
-              isSmall={isSmall}
+              isSmall={isCompact}
             />
           ))}
         </tbody>
@@ -144,7 +144,7 @@ const renderKeyOf = (cells: RowProps['cells']): string =>
   cells.map((each) => (each === null ? '' : `${each.state}${each.squares.join()}${each.text}`)).join('|')
 
 const Row = memo(
-  function Row({ name, isBad, ids, cells, selected, tabStop, isSmall }: RowProps) {
+  function Row({ name, isBad, ids, cells, selected, tabStop, isSmall: isCompact }: RowProps) {
     return (
       <tr>
         <th scope="row" data-bad={isBad || undefined} title={name}>
@@ -154,7 +154,7 @@ const Row = memo(
           if (cell === null)
             return (
               <td key={ids[index]} role="gridcell" className={typography.faint}>
-                {isSmall ? '' : '–'}
+                {isCompact ? '' : '–'}
               </td>
             )
           const pair = `${cell.from}>${cell.to}`
@@ -168,15 +168,15 @@ const Row = memo(
               aria-label={cell.label}
               aria-selected={pair === selected}
               tabIndex={pair === tabStop ? 0 : -1}
-              {...(isSmall ? { title: cell.label } : {})}
+              {...(isCompact ? { title: cell.label } : {})}
             >
-              {isSmall ? (
+              {isCompact ? (
                 <Square state={cell.state} />
               ) : (
                 <>
                   <span className={classes.squares}>
-                    {cell.squares.map((state, at) => (
-                      <Square key={at} state={state} />
+                    {cell.squares.map((state, index) => (
+                      <Square key={index} state={state} />
                     ))}
                   </span>
                   <span className={classes.text}>{cell.text}</span>
@@ -204,7 +204,7 @@ export function Square({ state }: { readonly state: CellState }) {
 }
 
 /** How each arrow key moves the focus, as `[rows, columns]`. */
-const arrows: Readonly<Record<string, readonly [number, number]>> = {
+const arrowKeyOffsets: Readonly<Record<string, readonly [number, number]>> = {
   ArrowLeft: [0, -1],
   ArrowRight: [0, 1],
   ArrowUp: [-1, 0],
@@ -220,10 +220,10 @@ function findNeighbor(
   pair: string,
   [down, right]: readonly [number, number],
 ): string | null {
-  const at = ids.findIndex((id) => pair.startsWith(`${id}>`))
-  const from = ids[at]
+  const index = ids.findIndex((id) => pair.startsWith(`${id}>`))
+  const from = ids[index]
   if (from === undefined) return null
-  let row = at
+  let row = index
   let column = ids.indexOf(pair.slice(from.length + 1))
   do {
     row += down

@@ -25,7 +25,7 @@ import { ActionButton } from '../../actions/ActionButton.tsx'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { notifyError } from '../../connections/notifyError.ts'
 import { AffectedServices } from './AffectedServices.tsx'
-import { cellsOf, describeRun, pairOf, ports, shownNodes, summarizeTest } from './networkMatrix.ts'
+import { cellsOf, describeRun, pairOf, ports, selectVisibleNodes, summarizeTest } from './networkMatrix.ts'
 import { NodesTabs } from './NodesTabs.tsx'
 import { NodePairDetails } from './NodePairDetails.tsx'
 import { ConnectivityGrid, Square } from './ConnectivityGrid.tsx'
@@ -153,7 +153,7 @@ function NetworkTestHistory({ runs }: { readonly runs: readonly NetworkRun[] }) 
 
 function Result({ state, test }: ResultProps) {
   const cells = useMemo(() => cellsOf(test), [test])
-  const ids = useMemo(() => shownNodes(test), [test])
+  const ids = useMemo(() => selectVisibleNodes(test), [test])
   const firstBrokenPair = test.broken[0] === undefined ? null : pairOf(test.broken[0])
   // Undefined until the user clicks a cell. Null if the user cleared the selection.
   const [chosen, setChosen] = useState<string | null>()

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
-import { cellsOf, describeRun, shownNodes, summarizeTest } from './networkMatrix.ts'
+import { cellsOf, describeRun, selectVisibleNodes, summarizeTest } from './networkMatrix.ts'
 
 const broken = (from: string, to: string): BrokenRoute => ({
   from,
@@ -34,7 +34,7 @@ describe('a network test', () => {
   it('shows only 30 nodes of a large swarm, including the nodes that failed the test', () => {
     const nodes = Array.from({ length: 500 }, (_, index) => ({ ...testOf().nodes[0]!, id: `n${index}` }))
     const test = testOf({ nodes, broken: [broken('n400', 'n300')] })
-    expect(shownNodes(test).slice(-3)).toEqual(['n27', 'n300', 'n400'])
+    expect(selectVisibleNodes(test).slice(-3)).toEqual(['n27', 'n300', 'n400'])
     expect(cellsOf(test).size).toBe(30 * 29)
     expect(cellsOf(test).get('n400>n300')?.state).toBe('blocked')
   })

@@ -44,19 +44,19 @@ const SAMPLED_NODE_COUNT = 30
  * Selects the nodes to show, in their original order. If not all nodes fit, nodes that failed the test have
  * priority, followed by untested nodes.
  */
-export function shownNodes({ nodes, broken }: NetworkTest): readonly string[] {
+export function selectVisibleNodes({ nodes, broken }: NetworkTest): readonly string[] {
   const all = nodes.map(({ id }) => id)
   if (all.length <= MAX_FULL_MATRIX_NODES) return all
-  const untested = nodes.flatMap(({ id, untested: why }) => (why === '' ? [] : [id]))
+  const untested = nodes.flatMap(({ id, untested: reason }) => (reason === '' ? [] : [id]))
   const first = new Set([...broken.flatMap(({ from, to }) => [from, to]), ...untested, ...all])
-  const chosen = new Set([...first].slice(0, SAMPLED_NODE_COUNT))
-  return all.filter((id) => chosen.has(id))
+  const visibleIds = new Set([...first].slice(0, SAMPLED_NODE_COUNT))
+  return all.filter((id) => visibleIds.has(id))
 }
 
 export function cellsOf(test: NetworkTest): ReadonlyMap<string, PairCell> {
   const { nodes, latencies, broken } = test
   const brokenByPair = Map.groupBy(broken, pairOf)
-  const ids = new Set(shownNodes(test))
+  const ids = new Set(selectVisibleNodes(test))
   const shown = [...nodes.entries()].filter(([, { id }]) => ids.has(id))
   return new Map(
     shown.flatMap(([row, from]) =>

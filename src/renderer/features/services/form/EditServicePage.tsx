@@ -45,7 +45,7 @@ import { LoggingSection } from './LoggingSection.tsx'
 import { MountsSection } from './MountsSection.tsx'
 import { Consequences, PreviewPanel } from './PreviewPanel.tsx'
 import { EnvironmentSection, LabelsSection } from './KeyValueSections.tsx'
-import { NetworksSection, PlacementSection, ResourcesSection } from './PlacementSection.tsx'
+import { NetworksSection, PlacementSection, ResourcesSection } from './PlacementSections.tsx'
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
 import { PortsSection } from './PortsSection.tsx'
 import { SpecPreview } from './SpecPreview.tsx'
@@ -87,7 +87,7 @@ function SpecLoader({ service }: { readonly service: Service }) {
   const query = useQuery(serviceInspectQuery(useClient(), connectionId, service.id))
   const names = useSpecReferences()
   const spec = getPath(query.data, 'Spec')
-  const live = useMemo(() => recordOf(spec), [spec])
+  const currentSpec = useMemo(() => recordOf(spec), [spec])
   if (query.error !== null) {
     return (
       <ErrorNotice
@@ -98,7 +98,7 @@ function SpecLoader({ service }: { readonly service: Service }) {
     )
   }
   if (spec === undefined) return <LoadingRows label="Loading settings" rows={8} />
-  return <Editor service={service} live={live} names={names} />
+  return <Editor service={service} live={currentSpec} names={names} />
 }
 
 interface EditorProps {
@@ -107,10 +107,10 @@ interface EditorProps {
   readonly names: SpecNames
 }
 
-function Editor({ service, live, names }: EditorProps) {
+function Editor({ service, live: currentSpec, names }: EditorProps) {
   const { connection, networks, nodes } = useCluster()
   const navigate = useNavigate()
-  const edit = useServiceEdit(live, names)
+  const edit = useServiceEdit(currentSpec, names)
   const peaks = usePeakUsage(service.id)
   const { form, changes, errors, marks, conflicts } = edit
   const { withRegistryAuth } = form.values
@@ -234,8 +234,8 @@ function Editor({ service, live, names }: EditorProps) {
           <div className={classes.scroll}>
             {view === 'json' ? (
               <SpecPreview
-                before={live}
-                after={changes.reduce((spec, each) => withSetting(spec, each, names), live)}
+                before={currentSpec}
+                after={changes.reduce((spec, each) => withSetting(spec, each, names), currentSpec)}
               />
             ) : (
               <FormPageContext value={pageState}>
@@ -254,7 +254,7 @@ function Editor({ service, live, names }: EditorProps) {
                 <LabelsSection form={form} />
                 <RestartSection form={form} />
                 <LoggingSection form={form} />
-                <OtherSettings live={live} />
+                <OtherSettings live={currentSpec} />
               </FormPageContext>
             )}
           </div>
@@ -325,8 +325,8 @@ function Editor({ service, live, names }: EditorProps) {
 }
 
 /** Shows the settings that the form cannot edit, as read-only JSON. */
-function OtherSettings({ live }: { readonly live: Json }) {
-  const uneditableFields = getUneditableFields(live)
+function OtherSettings({ live: currentSpec }: { readonly live: Json }) {
+  const uneditableFields = getUneditableFields(currentSpec)
   if (Object.keys(uneditableFields).length === 0) return null
   return (
     <FormSection title="Other settings" fields={[]} summary="not editable here; kept unchanged">

@@ -19,12 +19,12 @@ export interface FieldRowProps {
 export function FieldRow({ label, path, note, children }: FieldRowProps) {
   const { query, marks } = useFormPage()
   const id = useId()
-  const mark = marks.get(path)
+  const change = marks.get(path)
   return (
     <div
       className={classes.row}
       data-setting
-      data-changed={mark !== undefined || undefined}
+      data-changed={change !== undefined || undefined}
       hidden={!matchesQuery(query, label)}
     >
       <label htmlFor={id} className={classes.label}>
@@ -34,7 +34,7 @@ export function FieldRow({ label, path, note, children }: FieldRowProps) {
         {children(id)}
         {note !== undefined && <span className={typography.note}>{note}</span>}
       </div>
-      {mark !== undefined && <PreviousValue label={label} mark={mark} />}
+      {change !== undefined && <PreviousValue label={label} mark={change} />}
     </div>
   )
 }
@@ -48,22 +48,28 @@ export interface FieldListProps {
 /** A list setting in which each item has its own inputs. */
 export function FieldList({ label, path, children }: FieldListProps) {
   const { query, marks } = useFormPage()
-  const mark = marks.get(path)
+  const change = marks.get(path)
   return (
     <div
       className={classes.list}
       data-setting
-      data-changed={mark !== undefined || undefined}
+      data-changed={change !== undefined || undefined}
       hidden={!matchesQuery(query, label)}
     >
       <div className={classes.lines}>{children}</div>
-      {mark !== undefined && <PreviousValue label={label} mark={mark} />}
+      {change !== undefined && <PreviousValue label={label} mark={change} />}
     </div>
   )
 }
 
-export function PreviousValue({ label, mark }: { readonly label: string; readonly mark: FieldChange }) {
-  const { previous, undo, conflict } = mark
+export function PreviousValue({
+  label,
+  mark: change,
+}: {
+  readonly label: string
+  readonly mark: FieldChange
+}) {
+  const { previous, undo, conflict } = change
   return (
     <>
       <span className={classes.was}>

@@ -26,14 +26,14 @@ export function FormSection({ title, summary, fields, action, isOpen = false, ch
   const needsAttention =
     changes.some(([, { conflict }]) => conflict !== null) ||
     invalidPaths.some((path) => fields.some((field) => isWithin(path, field)))
-  const isShown = open || query !== '' || needsAttention
-  const Chevron = isShown ? IconChevronDown : IconChevronRight
+  const isExpanded = open || query !== '' || needsAttention
+  const Chevron = isExpanded ? IconChevronDown : IconChevronRight
   const titleMatches = query !== '' && matchesQuery(query, title)
   return (
     <section className={classes.section} aria-labelledby={id} data-finding={query !== '' || undefined}>
       <div className={classes.head}>
         <h2>
-          <button type="button" aria-expanded={isShown} onClick={() => setOpen(!isShown)}>
+          <button type="button" aria-expanded={isExpanded} onClick={() => setOpen(!isExpanded)}>
             <Chevron size={14} stroke={1.8} aria-hidden />
             <span id={id}>{title}</span>
           </button>
@@ -44,7 +44,7 @@ export function FormSection({ title, summary, fields, action, isOpen = false, ch
         )}
         {action}
       </div>
-      {isShown && (
+      {isExpanded && (
         <div className={classes.body} data-setting={titleMatches || undefined}>
           {/* If the title matches the search, show the whole section. */}
           <FormPageContext value={titleMatches ? { ...pageState, query: '' } : pageState}>

@@ -197,14 +197,14 @@ export function PairRows({
     !marks.has(`${field}.${pair.key}`)
   const collapsedCount = pairs.filter(isCollapsed).length
   const removed = getFieldChanges(pageState, field)
-    .map(([path, mark]) => ({ key: path.slice(field.length + 1), mark }))
+    .map(([path, fieldChange]) => ({ key: path.slice(field.length + 1), mark: fieldChange }))
     .filter(({ key }) => key !== '' && !pairs.some((pair) => pair.key === key))
   return (
     <div role="group" aria-label={`${noun}s`}>
       {pairs.map((pair, index) => {
         const { key, value, known = false } = pair
         if (isCollapsed(pair, index)) return null
-        const mark = marks.get(`${field}.${key}`)
+        const fieldChange = marks.get(`${field}.${key}`)
         const keyPath = `${field}.${index}.${field === 'env' ? 'name' : 'key'}`
         const ownerNote = known && field !== 'env' ? getOwnerNote(key) : null
         const valueProps = {
@@ -222,7 +222,7 @@ export function PairRows({
             key={index}
             className={classes.row}
             data-setting
-            data-changed={mark !== undefined || undefined}
+            data-changed={fieldChange !== undefined || undefined}
             hidden={!matchesQuery(query, key, noun)}
           >
             {known ? (
@@ -266,17 +266,17 @@ export function PairRows({
                 <span className={typography.note}>{ownerNote}</span>
               )}
             </div>
-            {mark !== undefined && <PreviousValue label={key} mark={mark} />}
+            {fieldChange !== undefined && <PreviousValue label={key} mark={fieldChange} />}
           </div>
         )
       })}
-      {removed.map(({ key, mark }) => (
+      {removed.map(({ key, mark: fieldChange }) => (
         <div key={key} className={classes.row} data-setting data-changed>
           <s className={classes.label} data-mono title={key}>
             {withWordBreaks(key)}
           </s>
           <div className={classes.control}>removed</div>
-          <PreviousValue label={key} mark={mark} />
+          <PreviousValue label={key} mark={fieldChange} />
         </div>
       ))}
       <div className={classes.more}>
@@ -297,14 +297,14 @@ export function PairRows({
  * If a name appears twice, the last value wins.
  */
 function parseEnvFile(text: string): ReadonlyArray<readonly [name: string, value: string]> {
-  const found = text.split(/\r?\n/).flatMap((line) => {
+  const variables = text.split(/\r?\n/).flatMap((line) => {
     const [, name, rest] = /^\s*(?:export\s+)?([^\s=#]+)\s*=\s*(.*?)\s*$/.exec(line) ?? []
-    return name === undefined || rest === undefined ? [] : [[name, valueOf(rest)] as const]
+    return name === undefined || rest === undefined ? [] : [[name, parseEnvValue(rest)] as const]
   })
-  return [...new Map(found)]
+  return [...new Map(variables)]
 }
 
-function valueOf(text: string): string {
+function parseEnvValue(text: string): string {
   const [, single, double] = /^(?:'([^']*)'|"((?:[^"\\]|\\.)*)")\s*(?:#.*)?$/.exec(text) ?? []
   if (single !== undefined) return single
   if (double !== undefined) return double.replaceAll('\\n', '\n').replaceAll(/\\(.)/g, '$1')

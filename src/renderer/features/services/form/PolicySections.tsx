@@ -105,7 +105,7 @@ function PolicySection({ form, field, title, defaultText }: PolicyProps) {
 export function HealthSection({ form }: SectionProps) {
   const { isNew } = useFormPage()
   const { kind, command, intervalNs } = form.values.healthcheck
-  const asCommand = kind === 'command' || kind === 'program'
+  const hasCommand = kind === 'command' || kind === 'program'
   return (
     <FormSection
       title="Health check"
@@ -137,7 +137,7 @@ export function HealthSection({ form }: SectionProps) {
           />
         )}
       </FieldRow>
-      {asCommand && (
+      {hasCommand && (
         <FieldRow
           label="Command"
           path="healthcheck.command"
@@ -154,7 +154,7 @@ export function HealthSection({ form }: SectionProps) {
           )}
         </FieldRow>
       )}
-      {(asCommand || (!isNew && kind === 'image')) && <SettingRows form={form} section="healthcheck" />}
+      {(hasCommand || (!isNew && kind === 'image')) && <SettingRows form={form} section="healthcheck" />}
     </FormSection>
   )
 }

@@ -41,8 +41,8 @@ export function toJsonLines(
   value: unknown,
   before: unknown,
   indent = '',
-  start = '',
-  end = '',
+  prefix = '',
+  suffix = '',
 ): readonly Line[] {
   const isList = Array.isArray(value)
   const items: ReadonlyArray<readonly [start: string, item: unknown, before: unknown]> = isList
@@ -51,17 +51,17 @@ export function toJsonLines(
       ? Object.entries(value).map(([key, item]) => [`${JSON.stringify(key)}: `, item, getPath(before, key)])
       : []
   if (items.length === 0) {
-    const text = `${indent}${start}${JSON.stringify(value) ?? 'null'}${end}`
+    const text = `${indent}${prefix}${JSON.stringify(value) ?? 'null'}${suffix}`
     return [{ text, isNew: before === undefined || stableStringify(value) !== stableStringify(before) }]
   }
   const [open, close] = isList ? ['[', ']'] : ['{', '}']
   const isNew = before === undefined
   return [
-    { text: `${indent}${start}${open}`, isNew },
+    { text: `${indent}${prefix}${open}`, isNew },
     ...items.flatMap(([key, item, previous], index) =>
       toJsonLines(item, previous, `${indent}  `, key, index === items.length - 1 ? '' : ','),
     ),
-    { text: `${indent}${close}${end}`, isNew },
+    { text: `${indent}${close}${suffix}`, isNew },
   ]
 }
 

@@ -22,9 +22,9 @@ import type { FieldErrors } from '../../../ui/form/validation.ts'
 type SettingTexts = {
   readonly [Field in Exclude<SingleField, `${string}.${string}`>]: string
 } & {
-  readonly [Part in PartOf<SingleField>]: { readonly [Field in SingleField as NameIn<Part, Field>]: string }
+  readonly [Part in GroupOf<SingleField>]: { readonly [Field in SingleField as NameIn<Part, Field>]: string }
 }
-type PartOf<Field> = Field extends `${infer Part}.${string}` ? Part : never
+type GroupOf<Field> = Field extends `${infer Part}.${string}` ? Part : never
 type NameIn<Part extends string, Field> = Field extends `${Part}.${infer Name}` ? Name : never
 
 export interface MountValues {
@@ -206,7 +206,7 @@ export function toDraft(
       published: port.published === '' ? null : read.whole(`ports.${index}.published`, port.published),
       target: read.whole(`ports.${index}.target`, port.target),
     })),
-    mounts: values.mounts.map((mount, index) => mountDraft(mount, index, read)),
+    mounts: values.mounts.map((mount, index) => toMountDraft(mount, index, read)),
     networks: values.networks,
     constraints: values.constraints,
     maxPerNode: values.mode === 'global' ? 0 : (read.single('maxPerNode', values) ?? 0),
@@ -226,7 +226,7 @@ export function toDraft(
   const parsed = serviceDraft.safeParse(draft)
   if (!parsed.success) {
     for (const issue of parsed.error.issues) {
-      const field = formPath(issue.path)
+      const field = toFormPath(issue.path)
       errors[field] ??= issue.message
     }
   }
@@ -291,7 +291,7 @@ export function createFieldParser(errors: Record<string, string>) {
   }
 }
 
-function mountDraft(mount: MountValues, index: number, read: FieldParser) {
+function toMountDraft(mount: MountValues, index: number, read: FieldParser) {
   if (mount.type === 'tmpfs') {
     return {
       type: mount.type,
@@ -303,7 +303,7 @@ function mountDraft(mount: MountValues, index: number, read: FieldParser) {
 }
 
 /** Maps a path in the draft to the matching form field. */
-const formPath = (path: readonly PropertyKey[]): string =>
+const toFormPath = (path: readonly PropertyKey[]): string =>
   path
     .map(String)
     .join('.')

@@ -105,21 +105,21 @@ export function getExtraSettings(values: FormValues, names: SpecNames): ServiceE
 
 /** Finds edits that conflict with someone else's change to the same setting. The API would reject these edits. */
 export const findConflicts = (
-  live: Json,
+  current: Json,
   changes: readonly ServiceChange[],
   names: SpecNames,
 ): readonly ServiceChange[] =>
-  changes.filter((change) => !isSameSetting(change, readSetting(live, change, names), change.from))
+  changes.filter((change) => !isSameSetting(change, readSetting(current, change, names), change.from))
 
 /**
  * Returns the spec to compare the form with after someone else has changed the service. It equals the current
  * spec, except that settings the user has edited keep their original value, so conflicts can still be detected.
  */
-export const rebaseBaseline = (live: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
+export const rebaseBaseline = (current: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {
     const before = serviceChange.safeParse({ ...change, to: change.from ?? null })
     return before.success ? withSetting(spec, before.data, names) : spec
-  }, live)
+  }, current)
 
 /**
  * A three-way merge of key-value pairs. Pairs that the user added, edited or removed stay that way. All other
@@ -128,25 +128,25 @@ export const rebaseBaseline = (live: Json, changes: readonly ServiceChange[], na
 export function mergePairs(
   edited: readonly PairValues[],
   baseline: readonly PairValues[],
-  live: readonly PairValues[],
+  current: readonly PairValues[],
 ): PairValues[] {
   const findPair = (pairs: readonly PairValues[], key: string): PairValues | undefined =>
     pairs.find((each) => each.key === key)
-  const merged = live.flatMap((pair) => {
+  const merged = current.flatMap((pair) => {
     const previous = findPair(baseline, pair.key)
     const mine = findPair(edited, pair.key)
     if (previous === undefined) return mine ?? pair
     if (mine === undefined) return []
     return mine.value === previous.value ? pair : mine
   })
-  const others = edited.filter((mine) => {
+  const addedOrEditedPairs = edited.filter((mine) => {
     if (findPair(merged, mine.key) !== undefined) return false
     return mine.known !== true || mine.value !== findPair(baseline, mine.key)?.value
   })
-  return [...merged, ...others]
+  return [...merged, ...addedOrEditedPairs]
 }
 
-export const fieldOf = (change: ServiceChange): FormField | undefined =>
+export const findFormField = (change: ServiceChange): FormField | undefined =>
   formFields.find(({ setting }) => setting === change.field)
 
 /** Looks up the changed setting in `form` and formats its value. Values that look like secrets are masked. */
@@ -156,19 +156,19 @@ export function formatSettingValue(change: ServiceChange, form: FormValues): str
     if (value === undefined) return 'not set'
     return value === '' ? 'empty' : mayBeSecret(change.name, value) ? '••••••' : value
   }
-  const value = getFormValue(form, fieldOf(change)?.paths[0] ?? '')
+  const value = getFormValue(form, findFormField(change)?.paths[0] ?? '')
   if (typeof value === 'boolean') return value ? 'on' : 'off'
   if (Array.isArray(value)) return value.map(formatListItem).join(', ') || 'none'
   const text = typeof value === 'number' ? String(value) : textOf(value)
   if (text === '') return 'not set'
-  return change.field === 'image' ? versionOf(text, change.to) : text
+  return change.field === 'image' ? formatImageVersion(text, change.to) : text
 }
 
 /**
  * Returns only the tag of `image` if both images are from the same repository. Otherwise returns the full
  * reference.
  */
-function versionOf(image: string, other: string): string {
+function formatImageVersion(image: string, other: string): string {
   const [previous, next] = [imageParts(image), imageParts(other)]
   return previous.registry === next.registry && previous.name === next.name ? previous.tag || 'latest' : image
 }

@@ -58,10 +58,10 @@ export function toFormValues(spec: Json, names: SpecNames): FormValues {
     restart: { set: true },
     update: { set: true },
     rollback: { set: true },
-    healthcheck: healthOf(texts('healthcheck.test')),
+    healthcheck: toHealthCheckValues(texts('healthcheck.test')),
     withRegistryAuth: false,
-    secrets: readSpecFiles(spec, 'secrets').map(fileValues),
-    configs: readSpecFiles(spec, 'configs').map(fileValues),
+    secrets: readSpecFiles(spec, 'secrets').map(toFileValues),
+    configs: readSpecFiles(spec, 'configs').map(toFileValues),
     logDriver: log?.driver ?? '',
     logOptions: Object.entries(log?.options ?? {}).map(([key, each]) => ({ key, value: each, known: true })),
   }
@@ -73,14 +73,17 @@ export function toFormValues(spec: Json, names: SpecNames): FormValues {
   })
 }
 
-function healthOf([kind, ...args]: readonly string[]): Pick<FormValues['healthcheck'], 'kind' | 'command'> {
+function toHealthCheckValues([kind, ...args]: readonly string[]): Pick<
+  FormValues['healthcheck'],
+  'kind' | 'command'
+> {
   if (kind === undefined || kind === '') return { kind: 'image', command: '' }
   if (kind === 'NONE') return { kind: 'none', command: '' }
   if (kind === 'CMD-SHELL') return { kind: 'command', command: args[0] ?? '' }
   return { kind: 'program', command: shellLine(args) }
 }
 
-const fileValues = ({ mode, ...file }: ReturnType<typeof readSpecFiles>[number]): FileValues => ({
+const toFileValues = ({ mode, ...file }: ReturnType<typeof readSpecFiles>[number]): FileValues => ({
   ...file,
   mode: `0${mode.toString(8)}`,
 })

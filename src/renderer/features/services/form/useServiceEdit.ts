@@ -12,7 +12,7 @@ import type { FormValues, PairValues } from './formValues.ts'
 import {
   findConflicts,
   computeEdits,
-  fieldOf,
+  findFormField,
   mergePairs,
   pairFields,
   getPairs,
@@ -30,24 +30,24 @@ export interface ServiceEdit extends ServiceEdits {
   readonly undoAll: () => void
 }
 
-export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
+export function useServiceEdit(currentSpec: Json, names: SpecNames): ServiceEdit {
   // The form values are compared with this spec to find the user's edits. It tracks the current spec, except
   // that edited settings keep their original value.
-  const [baseline, setBaseline] = useState(live)
+  const [baseline, setBaseline] = useState(currentSpec)
   const form = useForm<FormValues>({
-    initialValues: toFormValues(live, names),
+    initialValues: toFormValues(currentSpec, names),
     validate: (values) => computeEdits(baseline, values, names).errors,
     validateInputOnBlur: true,
   })
   const { values } = form
   const edits = useMemo(() => computeEdits(baseline, values, names), [baseline, values, names])
   const { changes } = edits
-  const conflicts = useMemo(() => findConflicts(live, changes, names), [live, changes, names])
+  const conflicts = useMemo(() => findConflicts(currentSpec, changes, names), [currentSpec, changes, names])
 
-  const syncWithLive = useEffectEvent(() => {
-    const [baselineValues, liveValues] = [toFormValues(baseline, names), toFormValues(live, names)]
+  const syncWithCurrentSpec = useEffectEvent(() => {
+    const [baselineValues, currentValues] = [toFormValues(baseline, names), toFormValues(currentSpec, names)]
     const touched = formFields.filter((field) => isTouched(field, baselineValues, values))
-    form.setValues(liveValues)
+    form.setValues(currentValues)
     for (const path of ['withRegistryAuth', ...touched.flatMap(({ paths }) => paths)]) {
       form.setFieldValue(path, getFormValue(values, path))
     }
@@ -55,44 +55,45 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
       const pairs = mergePairs(
         getPairs(values, field),
         getPairs(baselineValues, field),
-        getPairs(liveValues, field),
+        getPairs(currentValues, field),
       )
       setPairs(form, field, pairs)
     }
-    setBaseline(rebaseBaseline(live, changes, names))
+    setBaseline(rebaseBaseline(currentSpec, changes, names))
   })
-  const liveSpecKey = stableStringify(live)
-  useEffect(() => syncWithLive(), [liveSpecKey])
+  const currentSpecKey = stableStringify(currentSpec)
+  useEffect(() => syncWithCurrentSpec(), [currentSpecKey])
 
-  const marks = useMemo(() => {
-    const [baselineValues, liveValues] = [toFormValues(baseline, names), toFormValues(live, names)]
+  const fieldChanges = useMemo(() => {
+    const [baselineValues, currentValues] = [toFormValues(baseline, names), toFormValues(currentSpec, names)]
     const restore = (change: ServiceChange, from: FormValues): void => {
       if ('name' in change) {
         const previous = getPairs(from, change.field).find(({ key }) => key === change.name)
-        setPairs(form, change.field, withPair(getPairs(values, change.field), change.name, previous))
+        setPairs(form, change.field, restorePair(getPairs(values, change.field), change.name, previous))
       } else {
-        for (const path of fieldOf(change)?.paths ?? []) form.setFieldValue(path, getFormValue(from, path))
+        for (const path of findFormField(change)?.paths ?? [])
+          form.setFieldValue(path, getFormValue(from, path))
       }
     }
-    const accept = (change: ServiceChange): void => {
-      const theirs = serviceChange.safeParse({ ...change, to: readSetting(live, change, names) })
+    const resolveConflict = (change: ServiceChange): void => {
+      const theirs = serviceChange.safeParse({ ...change, to: readSetting(currentSpec, change, names) })
       if (theirs.success) setBaseline(withSetting(baseline, theirs.data, names))
     }
     return new Map(
       changes.map((change): readonly [string, FieldChange] => [
-        pathOf(change, baselineValues, values),
+        getChangedFieldPath(change, baselineValues, values),
         {
           previous: formatSettingValue(change, baselineValues),
           undo: () => restore(change, baselineValues),
           conflict: !conflicts.includes(change)
             ? null
             : {
-                theirs: formatSettingValue(change, liveValues),
+                theirs: formatSettingValue(change, currentValues),
                 takeTheirs: () => {
-                  restore(change, liveValues)
-                  accept(change)
+                  restore(change, currentValues)
+                  resolveConflict(change)
                 },
-                keepMine: () => accept(change),
+                keepMine: () => resolveConflict(change),
               },
         },
       ]),
@@ -100,25 +101,25 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
     // `form` is omitted from the dependencies because it is a new object on every render. This is safe, because
     // its setters always use the current values.
     // oxlint-disable-next-line react/exhaustive-deps
-  }, [changes, conflicts, baseline, live, names, values])
+  }, [changes, conflicts, baseline, currentSpec, names, values])
 
   return {
     ...edits,
     form,
-    marks,
+    marks: fieldChanges,
     conflicts: conflicts.length,
     undoAll: () => {
-      setBaseline(live)
-      form.setValues(toFormValues(live, names))
+      setBaseline(currentSpec)
+      form.setValues(toFormValues(currentSpec, names))
       form.clearErrors()
     },
   }
 }
 
 /** The path of the field to highlight for a change. */
-function pathOf(change: ServiceChange, baselineValues: FormValues, values: FormValues): string {
+function getChangedFieldPath(change: ServiceChange, baselineValues: FormValues, values: FormValues): string {
   if ('name' in change) return `${change.field}.${change.name}`
-  const paths = fieldOf(change)?.paths ?? []
+  const paths = findFormField(change)?.paths ?? []
   const changedPath = paths.find(
     (path) =>
       stableStringify(getFormValue(baselineValues, path)) !== stableStringify(getFormValue(values, path)),
@@ -136,7 +137,7 @@ function setPairs(form: ServiceForm, field: PairField, pairs: readonly PairValue
 }
 
 /** Undoes the edit to `key`. If `previous` is undefined, the user added the pair, so it is removed. */
-function withPair(
+function restorePair(
   pairs: readonly PairValues[],
   key: string,
   previous: PairValues | undefined,

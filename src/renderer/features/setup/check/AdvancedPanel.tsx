@@ -9,16 +9,16 @@ import { CollapsiblePanel } from '../CollapsiblePanel.tsx'
 import { planOf, withPlan } from '../serverRoles.ts'
 import { useSetup } from '../setupContext.ts'
 import { defaultPool, describePoolCapacity } from './addressPools.ts'
-import { summarizeAdvanced, formOf, readForm, type AdvancedForm } from './advancedFields.ts'
+import { summarizeAdvanced, toAdvancedForm, parseAdvancedForm, type AdvancedForm } from './advancedFields.ts'
 import classes from '../Setup.module.css'
 
 export function AdvancedPanel() {
   const { setup, names, change } = useSetup()
   const { choices, kind } = setup
   const form = useFormState({
-    initial: formOf(choices),
+    initial: toAdvancedForm(choices),
     validate: (typed): Validated<Partial<typeof choices>> => {
-      const result = readForm(typed, choices)
+      const result = parseAdvancedForm(typed, choices)
       return 'errors' in result ? { errors: { ...result.errors } } : { data: result.choices }
     },
   })

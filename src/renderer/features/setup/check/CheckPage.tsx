@@ -11,14 +11,14 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { checkHeadline, runHeadline, describeRequiredInput } from '../headline.ts'
 import { mentions, groupSteps, type GroupedSteps } from '../run/groupSteps.ts'
-import { RunFooter, useRun } from '../run/RunFooter.tsx'
+import { RunFooter, useRunControls } from '../run/RunFooter.tsx'
 import { RunLog } from '../run/RunLog.tsx'
 import { StepLines } from '../run/StepLines.tsx'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
 import { useAsyncRequest } from '../useAsyncRequest.ts'
 import { AdvancedPanel } from './AdvancedPanel.tsx'
-import { unknownKeys } from './hostKeys.ts'
+import { findUnknownKeys } from './hostKeys.ts'
 import { HostKeyPrompt } from './HostKeyPrompt.tsx'
 import { MachineBlock } from './MachineBlock.tsx'
 import { findSecretPrompt } from './secretPrompts.ts'
@@ -33,9 +33,9 @@ export function CheckPage() {
   const existing = useOperations().find(({ id }) => id === setup.operationId) ?? null
   const hasStarted = setup.state === 'running' || setup.state === 'stopped'
   const operation = hasStarted ? existing : null
-  const run = useRun()
-  const check = useCheck()
-  const keys = useMemo(() => unknownKeys(setup, names), [setup, names])
+  const run = useRunControls()
+  const check = useServerChecks()
+  const keys = useMemo(() => findUnknownKeys(setup, names), [setup, names])
   const prompts = useMemo(
     () => machines.flatMap((each) => findSecretPrompt(setup, each) ?? []),
     [setup, machines],
@@ -137,11 +137,11 @@ const findFailedMachines = (
   )
 
 /** Starts a check for every server that has not been checked. Returns functions to repeat or stop the checks. */
-function useCheck() {
+function useServerChecks() {
   const { setup, waitForSave } = useSetup()
   const client = useClient()
   const { run, error } = useAsyncRequest()
-  const requested = useRef(new Set<string>())
+  const requestedEndpoints = useRef(new Set<string>())
   const { id, state, choices, checks, inside } = setup
   useEffect(() => {
     if (state === 'running') return
@@ -149,8 +149,8 @@ function useCheck() {
     const unchecked = choices.machines.filter((machine) => {
       // A server must be checked again if its connection settings change.
       const endpointKey = `${machine.id} ${JSON.stringify(machineEndpoint(machine, choices.shared))}`
-      if (existing.has(machine.id) || requested.current.has(endpointKey)) return false
-      requested.current.add(endpointKey)
+      if (existing.has(machine.id) || requestedEndpoints.current.has(endpointKey)) return false
+      requestedEndpoints.current.add(endpointKey)
       return true
     })
     if (unchecked.length === 0) return

@@ -8,7 +8,7 @@ import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { useSetup } from '../setupContext.ts'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'
-import { acceptKey } from './machineState.ts'
+import { getIgnoredProblemKey } from './machineState.ts'
 import classes from '../Setup.module.css'
 
 export function FindingLine({
@@ -20,7 +20,7 @@ export function FindingLine({
 }) {
   const { setup, change } = useSetup()
   const { about, severity, text, reason, remedies, error } = finding
-  const key = acceptKey(machineId, about)
+  const key = getIgnoredProblemKey(machineId, about)
   const isAccepted = setup.choices.accepted.includes(key)
   const accept = () =>
     change(({ choices: { accepted } }) => ({

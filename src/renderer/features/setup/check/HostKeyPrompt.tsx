@@ -11,7 +11,7 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatList, formatPlural } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
-import { compareFingerprint, keyFile } from '../../connections/hostKey.ts'
+import { compareFingerprint, getHostKeyPath } from '../../connections/hostKey.ts'
 import { trustKeys } from '../../connections/HostKeyComparison.tsx'
 import { useSetup } from '../setupContext.ts'
 import { useAsyncRequest } from '../useAsyncRequest.ts'
@@ -87,7 +87,7 @@ export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }
             commands={
               singleKey === null
                 ? 'for key in /etc/ssh/ssh_host_*_key.pub; do ssh-keygen -lf $key; done'
-                : `ssh-keygen -lf ${keyFile(singleKey.key.keyType)}`
+                : `ssh-keygen -lf ${getHostKeyPath(singleKey.key.keyType)}`
             }
             label="Command to show the fingerprint"
           />

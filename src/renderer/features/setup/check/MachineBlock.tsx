@@ -10,13 +10,13 @@ import { formatPlural } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { notifyError } from '../../connections/notifyError.ts'
-import { formatLogin } from '../machineNames.ts'
+import { formatSshAddress } from '../machineNames.ts'
 import { withoutMachine } from '../machines/addMachines.ts'
 import { LoginDialog } from '../machines/LoginDialog.tsx'
 import { planOf, withPlan } from '../serverRoles.ts'
 import { StepLines } from '../run/StepLines.tsx'
 import { useSetup } from '../setupContext.ts'
-import { formatResources, formatOs } from './formatFacts.ts'
+import { formatResources, formatOs } from './formatMachineFacts.ts'
 import { FindingLine } from './FindingLine.tsx'
 import type { UnknownKey } from './hostKeys.ts'
 import { HostKeyPrompt } from './HostKeyPrompt.tsx'
@@ -49,7 +49,7 @@ export function MachineBlock({ machine, keys, prompts, steps, onSkip }: MachineB
     <li className={classes.machine} aria-label={name} data-machine={id}>
       <div className={classes.identity}>
         <h3>{name}</h3>
-        <span className={classes.login}>{formatLogin(machine, setup.choices.shared)}</span>
+        <span className={classes.login}>{formatSshAddress(machine, setup.choices.shared)}</span>
         {facts === null ? (
           <span>{state.isChecking ? 'Checking' : 'Not checked yet'}</span>
         ) : (
@@ -110,13 +110,13 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
   const { id } = machine
   const key = keys.find((each) => each.machineIds.includes(id))
   const prompt = prompts.find((each) => each.machineId === id)
-  const open = state.open.filter(
+  const unresolvedFindings = state.open.filter(
     ({ error }) =>
       // Hide host key and authentication errors if a prompt to resolve them is already shown.
       !(key !== undefined && error?.code === 'ssh.hostKeyUnknown') &&
       !(prompt !== undefined && error !== null && isCoveredByPrompt(prompt, error.code)),
   )
-  const hasNoLogin = state.check?.state === 'done' && state.check.facts === null && key === undefined
+  const hasLoginFailed = state.check?.state === 'done' && state.check.facts === null && key === undefined
   // If setup was interrupted, it may have applied some fixes since the last check. Do not show those fixes as
   // pending.
   const isPending = (repair: Repair) =>
@@ -145,7 +145,7 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
       {state.repairs.filter(isPending).map((each) => (
         <RepairLine key={each.id} repair={each} />
       ))}
-      {open.map((each) => (
+      {unresolvedFindings.map((each) => (
         <FindingLine key={each.about} machineId={id} finding={each} />
       ))}
       {steps.length === 0 &&
@@ -154,7 +154,7 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
             {each.text}: will be fixed on the other server
           </StatusLabel>
         ))}
-      {hasNoLogin && !hasJoined && (
+      {hasLoginFailed && !hasJoined && (
         <div className={classes.line}>
           {prompt === undefined && (
             <Button size="xs" variant="default" onClick={recheck}>

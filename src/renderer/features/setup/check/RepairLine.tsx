@@ -3,14 +3,14 @@ import { Checkbox } from '@mantine/core'
 import type { Repair } from '../../../../shared/model/setup.ts'
 import { useSetup } from '../setupContext.ts'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'
-import { isChosen } from './machineState.ts'
+import { isRepairSelected } from './machineState.ts'
 import classes from '../Setup.module.css'
 import typography from '../../../ui/typography.module.css'
 
 export function RepairLine({ repair }: { readonly repair: Repair }) {
   const { setup, names, change } = useSetup()
   const { id, label, commands, finding, note, needed } = repair
-  const chosen = isChosen(setup, repair)
+  const chosen = isRepairSelected(setup, repair)
   // A fix can address a problem that was found on another server. For example, if server A cannot connect to
   // server B, the problem is reported for A, but the fix opens the port on B.
   const isLocalFinding = setup.checks.some(

@@ -28,8 +28,8 @@ export interface SecretFormProps {
 export function SecretForm({ prompt, prompts }: SecretFormProps) {
   const [usesOwnSecret, setUsesOwnSecret] = useState(false)
   const matchingPrompts = similarPrompts(prompts, prompt)
-  if (matchingPrompts[0] === prompt) return <Field prompt={prompt} others={matchingPrompts} />
-  if (usesOwnSecret) return <Field prompt={prompt} others={[prompt]} />
+  if (matchingPrompts[0] === prompt) return <SecretField prompt={prompt} others={matchingPrompts} />
+  if (usesOwnSecret) return <SecretField prompt={prompt} others={[prompt]} />
   return (
     <p className={classes.line}>
       <span className={typography.note}>Uses the credentials entered above.</span>
@@ -40,13 +40,13 @@ export function SecretForm({ prompt, prompts }: SecretFormProps) {
   )
 }
 
-interface FieldProps {
+interface SecretFieldProps {
   readonly prompt: SecretPrompt
   /** All prompts that the entered secret can answer, including `prompt`. */
   readonly others: readonly SecretPrompt[]
 }
 
-function Field({ prompt, others }: FieldProps) {
+function SecretField({ prompt, others }: SecretFieldProps) {
   const { setup, names, change, waitForSave } = useSetup()
   const client = useClient()
   const storageNote = useSecretStorageNote()
@@ -62,13 +62,13 @@ function Field({ prompt, others }: FieldProps) {
       field.current?.focus({ preventScroll: true })
   }, [])
   const submit = form.onSubmit(async ({ secret, isForAll }) => {
-    const answered = isForAll ? others : [prompt]
-    const { choices, secrets } = toSubmission(setup.choices, answered, secret)
+    const answeredPrompts = isForAll ? others : [prompt]
+    const { choices, secrets } = toSubmission(setup.choices, answeredPrompts, secret)
     if (choices !== null) change(choices)
     await waitForSave()
     for (const each of secrets) await client.setup.provideSecret({ id: setup.id, ...each, secret })
     form.set({ secret: '' })
-    await client.setup.check({ id: setup.id, machineIds: answered.map((each) => each.machineId) })
+    await client.setup.check({ id: setup.id, machineIds: answeredPrompts.map((each) => each.machineId) })
   })
   return (
     <form className={classes.secret} onSubmit={submit} noValidate>

@@ -7,7 +7,7 @@ import { hexagonPath } from '../../../ui/hexagon.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'
 import { useSetup } from '../setupContext.ts'
-import { isChosen } from './machineState.ts'
+import { isRepairSelected } from './machineState.ts'
 import classes from '../Setup.module.css'
 
 const MAX_COLLAPSED_STEPS = 8
@@ -28,7 +28,7 @@ const placeholderSteps = {
 export function StepsPanel() {
   const { setup, names } = useSetup()
   const [showAll, setShowAll] = useState(false)
-  const chosen = setup.repairs.filter((each) => isChosen(setup, each) && !isPortRestriction(each))
+  const chosen = setup.repairs.filter((each) => isRepairSelected(setup, each) && !isPortRestriction(each))
   const serverNames = [...new Set(chosen.map((each) => names.get(each.machineId) ?? ''))]
   const steps = [
     ...(chosen.length === 0

@@ -60,7 +60,7 @@ const shortenAddress = (name: string): string => (/^[\d.]+$/.test(name) ? name.r
 function SwarmName() {
   const { setup, change } = useSetup()
   const { list } = useConnections()
-  const [typed, setTyped] = useState(setup.choices.name)
+  const [nameInput, setNameInput] = useState(setup.choices.name)
   const validateName = (text: string): string | null => {
     const parsed = connectionName.safeParse(text)
     if (!parsed.success) return parsed.error.issues[0]?.message ?? 'Give the swarm a name.'
@@ -74,12 +74,12 @@ function SwarmName() {
   return (
     <TextInput
       label="Name"
-      value={typed}
-      error={validateName(typed) ?? serverError}
+      value={nameInput}
+      error={validateName(nameInput) ?? serverError}
       disabled={setup.state === 'running'}
       onChange={(event) => {
         const text = event.currentTarget.value
-        setTyped(text)
+        setNameInput(text)
         if (validateName(text) === null) change({ name: text.trim() })
       }}
       autoComplete="off"

@@ -18,7 +18,7 @@ export interface AdvancedForm {
 
 export type AdvancedErrors = Readonly<Partial<Record<keyof AdvancedForm, string>>>
 
-export const formOf = ({ options, verifyImage }: SetupChoices): AdvancedForm => ({
+export const toAdvancedForm = ({ options, verifyImage }: SetupChoices): AdvancedForm => ({
   pools: options.addressPools.join(', '),
   subnetSize: String(options.subnetSize),
   dataPathPort: String(options.dataPathPort),
@@ -30,7 +30,7 @@ type ParseResult =
   { readonly choices: Pick<SetupChoices, 'options' | 'verifyImage'> } | { readonly errors: AdvancedErrors }
 
 /** Options that the form does not include keep their current values. */
-export function readForm(form: AdvancedForm, current: SetupChoices): ParseResult {
+export function parseAdvancedForm(form: AdvancedForm, current: SetupChoices): ParseResult {
   const options = swarmOptions.safeParse({
     ...current.options,
     addressPools: splitPools(form.pools),

@@ -13,20 +13,20 @@ export interface UnknownKey extends KeyToCompare {
   readonly machineIds: readonly string[]
 }
 
-export function unknownKeys(
+export function findUnknownKeys(
   { checks }: Pick<Setup, 'checks'>,
   names: ReadonlyMap<string, string>,
 ): readonly UnknownKey[] {
-  const found = new Map<string, { readonly key: HostKeyDetails; readonly machineIds: string[] }>()
+  const keysById = new Map<string, { readonly key: HostKeyDetails; readonly machineIds: string[] }>()
   for (const { machineId, findings } of checks) {
     const key = unknownKeyOf(findings)
     if (key === null) continue
     const keyId = `${key.host}:${key.port} ${key.fingerprint}`
-    const existing = found.get(keyId)
-    if (existing === undefined) found.set(keyId, { key, machineIds: [machineId] })
+    const existing = keysById.get(keyId)
+    if (existing === undefined) keysById.set(keyId, { key, machineIds: [machineId] })
     else existing.machineIds.push(machineId)
   }
-  return [...found.values()].map(({ key, machineIds }) => {
+  return [...keysById.values()].map(({ key, machineIds }) => {
     const [first = ''] = machineIds
     const name = names.get(first) ?? key.host
     return {

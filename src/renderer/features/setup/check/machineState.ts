@@ -2,10 +2,12 @@
 import type { Finding, MachineCheck, Repair, Setup } from '../../../../shared/model/setup.ts'
 
 /** Whether the checkbox for a fix is selected. If the user has not changed it, the fix's default applies. */
-export const isChosen = ({ choices }: Setup, { id, chosen }: Repair): boolean => choices.repairs[id] ?? chosen
+export const isRepairSelected = ({ choices }: Setup, { id, chosen }: Repair): boolean =>
+  choices.repairs[id] ?? chosen
 
 /** Returns the entry that is added to `choices.accepted` when the user chooses to ignore a problem. */
-export const acceptKey = (machineId: string, about: Finding['about']): string => `${machineId}/${about}`
+export const getIgnoredProblemKey = (machineId: string, about: Finding['about']): string =>
+  `${machineId}/${about}`
 
 /** Whether `repair` fixes `finding`. The repair may run on a server other than the one with the problem. */
 const fixesFinding = (machineId: string, finding: Finding, repair: Repair): boolean =>
@@ -32,7 +34,7 @@ export function machineState(setup: Setup, id: string): MachineState {
   const isFixedLocally = (finding: Finding) => repairs.some((each) => fixesFinding(id, finding, each))
   const isFixedOnPeer = (finding: Finding) =>
     setup.repairs.some(
-      (each) => each.machineId !== id && isChosen(setup, each) && fixesFinding(id, finding, each),
+      (each) => each.machineId !== id && isRepairSelected(setup, each) && fixesFinding(id, finding, each),
     )
   const remaining = problems.filter((each) => !isFixedLocally(each))
   return {

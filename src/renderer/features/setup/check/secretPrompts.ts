@@ -27,7 +27,7 @@ export interface SecretPrompt {
 
 const authMethodsSchema = z.object({ accepts: z.array(z.string()) })
 const sudoDetailsSchema = z.object({ sudo: z.enum(['missing', 'refused']) })
-const isWrong = ({ details }: AppErrorData): boolean => details?.['wrong'] === true
+const wasSecretRejected = ({ details }: AppErrorData): boolean => details?.['wrong'] === true
 
 /** Returns the prompt to show for a server, or null if entering a secret would not fix its error. */
 export function findSecretPrompt(setup: Setup, machine: SetupMachine): SecretPrompt | null {
@@ -73,13 +73,13 @@ function promptForError(
             ...defaults,
             kind: 'code',
             question: error.message,
-            rejection: isWrong(error) ? `${defaults.target} did not accept the answer.` : null,
+            rejection: wasSecretRejected(error) ? `${defaults.target} did not accept the answer.` : null,
           }
     case 'ssh.passphraseNeeded':
       return {
         ...defaults,
         kind: 'passphrase',
-        rejection: isWrong(error) ? 'The passphrase is incorrect.' : null,
+        rejection: wasSecretRejected(error) ? 'The passphrase is incorrect.' : null,
       }
     case 'ssh.authFailed': {
       if (auth?.kind === 'password')

@@ -21,26 +21,26 @@ const FILTER_THRESHOLD = 8
 
 export function DiscoveredMachines() {
   const { setup, change } = useSetup()
-  const found = useQuery(discoveredEndpointsQuery(useClient()))
+  const discoveryQuery = useQuery(discoveredEndpointsQuery(useClient()))
   const [filter, setFilter] = useState('')
-  const hosts = (found.data ?? []).filter((each) => routeForEndpoint(each.endpoint) !== null)
+  const hosts = (discoveryQuery.data ?? []).filter((each) => routeForEndpoint(each.endpoint) !== null)
   const { machines, shared } = setup.choices
   const machineIdsByKey = new Map(machines.map((each) => [machineKey(each, shared), each.id]))
-  const idOf = (host: DiscoveredEndpoint): string | undefined => {
+  const findMachineId = (host: DiscoveredEndpoint): string | undefined => {
     const route = routeForEndpoint(host.endpoint)
     return route === null ? undefined : machineIdsByKey.get(machineKey({ id: 'found', way: route }, shared))
   }
   return (
     <Panel title="Found on this computer" count={hosts.length === 0 ? undefined : hosts.length}>
-      {found.isPending && <LoadingRows label="Looking for SSH hosts and Docker contexts" />}
-      {found.isError && (
+      {discoveryQuery.isPending && <LoadingRows label="Looking for SSH hosts and Docker contexts" />}
+      {discoveryQuery.isError && (
         <ErrorNotice
-          error={errorData(found.error)}
+          error={errorData(discoveryQuery.error)}
           title="Could not search this computer for SSH hosts and Docker contexts."
-          onRetry={() => void found.refetch()}
+          onRetry={() => void discoveryQuery.refetch()}
         />
       )}
-      {found.isSuccess && hosts.length === 0 && (
+      {discoveryQuery.isSuccess && hosts.length === 0 && (
         <p className={classes.explanation}>
           Swarmdeck found no hosts in ~/.ssh/config, no Docker contexts that use SSH, and no local Docker
           installation.
@@ -60,7 +60,7 @@ export function DiscoveredMachines() {
           <section key={group.source}>
             <h3>{group.title}</h3>
             {group.hosts.map((host) => {
-              const id = idOf(host)
+              const id = findMachineId(host)
               return (
                 <Checkbox
                   key={`${host.name} ${host.address}`}

@@ -5,12 +5,12 @@ import { machineEndpoint, type SetupMachine } from '../../../../shared/model/set
 import { errorData } from '../../../api/followStream.ts'
 import { DialogForm } from '../../../ui/form/DialogForm.tsx'
 import { EndpointFields } from '../../connections/EndpointFields.tsx'
-import { formOf, readForm } from '../../connections/connectionForm.ts'
+import { toConnectionForm, validateConnectionForm } from '../../connections/connectionForm.ts'
 import { useSecretStorageNote } from '../../connections/secretStorageNote.ts'
 import { useEndpointForm } from '../../connections/useEndpointForm.ts'
 import { machineHost, machineKey } from '../machineNames.ts'
 import { useSetup } from '../setupContext.ts'
-import { withOwnLogin, withSharedLogin } from './addMachines.ts'
+import { withCustomLogin, withSharedLogin } from './addMachines.ts'
 
 export interface LoginDialogProps {
   readonly machine: SetupMachine
@@ -22,19 +22,20 @@ export function LoginDialog({ machine, onClose }: LoginDialogProps) {
   const storageNote = useSecretStorageNote()
   const { machines, shared } = setup.choices
   const endpoint = machineEndpoint(machine, shared)
-  const form = useEndpointForm(formOf({ name: machineHost(machine), readOnly: false, endpoint }), (values) =>
-    readForm(values, endpoint),
+  const form = useEndpointForm(
+    toConnectionForm({ name: machineHost(machine), readOnly: false, endpoint }),
+    (values) => validateConnectionForm(values, endpoint),
   )
   const name = names.get(machine.id) ?? machineHost(machine)
-  const save = async ({ endpoint: own }: ConnectionDraft) => {
-    if (own.kind !== 'ssh') return
-    const key = machineKey({ id: machine.id, way: { kind: 'own', endpoint: own } }, shared)
+  const save = async ({ endpoint: customEndpoint }: ConnectionDraft) => {
+    if (customEndpoint.kind !== 'ssh') return
+    const key = machineKey({ id: machine.id, way: { kind: 'own', endpoint: customEndpoint } }, shared)
     if (machines.some((each) => each.id !== machine.id && machineKey(each, shared) === key)) {
       form.setErrors({ 'target.host': 'That server is already in the list.' })
       return
     }
     // Any passwords are sent as part of this update. The API stores them but never returns them.
-    change(({ choices }) => withOwnLogin(choices, machine.id, own))
+    change(({ choices }) => withCustomLogin(choices, machine.id, customEndpoint))
     // If saving fails, show the error for the form as a whole. The error's field path refers to the setup, so it
     // does not match any input in this form.
     await waitForSave().then(onClose, (error: unknown) => form.setFailure(errorData(error)))

@@ -11,7 +11,7 @@ import { useFormState } from '../../../ui/form/useFormState.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
-import { findDuplicates, machineHost, formatLogin } from '../machineNames.ts'
+import { findDuplicates, machineHost, formatSshAddress } from '../machineNames.ts'
 import { type ParsedHost, parseHosts } from '../parseHosts.ts'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
@@ -132,10 +132,10 @@ export function MachinesPage() {
 
 function MachineList() {
   const { setup, names, change } = useSetup()
-  const [openId, setOpenId] = useState<string | null>(null)
+  const [editedMachineId, setEditedMachineId] = useState<string | null>(null)
   const { machines, shared } = setup.choices
   const duplicateIds = findDuplicates(machines, shared)
-  const open = machines.find(({ id }) => id === openId)
+  const editedMachine = machines.find(({ id }) => id === editedMachineId)
   if (machines.length === 0) return null
   return (
     <ul className={classes.list} aria-label="Servers">
@@ -145,7 +145,7 @@ function MachineList() {
         return (
           <li key={id}>
             <b>{name}</b>
-            <span className={classes.login}>{formatLogin(machine, shared)}</span>
+            <span className={classes.login}>{formatSshAddress(machine, shared)}</span>
             {duplicateIds.has(id) && <StatusLabel status="bad">Duplicate</StatusLabel>}
             {setup.inside.includes(id) ? (
               <StatusLabel status="ok">In the swarm</StatusLabel>
@@ -153,7 +153,11 @@ function MachineList() {
               <span className={classes.listActions}>
                 {route.kind !== 'local' && (
                   <Tooltip label="Change address or login">
-                    <ActionIcon size="xs" aria-label={`Login for ${name}`} onClick={() => setOpenId(id)}>
+                    <ActionIcon
+                      size="xs"
+                      aria-label={`Login for ${name}`}
+                      onClick={() => setEditedMachineId(id)}
+                    >
                       <IconUserCog size={15} stroke={1.6} aria-hidden />
                     </ActionIcon>
                   </Tooltip>
@@ -172,7 +176,9 @@ function MachineList() {
           </li>
         )
       })}
-      {open !== undefined && <LoginDialog machine={open} onClose={() => setOpenId(null)} />}
+      {editedMachine !== undefined && (
+        <LoginDialog machine={editedMachine} onClose={() => setEditedMachineId(null)} />
+      )}
     </ul>
   )
 }

@@ -13,7 +13,13 @@ import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
 import { HopFields } from '../../connections/HopFields.tsx'
 import { JumpFields } from '../../connections/JumpFields.tsx'
-import { fieldOf, readForm, emptyForm, formOf, type HopForm } from '../../connections/connectionForm.ts'
+import {
+  fieldOf,
+  validateConnectionForm,
+  emptyForm,
+  toConnectionForm,
+  type HopForm,
+} from '../../connections/connectionForm.ts'
 import { describeSecretStorage } from '../../connections/secretStorageNote.ts'
 import { CollapsiblePanel } from '../CollapsiblePanel.tsx'
 import { useSetup } from '../setupContext.ts'
@@ -24,7 +30,10 @@ export function SharedLoginPanel() {
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
   const { shared, machines } = setup.choices
-  const form = useFormState({ initial: sharedForm(shared), validate: (each) => readShared(each, shared) })
+  const form = useFormState({
+    initial: toSharedLoginForm(shared),
+    validate: (each) => parseSharedLoginForm(each, shared),
+  })
   const { values, errors } = form
   // `addHosts` can change the shared SSH username outside this form. If it does, update the input.
   const [user, setUser] = useState(shared.user)
@@ -45,12 +54,12 @@ export function SharedLoginPanel() {
 
   const edit = (changes: Partial<SharedLoginForm>) => {
     form.set(changes)
-    const { data } = readShared({ ...values, ...changes }, shared)
+    const { data } = parseSharedLoginForm({ ...values, ...changes }, shared)
     if (data !== undefined && JSON.stringify(data) !== JSON.stringify(shared)) change({ shared: data })
   }
   /** Sends the passwords when the user presses Enter or leaves a field, so that partial input is not sent. */
   const submitSecrets = () => {
-    const secrets = typedSecrets(values)
+    const secrets = getEnteredSecrets(values)
     if (secrets.length === 0 || !form.isValid) return
     form.set(clearSecrets(values))
     form.submit(async () => {
@@ -136,8 +145,8 @@ interface SharedLoginForm {
 /** The shared SSH settings have no host. This placeholder satisfies the endpoint form, which requires a host. */
 const placeholderHost = 'machine'
 
-function sharedForm(shared: SharedLogin): SharedLoginForm {
-  const { target, jump } = formOf({
+function toSharedLoginForm(shared: SharedLogin): SharedLoginForm {
+  const { target, jump } = toConnectionForm({
     name: '',
     readOnly: false,
     endpoint: { kind: 'ssh', host: placeholderHost, ...shared, socket: '/var/run/docker.sock' },
@@ -146,9 +155,12 @@ function sharedForm(shared: SharedLogin): SharedLoginForm {
 }
 
 /** The result contains no passwords or passphrases, because `submitSecrets` sends them separately. */
-function readShared({ login, jump }: SharedLoginForm, current: SharedLogin): Validated<SharedLogin> {
+function parseSharedLoginForm(
+  { login, jump }: SharedLoginForm,
+  current: SharedLogin,
+): Validated<SharedLogin> {
   const withoutSecret = (hop: HopForm): HopForm => ({ ...hop, secret: '' })
-  const result = readForm(
+  const result = validateConnectionForm(
     {
       ...emptyForm(),
       name: placeholderHost,
@@ -170,7 +182,7 @@ function readShared({ login, jump }: SharedLoginForm, current: SharedLogin): Val
  * Returns the passwords and passphrases that the user entered for each SSH hop. The server is hop 0. Jump hosts
  * are numbered from 1.
  */
-const typedSecrets = ({ login, jump }: SharedLoginForm) =>
+const getEnteredSecrets = ({ login, jump }: SharedLoginForm) =>
   [login, ...jump].flatMap(({ secret, auth }, hop) =>
     secret !== '' && (auth === 'password' || auth === 'key') ? [{ hop, secret }] : [],
   )

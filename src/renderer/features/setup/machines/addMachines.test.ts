@@ -7,7 +7,7 @@ import {
   addDiscoveredHosts,
   withConfiguredUsers,
   withoutMachine,
-  withOwnLogin,
+  withCustomLogin,
   withSharedLogin,
 } from './addMachines.ts'
 
@@ -129,7 +129,7 @@ describe('changing a server', () => {
 
   it('switches between a custom login and the shared login', () => {
     const { choices } = checkedSetup(5)
-    const own = withOwnLogin(choices, 'm2', {
+    const own = withCustomLogin(choices, 'm2', {
       kind: 'ssh',
       host: '10.40.0.12',
       port: 2222,

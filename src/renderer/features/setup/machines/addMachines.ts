@@ -17,7 +17,7 @@ const newId = (): string =>
 
 type Route = SetupMachine['way']
 
-function add(choices: SetupChoices, shared: SharedLogin, routes: readonly Route[]): AddResult {
+function addRoutes(choices: SetupChoices, shared: SharedLogin, routes: readonly Route[]): AddResult {
   const hosts = new Set(choices.machines.map((each) => machineKey(each, shared)))
   const added: SetupMachine[] = []
   const duplicates: string[] = []
@@ -36,10 +36,10 @@ export function withConfiguredUsers(
   hosts: readonly ParsedHost[],
   users: Readonly<Record<string, string>>,
 ): readonly ParsedHost[] {
-  const known = new Map(Object.entries(users))
+  const usersByHost = new Map(Object.entries(users))
   const withUser = <Hop extends ParsedHop>(hop: Hop): Hop => ({
     ...hop,
-    user: hop.user ?? known.get(hop.host) ?? null,
+    user: hop.user ?? usersByHost.get(hop.host) ?? null,
   })
   return hosts.map((host) => ({ ...withUser(host), jump: host.jump.map(withUser) }))
 }
@@ -49,13 +49,16 @@ export function withConfiguredUsers(
  * If the setup has no servers yet and all `hosts` specify the same username, it becomes the shared username.
  */
 export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): AddResult {
-  const logins = new Set(hosts.map((each) => each.user))
-  const [only] = logins
+  const usernames = new Set(hosts.map((each) => each.user))
+  const [firstUsername] = usernames
   const shared =
-    choices.machines.length === 0 && logins.size === 1 && only !== null && only !== undefined
-      ? { ...choices.shared, user: only }
+    choices.machines.length === 0 &&
+    usernames.size === 1 &&
+    firstUsername !== null &&
+    firstUsername !== undefined
+      ? { ...choices.shared, user: firstUsername }
       : choices.shared
-  return add(
+  return addRoutes(
     choices,
     shared,
     hosts.map((host) => toRoute(host, shared)),
@@ -99,16 +102,16 @@ export function routeForEndpoint(endpoint: Endpoint): Route | null {
 }
 
 export const addDiscoveredHosts = (choices: SetupChoices, hosts: readonly DiscoveredEndpoint[]): AddResult =>
-  add(
+  addRoutes(
     choices,
     choices.shared,
     hosts.flatMap((each) => routeForEndpoint(each.endpoint) ?? []),
   )
 
-type Machines = Pick<SetupChoices, 'machines' | 'plans' | 'accepted'>
+type RemovalPatch = Pick<SetupChoices, 'machines' | 'plans' | 'accepted'>
 
 /** Removes a server from the setup, along with its role, advertise address and ignored problems. */
-export function withoutMachine({ machines, plans, accepted }: SetupChoices, id: string): Machines {
+export function withoutMachine({ machines, plans, accepted }: SetupChoices, id: string): RemovalPatch {
   return {
     machines: machines.filter((each) => each.id !== id),
     plans: Object.fromEntries(Object.entries(plans).filter(([key]) => key !== id)),
@@ -116,17 +119,17 @@ export function withoutMachine({ machines, plans, accepted }: SetupChoices, id: 
   }
 }
 
-type Login = Pick<SetupChoices, 'machines'>
+type MachinesPatch = Pick<SetupChoices, 'machines'>
 
-const withRoute = ({ machines }: SetupChoices, id: string, route: Route): Login => ({
+const withRoute = ({ machines }: SetupChoices, id: string, route: Route): MachinesPatch => ({
   machines: machines.map((each) => (each.id === id ? { id, way: route } : each)),
 })
 
-export const withOwnLogin = (choices: SetupChoices, id: string, endpoint: SshEndpoint): Login =>
+export const withCustomLogin = (choices: SetupChoices, id: string, endpoint: SshEndpoint): MachinesPatch =>
   withRoute(choices, id, { kind: 'own', endpoint })
 
 /** Switches a server to the shared SSH settings, but keeps its host and port. */
-export function withSharedLogin(choices: SetupChoices, id: string): Login {
+export function withSharedLogin(choices: SetupChoices, id: string): MachinesPatch {
   const route = choices.machines.find((each) => each.id === id)?.way
   if (route?.kind !== 'own') return { machines: choices.machines }
   const { host, port } = route.endpoint

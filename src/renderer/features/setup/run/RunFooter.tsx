@@ -24,7 +24,7 @@ export interface RunControls {
   readonly renderError: (operation: Operation | null) => ReactNode
 }
 
-export function useRun(): RunControls {
+export function useRunControls(): RunControls {
   const { setup, waitForSave } = useSetup()
   const client = useClient()
   const request = useAsyncRequest()

@@ -32,7 +32,7 @@ import {
 } from '@codemirror/view'
 import { useEffect, useLayoutEffect, useRef } from 'react'
 import type { ComposeProblem } from '../../../../shared/model/stack.ts'
-import { composeCompletion, composeHover, type KnownNames } from './composeLanguageSupport.ts'
+import { composeCompletion, composeHover, type CompletionNames } from './composeLanguageSupport.ts'
 import { codeTheme } from './codeTheme.ts'
 import { isYaml } from './sourceEdits.ts'
 import { getChildIndent } from './yamlPath.ts'
@@ -73,7 +73,7 @@ export interface CodeEditorProps {
   /** Called on F8 and Shift+F8 with the cursor's 1-based line and column. */
   readonly onNextProblem: (line: number, column: number, backward: boolean) => void
   readonly problems: readonly ComposeProblem[]
-  readonly names: KnownNames
+  readonly names: CompletionNames
   readonly jump: JumpTarget | null
   readonly label: string
   readonly describedBy: string

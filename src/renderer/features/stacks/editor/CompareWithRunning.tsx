@@ -8,8 +8,8 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { LoadError } from '../../../ui/Page.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
-import { SideBySide } from './SideBySideDiff.tsx'
-import { fileOf } from './sourceEdits.ts'
+import { SideBySideDiff } from './SideBySideDiff.tsx'
+import { findSourceFile } from './sourceEdits.ts'
 import type { StartingSource } from './initialStackSource.ts'
 import classes from './Editor.module.css'
 
@@ -45,9 +45,9 @@ export function CompareWithRunning(props: CompareWithRunningProps) {
         onChange={setMode}
       />
       {mode === 'files' ? (
-        <SideBySide
-          left={fileOf(starting.source, path)?.text ?? ''}
-          right={fileOf(source, path)?.text ?? ''}
+        <SideBySideDiff
+          left={findSourceFile(starting.source, path)?.text ?? ''}
+          right={findSourceFile(source, path)?.text ?? ''}
           leftLabel={`${path} ${before}`}
           rightLabel={`${path} as edited`}
         />
@@ -72,7 +72,7 @@ function RunningStackDiff({ connectionId, stack, source }: RunningStackDiffProps
   if (error !== null) return <LoadError error={error} onRetry={() => void refetch()} />
   if (data === undefined) return <LoadingRows label={`Loading the running configuration of ${stack}`} />
   return (
-    <SideBySide
+    <SideBySideDiff
       left={data.live}
       right={data.files}
       leftLabel={`${stack} as it runs now`}

@@ -16,10 +16,10 @@ import { CompareWithRunning } from './CompareWithRunning.tsx'
 import { FilesPanel } from './FilesPanel.tsx'
 import { findNextProblem, sortProblems } from './problemOrder.ts'
 import { ProblemsPanel } from './ProblemsPanel.tsx'
-import { fileOf, withText } from './sourceEdits.ts'
+import { findSourceFile, withText } from './sourceEdits.ts'
 import { isDirty, type StackDraft } from './stackDraft.ts'
 import type { StartingSource } from './initialStackSource.ts'
-import { useKnownNames } from './useKnownNames.ts'
+import { useCompletionNames } from './useCompletionNames.ts'
 import { useStackCheck } from './useStackCheck.ts'
 import { ProfilesPanel, VariablesPanel } from './VariablesPanel.tsx'
 import classes from './Editor.module.css'
@@ -45,34 +45,35 @@ export function EditStep(props: EditStepProps) {
   const { connectionId, stack, draft, starting, jump, onJump, onDraft, onDiscard, onPlan } = props
   const { source } = draft
   const [selectedPath, setSelectedPath] = useState(source.compose[0] ?? '')
-  const [seenJump, setSeenJump] = useState(jump)
+  const [handledJump, setHandledJump] = useState(jump)
   const [isComparing, setComparing] = useState(false)
   const [isAdapting, setAdapting] = useState(false)
   const [sourceBeforeAdapt, setSourceBeforeAdapt] = useState<StackSource | null>(null)
   const [isNameTouched, setNameTouched] = useState(false)
   const hintId = useId()
   const { check, isCurrent, error } = useStackCheck(source)
-  const names = useKnownNames(check)
-  if (jump !== seenJump) {
-    setSeenJump(jump)
+  const names = useCompletionNames(check)
+  if (jump !== handledJump) {
+    setHandledJump(jump)
     if (jump !== null) setSelectedPath(jump.file)
     setComparing(false)
   }
-  const file = fileOf(source, selectedPath) ?? fileOf(source, source.compose[0] ?? '') ?? source.files[0]
+  const file =
+    findSourceFile(source, selectedPath) ?? findSourceFile(source, source.compose[0] ?? '') ?? source.files[0]
   const path = file?.path ?? ''
   const problems = sortProblems(check?.problems ?? [], source)
   const nameError = validateName(stack ?? draft.name, allowedStacks)
-  const showLocation = (place: ComposeLocation) =>
-    onJump({ file: place.file, line: place.line, column: place.column })
-  const updateSource = (next: StackSource, open?: string) => {
+  const showLocation = (location: ComposeLocation) =>
+    onJump({ file: location.file, line: location.line, column: location.column })
+  const updateSource = (next: StackSource, pathToOpen?: string) => {
     onDraft({ ...draft, source: next })
-    if (open !== undefined) setSelectedPath(open)
+    if (pathToOpen !== undefined) setSelectedPath(pathToOpen)
   }
   const plan = () => {
     setNameTouched(true)
     if (nameError === null) onPlan()
   }
-  const goToNext = (line: number, column: number, back: boolean) => {
+  const goToNextProblem = (line: number, column: number, back: boolean) => {
     const next = findNextProblem(problems, source, { file: path, line, column }, back)
     if (next?.place !== null && next?.place !== undefined) showLocation(next.place)
   }
@@ -196,7 +197,7 @@ export function EditStep(props: EditStepProps) {
                 text={file.text}
                 onChange={(filePath, text) => onDraft({ ...draft, source: withText(source, filePath, text) })}
                 onPlan={plan}
-                onNextProblem={goToNext}
+                onNextProblem={goToNextProblem}
                 problems={problems}
                 names={names}
                 jump={jump}

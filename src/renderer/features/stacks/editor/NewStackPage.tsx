@@ -30,7 +30,7 @@ import {
   type ChosenFile,
   type Selection,
 } from './readFiles.ts'
-import { emptyFile, isYaml, sourceOf } from './sourceEdits.ts'
+import { starterComposeFile, isYaml, sourceOf } from './sourceEdits.ts'
 import classes from './Editor.module.css'
 import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
 
@@ -70,7 +70,7 @@ export function NewStackPage({ connectionId, draftName, onStart }: NewStackPageP
         <Panel
           title="Empty"
           action={
-            <Button size="xs" onClick={() => onStart(sourceOf(emptyFile), '')}>
+            <Button size="xs" onClick={() => onStart(sourceOf(starterComposeFile), '')}>
               Start with an empty file
             </Button>
           }
@@ -132,7 +132,7 @@ async function readStackSource(chosen: readonly ChosenFile[]): Promise<StackSour
 }
 
 function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
-  const [isOver, setOver] = useState(false)
+  const [isDragOver, setDragOver] = useState(false)
   // The desktop app hides this panel's "Choose a folder" button, because the `FromFolder` panel already offers
   // a native folder dialog.
   const hasNativeChooser = usePathChooser() !== null
@@ -148,19 +148,19 @@ function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
   }
   const drop = (event: DragEvent) => {
     event.preventDefault()
-    setOver(false)
+    setDragOver(false)
     read.mutate(selectionFromDrop(event.dataTransfer))
   }
   return (
     <Panel title="From files on this computer">
       <div
         className={classes.drop}
-        data-over={isOver || undefined}
+        data-over={isDragOver || undefined}
         onDragOver={(event) => {
           event.preventDefault()
-          setOver(true)
+          setDragOver(true)
         }}
-        onDragLeave={() => setOver(false)}
+        onDragLeave={() => setDragOver(false)}
         onDrop={drop}
       >
         <p>Drop a Compose file, or a folder with the Compose file and the files it uses.</p>
@@ -303,7 +303,7 @@ interface SourcePanelProps<Values, Data> {
 }
 
 function SourcePanel<Values, Data>(props: SourcePanelProps<Values, Data>) {
-  const { title, submitLabel, form, onSubmit, login, onChoice, children } = props
+  const { title, submitLabel, form, onSubmit, login: credentialsForm, onChoice, children } = props
   const error = form.failure
   const choices = z.array(z.string()).safeParse(error?.details?.['choices']).data ?? []
   return (
@@ -326,7 +326,7 @@ function SourcePanel<Values, Data>(props: SourcePanelProps<Values, Data>) {
           </Button>
         </div>
       </form>
-      {error?.code === 'git.loginNeeded' && login}
+      {error?.code === 'git.loginNeeded' && credentialsForm}
     </Panel>
   )
 }

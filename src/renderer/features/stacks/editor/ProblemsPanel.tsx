@@ -11,14 +11,14 @@ export interface ProblemsPanelProps {
   readonly problems: readonly ComposeProblem[]
   /** False while the files are still being checked. */
   readonly isCurrent: boolean
-  readonly onShow: (place: ComposeLocation) => void
+  readonly onShow: (location: ComposeLocation) => void
 }
 
 const MAX_PROBLEMS_SHOWN = 200
 const severityLabels = { error: 'Error', warning: 'Warning', note: 'Note' } as const
 
 export function ProblemsPanel({ problems, isCurrent, onShow }: ProblemsPanelProps) {
-  const shown = problems.slice(0, MAX_PROBLEMS_SHOWN)
+  const visibleProblems = problems.slice(0, MAX_PROBLEMS_SHOWN)
   return (
     <section className={classes.problems} aria-label="Problems">
       <header className={classes.problemsHead}>
@@ -28,15 +28,15 @@ export function ProblemsPanel({ problems, isCurrent, onShow }: ProblemsPanelProp
         </span>
         {problems.length > 0 && <span className={classes.keys}>Press F8 for the next problem</span>}
       </header>
-      {shown.length > 0 && (
+      {visibleProblems.length > 0 && (
         <ul>
-          {shown.map((problem, index) => (
+          {visibleProblems.map((problem, index) => (
             <li key={index} data-code={problem.code} data-severity={problem.severity}>
               <Problem problem={problem} onShow={onShow} />
             </li>
           ))}
-          {problems.length > shown.length && (
-            <li className={classes.keys}>and {problems.length - shown.length} more</li>
+          {problems.length > visibleProblems.length && (
+            <li className={classes.keys}>and {problems.length - visibleProblems.length} more</li>
           )}
         </ul>
       )}
@@ -46,27 +46,27 @@ export function ProblemsPanel({ problems, isCurrent, onShow }: ProblemsPanelProp
 
 interface ProblemProps {
   readonly problem: ComposeProblem
-  readonly onShow: (place: ComposeLocation) => void
+  readonly onShow: (location: ComposeLocation) => void
 }
 
 function Problem({ problem, onShow }: ProblemProps) {
-  const { place, severity, message, hint } = problem
+  const { place: location, severity, message, hint } = problem
   const content = (
     <>
       <StatusGlyph status={severityStatus[severity]} size={13} label={severityLabels[severity]} />
       <span className={classes.problemText}>
         {message} {hint !== '' && <span className={typography.muted}>{hint}</span>}
       </span>
-      {place !== null && (
+      {location !== null && (
         <span className={classes.problemPlace}>
-          {place.file}:{place.line}:{place.column}
+          {location.file}:{location.line}:{location.column}
         </span>
       )}
     </>
   )
-  if (place === null) return <div className={classes.problem}>{content}</div>
+  if (location === null) return <div className={classes.problem}>{content}</div>
   return (
-    <button type="button" className={classes.problem} onClick={() => onShow(place)}>
+    <button type="button" className={classes.problem} onClick={() => onShow(location)}>
       {content}
     </button>
   )

@@ -8,14 +8,14 @@ import { codeTheme } from './codeTheme.ts'
 import { MAX_HIGHLIGHT_CHARS } from './CodeEditor.tsx'
 import classes from './SideBySideDiff.module.css'
 
-export interface SideBySideProps {
+export interface SideBySideDiffProps {
   readonly left: string
   readonly right: string
   readonly leftLabel: string
   readonly rightLabel: string
 }
 
-export function SideBySide({ left, right, leftLabel, rightLabel }: SideBySideProps) {
+export function SideBySideDiff({ left, right, leftLabel, rightLabel }: SideBySideDiffProps) {
   const parent = useRef<HTMLDivElement>(null)
   useEffect(() => {
     if (parent.current === null) return undefined

@@ -4,7 +4,7 @@ import { ActionIcon, Checkbox, TextInput } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/stack.ts'
-import { withoutVariable, withProfile, withValue } from './sourceEdits.ts'
+import { withoutVariable, withProfile, withVariable } from './sourceEdits.ts'
 import classes from './Editor.module.css'
 
 export interface VariablesPanelProps {
@@ -41,7 +41,7 @@ export function VariablesPanel({ source, variables, onChange }: VariablesPanelPr
                 type={mayBeSecret(variable.name) ? 'password' : 'text'}
                 placeholder={variable.value ?? (variable.from === 'missing' ? '' : '••••••')}
                 value={override ?? ''}
-                onChange={(event) => onChange(withValue(source, variable.name, event.currentTarget.value))}
+                onChange={(event) => onChange(withVariable(source, variable.name, event.currentTarget.value))}
                 autoComplete="off"
                 spellCheck={false}
                 rightSection={
@@ -53,7 +53,7 @@ export function VariablesPanel({ source, variables, onChange }: VariablesPanelPr
                         onChange(
                           override === undefined
                             ? withoutVariable(source, variable.name)
-                            : withValue(source, variable.name, null),
+                            : withVariable(source, variable.name, null),
                         )
                       }
                     >

@@ -4,7 +4,7 @@ import type { Client } from '../../../../shared/contract/index.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { passwordVariable, volumeEntry } from '../../../../shared/storage/shareOptions.ts'
 import { escapePassword } from '../../../../shared/storage/volumeOptions.ts'
-import { emptyFile, fileOf, sourceOf, withText } from './sourceEdits.ts'
+import { starterComposeFile, findSourceFile, sourceOf, withText } from './sourceEdits.ts'
 import { draftKey, fingerprint, readDraft, type StackDraft } from './stackDraft.ts'
 import { startingSourceQuery } from './initialStackSource.ts'
 import { withMount, withVolume } from './insertVolume.ts'
@@ -19,7 +19,7 @@ export interface VolumeForFile {
   readonly password?: string
 }
 
-const entryOf = ({ name, options, keepsName = false }: VolumeForFile, variable: string): string[] =>
+const formatVolumeEntry = ({ name, options, keepsName = false }: VolumeForFile, variable: string): string[] =>
   volumeEntry(options, keepsName ? name : undefined, variable)
 const withPassword = (
   source: StackSource,
@@ -32,7 +32,7 @@ const defaultPasswordVariable = 'SHARE_PASSWORD'
  * Returns the name of the variable for a network share's password. This is `SHARE_PASSWORD`, unless the files
  * already use that variable. In that case the name is derived from the volume name.
  */
-const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
+const choosePasswordVariable = ({ files }: StackSource, { name }: VolumeForFile): string =>
   files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`))
     ? passwordVariable(name)
     : defaultPasswordVariable
@@ -40,7 +40,7 @@ const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
 /** Creates a draft with one service that mounts the volume. */
 export function newDraftWithVolume(volume: VolumeForFile, target: string): StackDraft {
   const text = withMount(
-    withVolume(emptyFile, volume.name, entryOf(volume, defaultPasswordVariable)),
+    withVolume(starterComposeFile, volume.name, formatVolumeEntry(volume, defaultPasswordVariable)),
     'web',
     volume.name,
     target,
@@ -48,7 +48,7 @@ export function newDraftWithVolume(volume: VolumeForFile, target: string): Stack
   return {
     name: '',
     source: withPassword(sourceOf(text), volume, defaultPasswordVariable),
-    begun: fingerprint(sourceOf(emptyFile)),
+    begun: fingerprint(sourceOf(starterComposeFile)),
   }
 }
 
@@ -84,21 +84,21 @@ export function sourceWithVolume(
   volume: VolumeForFile,
   mount: { readonly service: string; readonly target: string } | null,
 ): StackSource {
-  const variable = variableFor(source, volume)
-  const textOf = (path: string): string => fileOf(source, path)?.text ?? ''
+  const variable = choosePasswordVariable(source, volume)
+  const textOf = (path: string): string => findSourceFile(source, path)?.text ?? ''
   const [firstComposePath = ''] = source.compose
   const withEntry = withPassword(
     withText(
       source,
       firstComposePath,
-      withVolume(textOf(firstComposePath), volume.name, entryOf(volume, variable)),
+      withVolume(textOf(firstComposePath), volume.name, formatVolumeEntry(volume, variable)),
     ),
     volume,
     variable,
   )
   if (mount === null) return withEntry
   for (const path of source.compose) {
-    const text = fileOf(withEntry, path)?.text ?? ''
+    const text = findSourceFile(withEntry, path)?.text ?? ''
     const mounted = withMount(text, mount.service, volume.name, mount.target)
     if (mounted.trimEnd() !== text.trimEnd()) return withText(withEntry, path, mounted)
   }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { noNames, getCompletions } from './composeLanguageSupport.ts'
 import { getExternalDeclaration } from './clusterCompletions.ts'
-import { emptyLiveNames, type LiveNames } from './clusterCompletions.ts'
+import { emptyClusterNames, type ClusterNames } from './clusterCompletions.ts'
 
 const node = (hostname: string, labels: Record<string, string>) => ({
   hostname,
@@ -9,8 +9,8 @@ const node = (hostname: string, labels: Record<string, string>) => ({
   os: 'linux',
   architecture: 'x86_64',
 })
-const live: LiveNames = {
-  ...emptyLiveNames,
+const live: ClusterNames = {
+  ...emptyClusterNames,
   networks: ['edge'],
   secrets: ['db_password', 'shop_key'],
   volumes: ['media'],

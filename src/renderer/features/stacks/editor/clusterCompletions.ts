@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Share } from '../../../../shared/model/share.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 
-export interface LiveNames {
+export interface ClusterNames {
   readonly networks: readonly string[]
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
@@ -17,7 +17,7 @@ export interface LiveNames {
   readonly shares: readonly { readonly name: string; readonly share: Share }[]
 }
 
-export const emptyLiveNames: LiveNames = {
+export const emptyClusterNames: ClusterNames = {
   networks: [],
   secrets: [],
   configs: [],
@@ -37,23 +37,23 @@ const isKind = (key: string | undefined): key is Kind => key !== undefined && ki
  */
 export function getClusterCompletions(
   path: readonly string[],
-  live: LiveNames,
+  cluster: ClusterNames,
   declared: Readonly<Record<Kind, readonly string[]>>,
 ): readonly Completion[] {
   const [top, , key, fourth] = path
-  if (isKind(top) && key === 'name' && path.length === 3) return toCompletions(live[top], 'in the cluster')
-  if (top === 'volumes' && path.length === 2) return live.shares.map(asVolumeOptions)
+  if (isKind(top) && key === 'name' && path.length === 3) return toCompletions(cluster[top], 'in the cluster')
+  if (top === 'volumes' && path.length === 2) return cluster.shares.map(toShareCompletion)
   if (top !== 'services') return []
-  if (key === 'image' && path.length === 3) return toCompletions(live.images, 'runs in the cluster')
+  if (key === 'image' && path.length === 3) return toCompletions(cluster.images, 'runs in the cluster')
   if (isKind(key) && path.length === 4 && fourth === '[]')
-    return live[key]
+    return cluster[key]
       .filter((name) => !declared[key].includes(name))
       .map((name) => externalCompletion(key, name))
   const subpath = path.slice(2).join('.')
-  if (subpath === 'deploy.placement.constraints.[]') return constraints(live.nodes)
+  if (subpath === 'deploy.placement.constraints.[]') return getConstraintCompletions(cluster.nodes)
   if (subpath === 'deploy.placement.preferences.[].spread')
     return toCompletions(
-      labelNames(live.nodes).map((name) => `node.labels.${name}`),
+      labelNames(cluster.nodes).map((name) => `node.labels.${name}`),
       'node label',
     )
   return []
@@ -62,11 +62,11 @@ export function getClusterCompletions(
 const toCompletions = (labels: readonly string[], detail: string): readonly Completion[] =>
   labels.map((label) => ({ label, type: 'variable', detail, boost: 1 }))
 
-const labelNames = (nodes: LiveNames['nodes']): readonly string[] =>
+const labelNames = (nodes: ClusterNames['nodes']): readonly string[] =>
   [...new Set(nodes.flatMap((node) => Object.keys(node.labels)))].toSorted()
 
 /** Suggests placement constraints, each with the number of nodes that it matches. */
-function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
+function getConstraintCompletions(nodes: ClusterNames['nodes']): readonly Completion[] {
   const nodeCounts = new Map<string, number>([
     ['node.role == manager', 0],
     ['node.role == worker', 0],
@@ -114,7 +114,7 @@ const externalCompletion = (kind: Kind, name: string): Completion => ({
  * Creates an autocomplete entry that inserts the volume options for a network share. A variable replaces the
  * password, to keep it out of the file.
  */
-const asVolumeOptions = ({ name, share }: LiveNames['shares'][number]): Completion => ({
+const toShareCompletion = ({ name, share }: ClusterNames['shares'][number]): Completion => ({
   label: `driver_opts of ${name}`,
   type: 'text',
   detail: `${share.kind} share ${share.server}`,
@@ -142,7 +142,7 @@ export interface Declaration {
 export function getExternalDeclaration(text: string, section: string, name: string): Declaration | null {
   const newline = text.includes('\r\n') ? '\r\n' : '\n'
   const formatEntry = (indent: string): string => `${name}:${newline}${indent}${indent}external: true`
-  const pair = pairOf(text, section)
+  const pair = findTopLevelPair(text, section)
   if (pair === null) {
     const gap = text === '' || text.endsWith('\n') ? '' : newline
     return { from: text.length, insert: `${gap}${section}:${newline}  ${formatEntry('  ')}${newline}` }
@@ -165,7 +165,7 @@ export function getExternalDeclaration(text: string, section: string, name: stri
   return { from: end, insert: `${newline}  ${formatEntry('  ')}` }
 }
 
-function pairOf(text: string, section: string): Pair | null {
+function findTopLevelPair(text: string, section: string): Pair | null {
   const { contents } = parseDocument(text, { schema: 'failsafe' })
   const pairs = isMap(contents) ? contents.items : []
   return pairs.find(({ key }) => isScalar(key) && key.value === section) ?? null

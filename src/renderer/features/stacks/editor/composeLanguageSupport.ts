@@ -3,14 +3,14 @@ import type { Completion, CompletionContext, CompletionResult } from '@codemirro
 import type { EditorState } from '@codemirror/state'
 import { hoverTooltip } from '@codemirror/view'
 import { keyAt, keysUnder } from '../../../../shared/compose/composeKeys.ts'
-import { getClusterCompletions, emptyLiveNames, type LiveNames } from './clusterCompletions.ts'
+import { getClusterCompletions, emptyClusterNames, type ClusterNames } from './clusterCompletions.ts'
 import { findKeyAt, getYamlPosition, type YamlPosition } from './yamlPath.ts'
 
 /**
  * The names that autocomplete offers. `live` lists objects in the cluster. The other fields come from the stack
  * files.
  */
-export interface KnownNames {
+export interface CompletionNames {
   readonly services: readonly string[]
   readonly networks: readonly string[]
   readonly volumes: readonly string[]
@@ -18,10 +18,10 @@ export interface KnownNames {
   readonly configs: readonly string[]
   readonly variables: readonly string[]
   readonly profiles: readonly string[]
-  readonly live: LiveNames
+  readonly live: ClusterNames
 }
 
-export const noNames: KnownNames = {
+export const noNames: CompletionNames = {
   services: [],
   networks: [],
   volumes: [],
@@ -29,17 +29,17 @@ export const noNames: KnownNames = {
   configs: [],
   variables: [],
   profiles: [],
-  live: emptyLiveNames,
+  live: emptyClusterNames,
 }
 
 const getPosition = (state: EditorState, pos: number): YamlPosition => {
   const line = state.doc.lineAt(pos)
-  return getYamlPosition((at) => state.doc.line(at + 1).text, line.number - 1, pos - line.from)
+  return getYamlPosition((lineIndex) => state.doc.line(lineIndex + 1).text, line.number - 1, pos - line.from)
 }
 
 /** `names` is a getter, so that completions always use the current names. */
 export const composeCompletion =
-  (names: () => KnownNames) =>
+  (names: () => CompletionNames) =>
   (context: CompletionContext): CompletionResult | null => {
     const variable = context.matchBefore(/\$\{[A-Za-z0-9_]*$/)
     if (variable !== null) {
@@ -55,7 +55,7 @@ export const composeCompletion =
     return { from: line.from + position.from + quote, options, validFor: /^[\w./:=! -]*$/ }
   }
 
-export function getCompletions(position: YamlPosition, names: KnownNames): readonly Completion[] {
+export function getCompletions(position: YamlPosition, names: CompletionNames): readonly Completion[] {
   if (position.at === 'value' && position.key !== null) {
     const path = [...position.path, position.key]
     return [
@@ -87,7 +87,7 @@ const valuesOf = (path: readonly string[]): readonly Completion[] =>
 const takesNamesAsKeys = (path: readonly string[]): boolean =>
   path.length === 3 && path[0] === 'services' && (path[2] === 'networks' || path[2] === 'depends_on')
 
-function completeNames(path: readonly string[], names: KnownNames): readonly Completion[] {
+function completeNames(path: readonly string[], names: CompletionNames): readonly Completion[] {
   const [top, , key, fourth, fifth] = path
   const from = (labels: readonly string[], detail: string) =>
     labels.map((label) => ({ label, type: 'variable', detail, boost: 1 }))
@@ -109,7 +109,11 @@ function completeNames(path: readonly string[], names: KnownNames): readonly Com
 /** Shows the documentation of the key under the pointer. */
 export const composeHover = hoverTooltip((view, pos) => {
   const line = view.state.doc.lineAt(pos)
-  const found = findKeyAt((at) => view.state.doc.line(at + 1).text, line.number - 1, pos - line.from)
+  const found = findKeyAt(
+    (lineIndex) => view.state.doc.line(lineIndex + 1).text,
+    line.number - 1,
+    pos - line.from,
+  )
   if (found === null) return null
   const entry = keyAt([...found.path, found.key])
   if (entry === null) return null

@@ -14,7 +14,7 @@ interface Block {
 }
 
 const indentOf = (line: string): number => line.length - line.trimStart().length
-const isText = (line: string): boolean => line.trim() !== '' && !line.trimStart().startsWith('#')
+const hasContent = (line: string): boolean => line.trim() !== '' && !line.trimStart().startsWith('#')
 
 function findBlock(
   lines: readonly string[],
@@ -22,25 +22,25 @@ function findBlock(
   within: { readonly from: number; readonly to: number; readonly indent: number },
 ): Block | null {
   const names = new Set([`${key}:`, `"${key}":`, `'${key}':`])
-  for (let at = within.from; at < within.to; at += 1) {
-    const line = lines[at] ?? ''
+  for (let lineIndex = within.from; lineIndex < within.to; lineIndex += 1) {
+    const line = lines[lineIndex] ?? ''
     if (
       indentOf(line) !== within.indent ||
       !names.has(/^\s*((?:"[^"]*"|'[^']*'|[^\s:]+):)(?=\s|$)/.exec(line)?.[1] ?? '')
     )
       continue
-    let end = at + 1
-    for (let next = at + 1; next < within.to; next += 1) {
+    let end = lineIndex + 1
+    for (let next = lineIndex + 1; next < within.to; next += 1) {
       const below = lines[next] ?? ''
-      if (!isText(below)) continue
+      if (!hasContent(below)) continue
       // List items may have the same indentation as their parent key.
       const isItem = indentOf(below) === within.indent && below.trimStart().startsWith('- ')
       if (indentOf(below) <= within.indent && !isItem) break
       end = next + 1
     }
-    const first = lines.slice(at + 1, end).find(isText)
+    const first = lines.slice(lineIndex + 1, end).find(hasContent)
     return {
-      at,
+      at: lineIndex,
       indent: within.indent,
       end,
       child: first === undefined ? within.indent + 2 : indentOf(first),
@@ -52,15 +52,15 @@ function findBlock(
 const spaces = (count: number): string => ' '.repeat(count)
 const topLevel = (lines: readonly string[]) => ({ from: 0, to: lines.length, indent: 0 })
 /** Returns the text after the colon, without any comment. */
-const valueAt = (line: string): string =>
+const getInlineValue = (line: string): string =>
   line
     .replace(/^[^:]*:/, '')
     .replace(/(?:^|\s)#.*$/, '')
     .trim()
-const insertLines = (lines: readonly string[], at: number, more: readonly string[]): string[] => [
-  ...lines.slice(0, at),
-  ...more,
-  ...lines.slice(at),
+const insertLines = (lines: readonly string[], lineIndex: number, newLines: readonly string[]): string[] => [
+  ...lines.slice(0, lineIndex),
+  ...newLines,
+  ...lines.slice(lineIndex),
 ]
 
 /** Applies `change` to the lines of `text`. Keeps the file's line endings and drops trailing blank lines. */
@@ -101,14 +101,14 @@ export const withVolume = (text: string, name: string, entry: readonly string[])
     ]
     if (volumes === null)
       return [...lines, ...(lines.length === 0 ? [] : ['']), 'volumes:', ...declaration(2)]
-    const { at, child, end } = volumes
-    const value = valueAt(lines[at] ?? '')
+    const { at: lineIndex, child: childIndent, end } = volumes
+    const value = getInlineValue(lines[lineIndex] ?? '')
     if (value !== '' && /^(?:\{\s*\}|null|~)$/.test(value))
-      return [...lines.slice(0, at), 'volumes:', ...declaration(2), ...lines.slice(at + 1)]
-    const existing = findBlock(lines, name, { from: at + 1, to: end, indent: child })
+      return [...lines.slice(0, lineIndex), 'volumes:', ...declaration(2), ...lines.slice(lineIndex + 1)]
+    const existing = findBlock(lines, name, { from: lineIndex + 1, to: end, indent: childIndent })
     if (existing !== null)
-      return [...lines.slice(0, existing.at), ...declaration(child), ...lines.slice(existing.end)]
-    return insertLines(lines, end, declaration(child))
+      return [...lines.slice(0, existing.at), ...declaration(childIndent), ...lines.slice(existing.end)]
+    return insertLines(lines, end, declaration(childIndent))
   })
 
 /**
@@ -119,14 +119,22 @@ export const withMount = (text: string, service: string, volume: string, target:
   editLines(text, (lines) => {
     const services = findBlock(lines, 'services', topLevel(lines))
     if (services === null) return lines
-    const own = findBlock(lines, service, { from: services.at + 1, to: services.end, indent: services.child })
-    if (own === null || valueAt(lines[own.at] ?? '') !== '') return lines
+    const serviceBlock = findBlock(lines, service, {
+      from: services.at + 1,
+      to: services.end,
+      indent: services.child,
+    })
+    if (serviceBlock === null || getInlineValue(lines[serviceBlock.at] ?? '') !== '') return lines
     const mount = `${volume}:${target}`
-    const mounts = findBlock(lines, 'volumes', { from: own.at + 1, to: own.end, indent: own.child })
+    const mounts = findBlock(lines, 'volumes', {
+      from: serviceBlock.at + 1,
+      to: serviceBlock.end,
+      indent: serviceBlock.child,
+    })
     if (mounts === null)
-      return insertLines(lines, own.end, [
-        `${spaces(own.child)}volumes:`,
-        `${spaces(own.child + 2)}- ${mount}`,
+      return insertLines(lines, serviceBlock.end, [
+        `${spaces(serviceBlock.child)}volumes:`,
+        `${spaces(serviceBlock.child + 2)}- ${mount}`,
       ])
     const line = lines[mounts.at] ?? ''
     const flow = /^(.*:\s*\[)(.*)(\].*)$/.exec(line)
@@ -139,7 +147,7 @@ export const withMount = (text: string, service: string, volume: string, target:
         ...lines.slice(mounts.at + 1),
       ]
     }
-    return valueAt(line) === ''
+    return getInlineValue(line) === ''
       ? insertLines(lines, mounts.end, [`${spaces(mounts.child)}- ${mount}`])
       : lines
   })

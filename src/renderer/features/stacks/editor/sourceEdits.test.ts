@@ -10,7 +10,7 @@ import {
   withMerged,
   withoutFile,
   withProfile,
-  withValue,
+  withVariable,
 } from './sourceEdits.ts'
 import { toStorableSource } from './stackDraft.ts'
 
@@ -32,7 +32,7 @@ describe('editing a source', () => {
     expect(validatePath(two, '/etc/x')).not.toBeNull()
   })
   it('sets and clears variables and profiles', () => {
-    expect(withValue(withValue(two, 'A', '1'), 'A', null).env).toEqual({})
+    expect(withVariable(withVariable(two, 'A', '1'), 'A', null).env).toEqual({})
     expect(withProfile(two, 'debug', true).profiles).toEqual(['debug'])
   })
 })

@@ -2,7 +2,7 @@
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 
-export const emptyFile = `services:
+export const starterComposeFile = `services:
   web:
     image: nginx:1.27-alpine
     deploy:
@@ -16,7 +16,7 @@ export const sourceOf = (text: string, path = 'docker-compose.yml'): StackSource
   profiles: [],
 })
 
-export const fileOf = (source: StackSource, path: string): StackFile | undefined =>
+export const findSourceFile = (source: StackSource, path: string): StackFile | undefined =>
   source.files.find((file) => file.path === path)
 
 export function withText(source: StackSource, path: string, text: string): StackSource {
@@ -76,7 +76,7 @@ export function moveFileUp(source: StackSource, path: string): StackSource {
 }
 
 /** Overrides a variable's value. Pass null to remove the override. */
-export function withValue(source: StackSource, name: string, value: string | null): StackSource {
+export function withVariable(source: StackSource, name: string, value: string | null): StackSource {
   const { [name]: _old, ...others } = source.env
   return { ...source, env: value === null ? others : { ...others, [name]: value } }
 }
@@ -94,7 +94,7 @@ export function withProfile(source: StackSource, profile: string, on: boolean): 
 
 /** Returns the Compose files in merge order, followed by all other files sorted by path. */
 export function orderedFiles(source: StackSource): readonly StackFile[] {
-  const merged = source.compose.flatMap((path) => fileOf(source, path) ?? [])
+  const merged = source.compose.flatMap((path) => findSourceFile(source, path) ?? [])
   const others = source.files
     .filter((file) => !source.compose.includes(file.path))
     .sort((a, b) => byName(a.path, b.path))

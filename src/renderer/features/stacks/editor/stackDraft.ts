@@ -136,7 +136,7 @@ const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name,
  * validation would not notice the missing values. In that case the whole file is omitted.
  */
 export function toStorableSource(source: StackSource): StackSource {
-  const files = source.files.flatMap((file) => storedFile(source, file) ?? [])
+  const files = source.files.flatMap((file) => toStorableFile(source, file) ?? [])
   const safeVariables = Object.entries(source.env).filter(([name, value]) => !isSensitive(name, value))
   // Record the removed variables, so that they do not silently fall back to their values from the last deploy.
   const removedVariables = Object.keys(source.env).filter(
@@ -154,7 +154,7 @@ export function toStorableSource(source: StackSource): StackSource {
 
 export const isCompose = (source: StackSource, path: string): boolean => source.compose.includes(path)
 
-function storedFile(source: StackSource, file: StackFile): StackFile | null {
+function toStorableFile(source: StackSource, file: StackFile): StackFile | null {
   if (isCompose(source, file.path)) return file
   const texts = source.files.filter((each) => isCompose(source, each.path)).map((each) => each.text)
   const name = baseName(file.path)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { noNames, getCompletions } from './composeLanguageSupport.ts'
-import { emptyLiveNames } from './clusterCompletions.ts'
+import { emptyClusterNames } from './clusterCompletions.ts'
 import { getChildIndent, findKeyAt, getYamlPosition } from './yamlPath.ts'
 
 /** `|` marks the cursor. */
@@ -74,7 +74,7 @@ describe('completions', () => {
     const names = {
       networks: ['front'],
       secrets: ['pw'],
-      live: { ...emptyLiveNames, networks: ['edge_public'] },
+      live: { ...emptyClusterNames, networks: ['edge_public'] },
     }
     expect(labels('services:\n  web:\n    networks:\n      - |', names)).toContain('front')
     expect(labels('services:\n  web:\n    networks:\n      |', names)).toContain('front')

@@ -26,23 +26,23 @@ const keyPattern = /^("[^"]*"|'[^']*'|[^\s#:'"{}[\],&*!|>%@`-][^:#]*?|-[^\s:#][^
 
 /** Splits a line into the nesting levels that it opens. For example, `- name: x` opens a list item and a key. */
 export function segmentsOf(line: string): readonly Segment[] {
-  const found: Segment[] = []
-  let at = line.length - line.trimStart().length
+  const segments: Segment[] = []
+  let index = line.length - line.trimStart().length
   for (;;) {
-    const rest = line.slice(at)
+    const rest = line.slice(index)
     const dash = /^-(\s+|$)/.exec(rest)
     if (dash !== null) {
-      const value = at + dash[0].length
-      found.push({ indent: at, kind: 'item', name: '[]', value })
-      at = value
+      const value = index + dash[0].length
+      segments.push({ indent: index, kind: 'item', name: '[]', value })
+      index = value
       continue
     }
     const key = keyPattern.exec(rest)
-    if (key === null) return found
+    if (key === null) return segments
     const after = rest.slice(key[0].length)
-    const value = at + key[0].length + (after.length - after.trimStart().length)
-    found.push({ indent: at, kind: 'key', name: unquote(key[1] ?? ''), value })
-    return found
+    const value = index + key[0].length + (after.length - after.trimStart().length)
+    segments.push({ indent: index, kind: 'key', name: unquote(key[1] ?? ''), value })
+    return segments
   }
 }
 
@@ -66,8 +66,8 @@ export function getYamlPosition(
   const key = before.find((each) => each.kind === 'key')
   const items = before.filter((each) => each.kind === 'item')
   const indent = before[0]?.indent ?? Math.min(column, text.length - text.trimStart().length)
-  const above = findParents(lineAt, line, text.trim() === '' ? column : indent, items.length > 0)
-  const path = [...above, ...items.map((each) => each.name)]
+  const parents = findParents(lineAt, line, text.trim() === '' ? column : indent, items.length > 0)
+  const path = [...parents, ...items.map((each) => each.name)]
   if (key !== undefined) {
     return { path, at: 'value', key: key.name, typed: text.slice(key.value, column), from: key.value }
   }
@@ -89,13 +89,13 @@ function findParents(
   const path: string[] = []
   let limit = indent
   let allowsSameIndent = isItem
-  for (let at = line - 1; at >= 0 && (limit > 0 || allowsSameIndent); at -= 1) {
-    const text = lineAt(at)
+  for (let index = line - 1; index >= 0 && (limit > 0 || allowsSameIndent); index -= 1) {
+    const text = lineAt(index)
     if (text.trim() === '' || text.trimStart().startsWith('#')) continue
     for (const segment of [...segmentsOf(text)].reverse()) {
-      const isAbove =
+      const isParent =
         segment.indent < limit || (allowsSameIndent && segment.kind === 'key' && segment.indent === limit)
-      if (!isAbove) continue
+      if (!isParent) continue
       path.unshift(segment.name)
       limit = segment.indent
       allowsSameIndent = segment.kind === 'item'

@@ -16,7 +16,9 @@ import { PlanComparison } from './PlanComparison.tsx'
 import classes from './History.module.css'
 
 // Lazy-loaded to keep the code editor out of the stack page's bundle.
-const SideBySide = lazy(async () => ({ default: (await import('../editor/SideBySideDiff.tsx')).SideBySide }))
+const SideBySide = lazy(async () => ({
+  default: (await import('../editor/SideBySideDiff.tsx')).SideBySideDiff,
+}))
 
 export interface RevisionPair {
   readonly left: string
@@ -106,9 +108,9 @@ const changeLabels = { same: 'same', changed: 'changed', added: 'added', removed
 
 function FilesDiff({ left, right, names }: FilesDiffProps) {
   const pairs = pairFiles(left, right)
-  const [chosen, setChosen] = useState<string | null>(null)
-  const shown = pairs.find((each) => each.path === chosen) ?? pairs[0]
-  if (shown === undefined) return null
+  const [selectedPath, setSelectedPath] = useState<string | null>(null)
+  const selectedPair = pairs.find((each) => each.path === selectedPath) ?? pairs[0]
+  if (selectedPair === undefined) return null
   return (
     <>
       {pairs.length > 1 && (
@@ -117,9 +119,9 @@ function FilesDiff({ left, right, names }: FilesDiffProps) {
             <Button
               key={pair.path}
               size="xs"
-              variant={pair === shown ? 'light' : 'subtle'}
-              aria-pressed={pair === shown}
-              onClick={() => setChosen(pair.path)}
+              variant={pair === selectedPair ? 'light' : 'subtle'}
+              aria-pressed={pair === selectedPair}
+              onClick={() => setSelectedPath(pair.path)}
             >
               {pair.path} · {changeLabels[pair.change]}
             </Button>
@@ -129,10 +131,10 @@ function FilesDiff({ left, right, names }: FilesDiffProps) {
       <div className={classes.sides}>
         <Suspense fallback={<LoadingRows label="Opening the comparison" />}>
           <SideBySide
-            left={shown.left}
-            right={shown.right}
-            leftLabel={`${shown.path} of ${names[0]}`}
-            rightLabel={`${shown.path} of ${names[1]}`}
+            left={selectedPair.left}
+            right={selectedPair.right}
+            leftLabel={`${selectedPair.path} of ${names[0]}`}
+            rightLabel={`${selectedPair.path} of ${names[1]}`}
           />
         </Suspense>
       </div>
@@ -199,7 +201,7 @@ function ConfigurationDiff({ connectionId, stack, left, right }: ConfigurationDi
     )
   const ordered = kindHeadings.flatMap(([kind]) => data.items.filter((item) => item.kind === kind))
   const changedItems = ordered.filter((item) => item.verb !== 'leave')
-  const same = ordered.filter((item) => item.verb === 'leave')
+  const unchangedItems = ordered.filter((item) => item.verb === 'leave')
   const headings = [`Revision ${left.number}`, `Revision ${right.number}`] as const
   return (
     <div className={classes.things}>
@@ -216,9 +218,10 @@ function ConfigurationDiff({ connectionId, stack, left, right }: ConfigurationDi
           <FieldDiff item={item} headings={headings} />
         </Panel>
       ))}
-      {same.length > 0 && (
+      {unchangedItems.length > 0 && (
         <p className={typography.note}>
-          Unchanged: {same.map((item) => `${item.kind} ${nameInFile(stack, item.name)}`).join(', ')}.
+          Unchanged: {unchangedItems.map((item) => `${item.kind} ${nameInFile(stack, item.name)}`).join(', ')}
+          .
         </p>
       )}
     </div>

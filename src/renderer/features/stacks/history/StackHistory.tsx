@@ -156,8 +156,8 @@ interface RollBackButtonProps {
 }
 
 /** Opens the rollback plan. Nothing changes until the user confirms it. */
-function RollBackButton({ to, number, isLive }: RollBackButtonProps) {
-  return isLive ? (
+function RollBackButton({ to, number, isLive: isCurrent }: RollBackButtonProps) {
+  return isCurrent ? (
     <DisabledReason reason="This is the current revision. To revert manual changes, redeploy the stack">
       <Button variant="default" size="xs">
         Roll back to {number}…

@@ -14,7 +14,7 @@ import { draftKey, isDirty, saveDraft, readDraft } from '../editor/stackDraft.ts
 import { revisionQuery } from '../editor/initialStackSource.ts'
 import { PlanStep } from '../plan/PlanStep.tsx'
 
-export function RestorePage() {
+export function StackRollbackPage() {
   const { stack = '', revision: id = '' } = useParams()
   const connectionId = useConnectionId()
   const client = useClient()

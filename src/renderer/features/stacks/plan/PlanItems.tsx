@@ -47,7 +47,7 @@ export function PlanItems({ plan, selected, onSelect }: PlanItemsProps) {
                   >
                     <PlanChangeIcon verb={item.verb} label={getVerbLabel(item.verb).word} />
                     <span className={classes.itemName}>{nameInFile(plan.stack, item.name)}</span>
-                    <Remark item={item} findings={plan.findings} />
+                    <ItemSummary item={item} findings={plan.findings} />
                   </button>
                 </li>
               ))}
@@ -59,7 +59,13 @@ export function PlanItems({ plan, selected, onSelect }: PlanItemsProps) {
   )
 }
 
-function Remark({ item, findings }: { readonly item: PlanItem; readonly findings: readonly PlanFinding[] }) {
+function ItemSummary({
+  item,
+  findings,
+}: {
+  readonly item: PlanItem
+  readonly findings: readonly PlanFinding[]
+}) {
   const worst = getWorstSeverity(findings.filter((each) => isFindingForItem(each, item)))
   const hasDrift = item.fields.some((field) => field.drift)
   return (

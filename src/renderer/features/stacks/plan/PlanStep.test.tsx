@@ -17,7 +17,7 @@ import { PlanStep } from './PlanStep.tsx'
 
 const defaultInput = { source: source() }
 
-function renderPlan(answers: FakeHandlers, state = {}) {
+function renderPlan(handlers: FakeHandlers, state = {}) {
   const callbacks = { onShow: vi.fn(), onCancel: vi.fn(), onAccepted: vi.fn() }
   const view = renderCluster(
     <PlanStep
@@ -27,7 +27,7 @@ function renderPlan(answers: FakeHandlers, state = {}) {
       renderHead={(note) => <h1>Plan {note}</h1>}
       {...callbacks}
     />,
-    { answers, snapshot: state },
+    { answers: handlers, snapshot: state },
   )
   return { ...view, ...callbacks }
 }

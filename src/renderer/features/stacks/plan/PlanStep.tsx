@@ -25,7 +25,7 @@ import { formatPlural } from '../../../ui/format.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { useRunActions } from '../../actions/ActionForm.tsx'
 import { DataRiskNotice, omitDataRiskError, useDataConsent } from '../../actions/DataRiskNotice.tsx'
-import { FollowBranchCheckbox, isBranch, useFollowBranch } from '../GitAutoDeployControls.tsx'
+import { AutoDeployCheckbox, isBranch, useGitAutoDeploy } from '../GitAutoDeployControls.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Plan.module.css'
 import { PlanBody } from './PlanBody.tsx'
@@ -62,13 +62,13 @@ export function PlanStep(props: PlanStepProps) {
     props.choices ?? { prune: false, resolveImage: 'always' },
   )
   const { plan, isCurrent, error, refetch } = usePlan(connectionId, stack, planned, choices)
-  const follow = useFollowBranch(connectionId, stack)
-  const [shouldFollowBranch, setShouldFollowBranch] = useState(false)
+  const autoDeploy = useGitAutoDeploy(connectionId, stack)
+  const [shouldAutoDeploy, setShouldAutoDeploy] = useState(false)
   const git = 'source' in planned ? planned.source.git : undefined
-  const canFollowBranch = git !== undefined && isBranch(git) && follow.rule?.on !== true
+  const canAutoDeploy = git !== undefined && isBranch(git) && autoDeploy.rule?.on !== true
   const run = useRunActions(connectionId, ([operation]) => {
     if (operation === undefined) return
-    if (canFollowBranch && shouldFollowBranch) follow.set(true)
+    if (canAutoDeploy && shouldAutoDeploy) autoDeploy.set(true)
     onAccepted(operation)
   })
   const files =
@@ -123,9 +123,7 @@ export function PlanStep(props: PlanStepProps) {
           <div className={classes.command}>
             <CommandLine commands={plan?.commands ?? []} />
           </div>
-          {canFollowBranch && (
-            <FollowBranchCheckbox checked={shouldFollowBranch} onChange={setShouldFollowBranch} />
-          )}
+          {canAutoDeploy && <AutoDeployCheckbox checked={shouldAutoDeploy} onChange={setShouldAutoDeploy} />}
           <Checkbox
             label="Remove services not in the file"
             checked={choices.prune ?? plan?.prune ?? false}

@@ -116,11 +116,11 @@ function describeNewServices(services: readonly PlanItem[]): string {
 const pastParticiples = { create: 'created', update: 'changed', replace: 'replaced' } as const
 
 function describeOtherChanges(changedItems: readonly PlanItem[], kind: PlanItem['kind']): readonly string[] {
-  return (['create', 'update', 'replace'] as const).flatMap((verbOf) => {
-    const count = changedItems.filter((item) => item.kind === kind && item.verb === verbOf).length
+  return (['create', 'update', 'replace'] as const).flatMap((changeKind) => {
+    const count = changedItems.filter((item) => item.kind === kind && item.verb === changeKind).length
     return count === 0
       ? []
-      : [`${formatPlural(count, kind)} ${count === 1 ? 'is' : 'are'} ${pastParticiples[verbOf]}`]
+      : [`${formatPlural(count, kind)} ${count === 1 ? 'is' : 'are'} ${pastParticiples[changeKind]}`]
   })
 }
 

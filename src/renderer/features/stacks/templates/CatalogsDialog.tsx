@@ -32,17 +32,17 @@ const emptyLocation = { url: '', ref: '', path: '' }
 
 function CatalogsDialog() {
   const client = useClient()
-  const cache = useQueryClient()
-  const blocked = useGlobalRoleBlock()
+  const queryClient = useQueryClient()
+  const disabledReason = useGlobalRoleBlock()
   const { data } = useQuery(templatesQuery(client))
   const form = useFormState({
     initial: emptyLocation,
-    validate: (location) => validIf(location.url.trim() !== '' && blocked === null, location),
+    validate: (location) => validIf(location.url.trim() !== '' && disabledReason === null, location),
   })
   const add = async (location: typeof emptyLocation) => {
     await client.templates.addCatalogue(location)
     form.set(emptyLocation)
-    await cache.invalidateQueries({ queryKey: keys.templates })
+    await queryClient.invalidateQueries({ queryKey: keys.templates })
   }
   const catalogs = data?.catalogues ?? []
   const error = form.failure
@@ -51,7 +51,7 @@ function CatalogsDialog() {
       {catalogs.length > 0 && (
         <ul aria-label="Catalogs">
           {catalogs.map((each) => (
-            <CatalogRow key={each.url} catalog={each} blocked={blocked} />
+            <CatalogRow key={each.url} catalog={each} blocked={disabledReason} />
           ))}
         </ul>
       )}
@@ -68,7 +68,7 @@ function CatalogsDialog() {
         )}
         <div className={classes.end}>
           <DisabledReason
-            reason={blocked ?? (form.values.url.trim() === '' ? 'Enter the repository URL' : null)}
+            reason={disabledReason ?? (form.values.url.trim() === '' ? 'Enter the repository URL' : null)}
           >
             <Button type="submit" loading={form.isPending}>
               Add catalog
@@ -85,13 +85,13 @@ interface CatalogRowProps {
   readonly blocked: string | null
 }
 
-function CatalogRow({ catalog, blocked }: CatalogRowProps) {
+function CatalogRow({ catalog, blocked: disabledReason }: CatalogRowProps) {
   const { url, templates, leftOut, readAt, error } = catalog
   const client = useClient()
-  const cache = useQueryClient()
+  const queryClient = useQueryClient()
   const mutationCallbacks = {
     onError: notifyError,
-    onSettled: () => cache.invalidateQueries({ queryKey: keys.templates }),
+    onSettled: () => queryClient.invalidateQueries({ queryKey: keys.templates }),
   }
   const refresh = useMutation({
     mutationFn: () => client.templates.refreshCatalogue({ url }),
@@ -110,21 +110,21 @@ function CatalogRow({ catalog, blocked }: CatalogRowProps) {
             {formatPlural(templates, 'template')}, fetched <RelativeTime at={readAt} suffix="ago" />
           </span>
         </div>
-        <Tooltip label={blocked ?? 'Check for updates'}>
+        <Tooltip label={disabledReason ?? 'Check for updates'}>
           <ActionIcon
             aria-label={`Check ${getCatalogName(url)} for updates`}
             loading={refresh.isPending}
-            disabled={blocked !== null}
+            disabled={disabledReason !== null}
             onClick={() => refresh.mutate()}
           >
             <IconRefresh size={15} stroke={1.6} aria-hidden />
           </ActionIcon>
         </Tooltip>
-        <Tooltip label={blocked ?? 'Remove the catalog. Stacks created from it are not affected.'}>
+        <Tooltip label={disabledReason ?? 'Remove the catalog. Stacks created from it are not affected.'}>
           <ActionIcon
             aria-label={`Remove ${getCatalogName(url)}`}
             loading={remove.isPending}
-            disabled={blocked !== null}
+            disabled={disabledReason !== null}
             onClick={() => remove.mutate()}
           >
             <IconTrash size={15} stroke={1.6} aria-hidden />

@@ -18,7 +18,7 @@ import { plainText } from '../../../ui/form/inputProps.ts'
 import { formatList } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { useBlocked } from '../../actions/useBlocked.ts'
-import { DnsLine } from '../../apps/new/DomainPanel.tsx'
+import { DnsStatus } from '../../apps/new/DomainPanel.tsx'
 import { openProxyDialog } from '../../apps/ProxyDialog.tsx'
 import { draftKey, isDirty } from '../editor/stackDraft.ts'
 import { createDraft, useDraft } from '../editor/useDraft.tsx'
@@ -87,7 +87,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
     setSubmitted(true)
     if (Object.keys(errors).length === 0) generateFiles.mutate(step)
   }
-  const reason =
+  const disabledReason =
     blocked ??
     (form.domain !== '' && traefik === undefined ? 'Set up Traefik first, or leave the domain empty' : null)
   return (
@@ -104,7 +104,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
         noValidate
         onSubmit={(event: FormEvent) => {
           event.preventDefault()
-          if (reason === null) submit('plan')
+          if (disabledReason === null) submit('plan')
         }}
       >
         <div className={classes.fields}>
@@ -135,7 +135,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
               />
               {form.domain !== '' && (
                 <div className={classes.below} aria-live="polite">
-                  <DnsLine
+                  <DnsStatus
                     domain={form.domain}
                     entry={traefik === undefined ? null : (readProxySettings(traefik.labels)?.node ?? null)}
                   />
@@ -203,7 +203,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
           {generateFiles.error !== null && <ErrorNotice error={errorData(generateFiles.error)} />}
         </div>
         <footer className={classes.foot}>
-          <DisabledReason reason={reason}>
+          <DisabledReason reason={disabledReason}>
             <Button
               variant="default"
               loading={generateFiles.isPending && generateFiles.variables === 'edit'}
@@ -212,7 +212,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
               Edit as compose file
             </Button>
           </DisabledReason>
-          <DisabledReason reason={reason}>
+          <DisabledReason reason={disabledReason}>
             <Button type="submit" loading={generateFiles.isPending && generateFiles.variables === 'plan'}>
               Create {form.stack}
             </Button>
@@ -231,16 +231,16 @@ interface FieldInputProps {
 }
 
 function FieldInput({ field, value, error, onChange }: FieldInputProps) {
-  const shared = { label: field.label, description: field.description || undefined, value, error }
+  const commonProps = { label: field.label, description: field.description || undefined, value, error }
   if (field.of === 'choice')
-    return <Select {...shared} data={field.choices} onChange={(next) => onChange(next ?? '')} />
+    return <Select {...commonProps} data={field.choices} onChange={(next) => onChange(next ?? '')} />
   if (field.of === 'port')
-    return <NumberInput {...shared} onChange={(port) => onChange(String(port))} allowDecimal={false} />
+    return <NumberInput {...commonProps} onChange={(port) => onChange(String(port))} allowDecimal={false} />
   if (field.of !== 'password')
     return (
       <TextInput
         {...plainText}
-        {...shared}
+        {...commonProps}
         placeholder={field.required ? undefined : 'optional'}
         onChange={(event) => onChange(event.currentTarget.value)}
       />
@@ -248,7 +248,7 @@ function FieldInput({ field, value, error, onChange }: FieldInputProps) {
   return (
     <TextInput
       {...plainText}
-      {...shared}
+      {...commonProps}
       classNames={{ input: classes.mono ?? '' }}
       inputWrapperOrder={['label', 'input', 'description', 'error']}
       description={`${field.description === '' ? '' : `${field.description} `}This password was generated. Copy it now: it is not shown again.`}

@@ -34,14 +34,14 @@ export interface TemplateForm {
 
 /** Returns the nodes that can store the app's data. The node with the most free disk space comes first. */
 export const findDataNodes = (
-  place: TemplateEntry['place'],
+  placement: TemplateEntry['place'],
   { nodes, freeDisk }: Pick<TemplateTarget, 'nodes' | 'freeDisk'>,
 ): readonly SwarmNode[] =>
-  place === null
+  placement === null
     ? []
     : nodes
         .filter(({ state, availability }) => state === 'ready' && availability === 'active')
-        .filter(({ role }) => place === 'any' || role === 'manager')
+        .filter(({ role }) => placement === 'any' || role === 'manager')
         .toSorted((a, b) => (freeDisk.get(b.id) ?? 0) - (freeDisk.get(a.id) ?? 0))
 
 const portsOf = (services: TemplateTarget['services']): Set<number | null> =>
@@ -99,7 +99,7 @@ export function validateTemplateForm(
   if (!domain.success) errors['domain'] = domain.error.issues[0]?.message ?? 'Enter a domain.'
   if (template.place !== null && form.node === '') errors['node'] = 'Choose a node.'
   // Also marks the port as used, so that entering the same port in two fields is an error.
-  const portProblem = (input: number | string): string | null => {
+  const validatePort = (input: number | string): string | null => {
     const port = Number(input)
     if (!(port >= 1 && port <= 65_535)) return 'Enter a port from 1 to 65535.'
     let free = port
@@ -107,12 +107,12 @@ export function validateTemplateForm(
     usedPorts.add(port)
     return free === port ? null : `Port ${port} is in use. ${free} is free.`
   }
-  const port = isReachedByPort(template, form) ? portProblem(form.port) : null
+  const port = isReachedByPort(template, form) ? validatePort(form.port) : null
   if (port !== null) errors['port'] = port
   for (const field of template.fields) {
     const value = form.values[field.name] ?? ''
     const problem =
-      field.of === 'port' ? portProblem(value) : field.required && value === '' ? 'Enter a value.' : null
+      field.of === 'port' ? validatePort(value) : field.required && value === '' ? 'Enter a value.' : null
     if (problem !== null) errors[field.name] = problem
   }
   return errors

@@ -6,7 +6,7 @@ import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../yamlNodes.ts'
 import { splitMount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 
-const id = 'deploy.placement.data'
+const ID_SUFFIX = 'deploy.placement.data'
 
 interface VolumeUser {
   readonly context: RuleContext
@@ -23,18 +23,18 @@ interface Group {
 
 /** Pins services with local volumes to a node. Services that share a volume get the same node. */
 export function pinToData(contexts: readonly RuleContext[]): void {
-  const uses = contexts
+  const volumeUsers = contexts
     .filter((context) => definitionsOf(context).at(-1) === context)
     .map((context) => ({ context, volumes: localVolumes(context) }))
     .filter(({ volumes }) => volumes.length > 0)
-  for (const [index, group] of groupsOf(uses).entries())
+  for (const [index, group] of groupsOf(volumeUsers).entries())
     for (const user of group.users)
-      if (!definitionsOf(user.context).some(hasPlacement)) pin(user, group, index)
+      if (!definitionsOf(user.context).some(hasPlacement)) proposeNodeConstraint(user, group, index)
 }
 
-function groupsOf(uses: readonly VolumeUser[]): readonly Group[] {
+function groupsOf(volumeUsers: readonly VolumeUser[]): readonly Group[] {
   const groups: VolumeUser[][] = []
-  for (const user of uses) {
+  for (const user of volumeUsers) {
     const overlapping = groups.filter((group) =>
       group.some(({ volumes }) => volumes.some((volume) => user.volumes.includes(volume))),
     )
@@ -50,23 +50,25 @@ function groupsOf(uses: readonly VolumeUser[]): readonly Group[] {
           .flatMap(constraintsOf)
           .flatMap((each) => /^node\.hostname\s*==\s*(\S+)$/.exec(each)?.[1] ?? []),
       )
-      const chosen = users.flatMap(
-        ({ context: { stack, path } }) => stack.choices[`${path}.${id}`]?.way ?? [],
+      const chosenHostnames = users.flatMap(
+        ({ context: { stack, path } }) => stack.choices[`${path}.${ID_SUFFIX}`]?.way ?? [],
       )
-      return { users, hostname: hosts[0] ?? chosen[0] ?? null }
+      return { users, hostname: hosts[0] ?? chosenHostnames[0] ?? null }
     })
 }
 
-function pin({ context, volumes }: VolumeUser, group: Group, index: number): void {
+function proposeNodeConstraint({ context, volumes }: VolumeUser, group: Group, index: number): void {
   const { node, stack } = context
-  const sharing = group.users.filter(
+  const sharingUsers = group.users.filter(
     (other) => other.context !== context && other.volumes.some((volume) => volumes.includes(volume)),
   )
-  const others = sharing.map((other) => other.context.service ?? '')
-  const shared = volumes.filter((volume) => sharing.some((other) => other.volumes.includes(volume)))
-  const listed = shared.length > 0 ? shared : volumes
+  const others = sharingUsers.map((other) => other.context.service ?? '')
+  const shared = volumes.filter((volume) => sharingUsers.some((other) => other.volumes.includes(volume)))
+  const volumesToMention = shared.length > 0 ? shared : volumes
   const volumesLabel =
-    listed.length === 1 ? `the volume ${listed[0] ?? ''}` : `the volumes ${listed.join(', ')}`
+    volumesToMention.length === 1
+      ? `the volume ${volumesToMention[0] ?? ''}`
+      : `the volumes ${volumesToMention.join(', ')}`
   const nodes = nodesFor(group, stack)
   // Spread the groups of services across the nodes round-robin. Prefer workers, because a full disk on a
   // manager can stop the cluster.
@@ -74,7 +76,7 @@ function pin({ context, volumes }: VolumeUser, group: Group, index: number): voi
   const preferred = workers.length > 0 ? workers : nodes
   const { on, way, text } = context.propose({
     key: 'deploy',
-    idSuffix: id,
+    idSuffix: ID_SUFFIX,
     effect: 'asked',
     title: (choice) => {
       const hostname = choice.way ?? choice.text?.trim()
@@ -120,7 +122,7 @@ function hasSingleReplica(context: RuleContext): boolean {
 
 /** If no nodes are known, the user has to enter a node name. */
 const hasEnteredNode = ({ stack, path }: RuleContext): boolean =>
-  (stack.choices[`${path}.${id}`]?.text ?? '').trim() !== ''
+  (stack.choices[`${path}.${ID_SUFFIX}`]?.text ?? '').trim() !== ''
 
 /** A node constraint or global mode means that the author has already decided on placement. */
 function hasPlacement({ node }: RuleContext): boolean {

@@ -86,9 +86,9 @@ function adaptEnvValues(context: RuleContext): void {
     else setKey(node, 'env_file', plainScalar(written))
   }
   for (const [name, value] of unresolved) {
-    const listed = seqIn(node, 'environment')
-    if (listed === null) setKey(ensureMap(node, 'environment'), name, quoted(value))
-    else listed.items.push(quoted(`${name}=${value}`))
+    const environmentList = seqIn(node, 'environment')
+    if (environmentList === null) setKey(ensureMap(node, 'environment'), name, quoted(value))
+    else environmentList.items.push(quoted(`${name}=${value}`))
   }
 }
 
@@ -134,11 +134,11 @@ function createExternalLookup(
   { stack }: RuleContext,
   environment: ReadonlyMap<string, string | null>,
 ): EscapedLookup {
-  const inFile = dotEnvOf(stack.source)
+  const dotEnvValues = dotEnvOf(stack.source)
   return (name) => {
     const value = stack.lookup(name)
     if (value === undefined) return environment.get(name) ?? undefined
-    return value === '' || inFile.get(name) === value ? escapeDollars(value) : `\${${name}}`
+    return value === '' || dotEnvValues.get(name) === value ? escapeDollars(value) : `\${${name}}`
   }
 }
 
@@ -158,14 +158,14 @@ function adaptLongSyntax(context: RuleContext): void {
   const { node, stack } = context
   const value = valueOf(node, 'env_file')
   if (!isSeq(value) || !value.items.some((item) => isMap(item))) return
-  const kept: string[] = []
+  const remainingPaths: string[] = []
   const missing: string[] = []
   for (const item of value.items) {
     const path = pathOf(item)
     if (path === null) continue
     const isRequired = !isMap(item) || textIn(item, 'required') !== 'false'
     const exists = stack.files.has(toProjectPath(context, expandVariables(context, path)))
-    if (isRequired || exists) kept.push(path)
+    if (isRequired || exists) remainingPaths.push(path)
     else missing.push(path)
   }
   context.propose({
@@ -176,8 +176,8 @@ function adaptLongSyntax(context: RuleContext): void {
       'Stack files accept only paths in env_file. The variables in those files are added to the service.',
     switchable: false,
   })
-  if (kept.length === 0) dropKey(node, 'env_file')
-  else setKey(node, 'env_file', list(kept.map(plainScalar)))
+  if (remainingPaths.length === 0) dropKey(node, 'env_file')
+  else setKey(node, 'env_file', list(remainingPaths.map(plainScalar)))
 }
 
 // Converts an env file from Compose syntax to the syntax of `docker stack deploy`. Compose supports quotes,
@@ -210,26 +210,26 @@ function rewriteEnv(
   const lines: string[] = []
   const multiline: string[] = []
   let differs = false
-  for (let at = 0; at < text.length;) {
+  for (let offset = 0; offset < text.length;) {
     // Treat `$` as a literal character if no known variable follows it, as in a password hash.
     let hasLiteralDollar = false
     const { name, value, end } = parseEnvStatement(
       text,
-      at,
+      offset,
       (each) => externalLookup(each) ?? values.get(each),
       () => {
         hasLiteralDollar = true
       },
     )
-    const written = text.slice(at, end).replace(/\r$/, '')
-    at = end + 1
+    const written = text.slice(offset, end).replace(/\r$/, '')
+    offset = end + 1
     if (hasLiteralDollar && name !== null && !written.includes('\n')) {
       values.set(name, escapeDollars(written.slice(written.search(/[=:]/) + 1)))
       unresolved.delete(name)
       lines.push(written)
       continue
     }
-    const line = name === null ? written : value === null ? name : set(name, value)
+    const line = name === null ? written : value === null ? name : recordVariable(name, value)
     if (line === null && name !== null && !unresolved.has(name)) {
       multiline.push(name)
       lines.push(written)
@@ -244,7 +244,7 @@ function rewriteEnv(
    * Records the variable and returns its `NAME=value` line, or null if the value needs variables or several
    * lines.
    */
-  function set(name: string, value: string): string | null {
+  function recordVariable(name: string, value: string): string | null {
     values.set(name, value)
     unresolved.delete(name)
     if (value.replaceAll('$$', '').includes('$')) unresolved.set(name, value)

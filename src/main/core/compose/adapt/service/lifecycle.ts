@@ -44,10 +44,12 @@ function adaptDependsOn(context: RuleContext): void {
   const { node } = context
   if (!hasKey(node, 'depends_on')) return
   const value = plainOf(valueOf(node, 'depends_on'))
-  const all = parseDependencies(value)
-  const names = all.map(({ name }) => name)
-  const healthy = all.filter(({ condition }) => condition === 'service_healthy').map(({ name }) => name)
-  const completed = all
+  const dependencies = parseDependencies(value)
+  const names = dependencies.map(({ name }) => name)
+  const healthy = dependencies
+    .filter(({ condition }) => condition === 'service_healthy')
+    .map(({ name }) => name)
+  const completed = dependencies
     .filter(({ condition }) => condition === 'service_completed_successfully')
     .map(({ name }) => name)
   const hints = [
@@ -92,9 +94,9 @@ function adaptRestart(context: RuleContext): void {
   if (!on) return
   dropKey(node, 'restart')
   if (isAlreadySet) return
-  const to = ensureMap(node, 'deploy', 'restart_policy')
-  setKey(to, 'condition', plainScalar(policy.condition))
-  if (policy.attempts !== null) setKey(to, 'max_attempts', plainScalar(policy.attempts))
+  const restartPolicy = ensureMap(node, 'deploy', 'restart_policy')
+  setKey(restartPolicy, 'condition', plainScalar(policy.condition))
+  if (policy.attempts !== null) setKey(restartPolicy, 'max_attempts', plainScalar(policy.attempts))
 }
 
 /**

@@ -26,9 +26,9 @@ export function adaptMounts(context: RuleContext): void {
   adaptMemoryMounts(context)
   const mounts = seqIn(context.node, 'volumes')
   if (mounts !== null) {
-    const kept = mounts.items.flatMap((item, index) => adaptMount(context, item, index))
-    if (kept.length === 0 && mounts.items.length > 0) dropKey(context.node, 'volumes')
-    else mounts.items = kept
+    const adaptedMounts = mounts.items.flatMap((item, index) => adaptMount(context, item, index))
+    if (adaptedMounts.length === 0 && mounts.items.length > 0) dropKey(context.node, 'volumes')
+    else mounts.items = adaptedMounts
   }
   if (hasKey(context.node, 'use_api_socket')) {
     const value = expandVariables(context, textIn(context.node, 'use_api_socket') ?? '')
@@ -44,9 +44,9 @@ export function adaptMounts(context: RuleContext): void {
     })
     if (on) dropKey(context.node, 'use_api_socket')
     if (on && isEnabled) {
-      const into = seqIn(context.node, 'volumes') ?? list([])
-      into.items.push(plainScalar('/var/run/docker.sock:/var/run/docker.sock'))
-      setKey(context.node, 'volumes', into)
+      const volumeList = seqIn(context.node, 'volumes') ?? list([])
+      volumeList.items.push(plainScalar('/var/run/docker.sock:/var/run/docker.sock'))
+      setKey(context.node, 'volumes', volumeList)
     }
   }
   adaptDockerSocket(context)
@@ -190,12 +190,13 @@ function adaptMemoryMounts(context: RuleContext): void {
 function adaptShmSize(context: RuleContext): void {
   const { node } = context
   if (!hasKey(node, 'shm_size')) return
-  const given = expandVariables(context, textIn(node, 'shm_size') ?? '')
-  const bytes = parseBytes(given)
+  const configured = expandVariables(context, textIn(node, 'shm_size') ?? '')
+  const bytes = parseBytes(configured)
   const { on } = context.propose({
     key: 'shm_size',
     effect: bytes === null ? 'dropped' : 'changed',
-    title: bytes === null ? 'shm_size is dropped' : `“shm_size: ${given}” becomes a tmpfs mount at /dev/shm`,
+    title:
+      bytes === null ? 'shm_size is dropped' : `“shm_size: ${configured}” becomes a tmpfs mount at /dev/shm`,
     reason: 'Swarm does not support shm_size, but a tmpfs mount of the same size has the same effect.',
   })
   if (!on) return
@@ -237,13 +238,13 @@ interface TmpfsMount {
 /** Parses a value such as `/run:size=64m,mode=1777`. */
 function parseTmpfs(context: RuleContext, text: string): TmpfsMount {
   const [target = '', options = ''] = splitMount(text)
-  const given = expandVariables(context, options)
+  const configured = expandVariables(context, options)
     .split(',')
     .filter((option) => option !== '')
-  const bytes = parseBytes(given.findLast((option) => option.startsWith('size='))?.slice(5) ?? '')
+  const bytes = parseBytes(configured.findLast((option) => option.startsWith('size='))?.slice(5) ?? '')
   // Swarm applies these options to every tmpfs mount anyway.
   const defaultOptions = /^(rw|nosuid|nodev|noexec|mode=0?1777)$/
-  const unsupported = given.filter(
+  const unsupported = configured.filter(
     (option) => !defaultOptions.test(option) && !(bytes !== null && option.startsWith('size=')),
   )
   return { target, bytes, unsupported }

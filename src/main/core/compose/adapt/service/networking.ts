@@ -35,8 +35,8 @@ export function adaptNetworking(context: RuleContext): void {
   adaptNetworkMode(context)
   adaptLinks(context)
   adaptContainerName(context)
-  const uses = mapIn(context.node, 'networks')
-  for (const pair of uses?.items ?? []) {
+  const networks = mapIn(context.node, 'networks')
+  for (const pair of networks?.items ?? []) {
     if (!isMap(pair.value)) continue
     for (const key of ['ipv4_address', 'ipv6_address']) {
       const address = expandVariables(context, textIn(pair.value, key) ?? '')
@@ -46,9 +46,9 @@ export function adaptNetworking(context: RuleContext): void {
   }
   const ports = seqIn(context.node, 'ports')
   if (ports !== null) {
-    const kept = ports.items.flatMap((item, index) => adaptPort(context, item, index))
-    if (kept.length === 0 && ports.items.length > 0) dropKey(context.node, 'ports')
-    else ports.items = kept
+    const adaptedPorts = ports.items.flatMap((item, index) => adaptPort(context, item, index))
+    if (adaptedPorts.length === 0 && ports.items.length > 0) dropKey(context.node, 'ports')
+    else ports.items = adaptedPorts
   }
 }
 
@@ -87,7 +87,9 @@ function findUsages(value: PlainValue, text: string): readonly string[] {
   return [
     ...new Set(
       entries.flatMap(([key, each]) =>
-        findUsages(each, text).map((below) => [key, below].filter((part) => part !== '').join('.')),
+        findUsages(each, text).map((subpath) =>
+          [key, subpath].filter((definition) => definition !== '').join('.'),
+        ),
       ),
     ),
   ]
@@ -195,7 +197,7 @@ function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
   if (!on) return
   dropKey(node, key)
   if (way !== 'open') setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar('0'))
-  const owner = stack.services.get(vpn)?.find((part) => hasKey(part.node, 'ports'))
+  const owner = stack.services.get(vpn)?.find((definition) => hasKey(definition.node, 'ports'))
   // If several services share the VPN service's network, do not move its ports. The ports could belong to any
   // of those services.
   if (owner === undefined || (stack.networkSharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
@@ -253,8 +255,8 @@ function adaptContainerName(context: RuleContext): void {
   const { node, service } = context
   if (!hasKey(node, 'container_name')) return
   const name = textIn(node, 'container_name') ?? ''
-  const isName = name !== service && /^[A-Za-z0-9][A-Za-z0-9_.-]*$/.test(name)
-  const isReachable = isName && !definitionsOf(context).some(isOnNodeNetwork)
+  const isValidAlias = name !== service && /^[A-Za-z0-9][A-Za-z0-9_.-]*$/.test(name)
+  const isReachable = isValidAlias && !definitionsOf(context).some(isOnNodeNetwork)
   const { on } = context.propose({
     key: 'container_name',
     effect: 'changed',
@@ -292,10 +294,11 @@ function addAlias(context: RuleContext, alias: string): void {
   for (const name of names) {
     const attached = definitions.filter(({ node }) => networksOf(node).includes(name))
     // Add the alias to the last file that sets options for this network, because that file wins the merge.
-    const part = attached.findLast(({ node }) => mapIn(node, 'networks', name) !== null) ?? attached.at(-1)
-    if (part === undefined) continue
-    addAliasOn(part.node, name, alias)
-    part.markChanged()
+    const definition =
+      attached.findLast(({ node }) => mapIn(node, 'networks', name) !== null) ?? attached.at(-1)
+    if (definition === undefined) continue
+    addAliasOn(definition.node, name, alias)
+    definition.markChanged()
   }
 }
 
@@ -304,15 +307,15 @@ function addAliasOn(node: YAMLMap, network: string, alias: string): void {
     const names = networksOf(node)
     setKey(node, 'networks', mapping(Object.fromEntries(names.map((name) => [name, new Scalar(null)]))))
   }
-  const uses = ensureMap(node, 'networks')
-  uses.flow = false
-  const use = ensureMap(uses, network)
-  const aliases = seqIn(use, 'aliases') ?? list([])
+  const networks = ensureMap(node, 'networks')
+  networks.flow = false
+  const attachment = ensureMap(networks, network)
+  const aliases = seqIn(attachment, 'aliases') ?? list([])
   const existing = plainOf(aliases)
   if (!Array.isArray(existing) || !existing.includes(alias))
     aliases.items.push(isPlain(alias) ? plainScalar(alias) : quoted(alias))
-  setKey(use, 'aliases', aliases)
-  use.flow = false
+  setKey(attachment, 'aliases', aliases)
+  attachment.flow = false
 }
 
 const isPlain = (name: string): boolean => /^[A-Za-z][A-Za-z0-9_.-]*$/.test(name)

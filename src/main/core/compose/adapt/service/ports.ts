@@ -130,16 +130,16 @@ function proposePortBinding(
   const address = expandVariables(context, raw)
   const isLoopback = /^(127\.|\[?::1\]?$|localhost)/.test(address)
   const isDatabase = isDatabaseTarget(context, target)
-  const isAll = !isDatabase && ['', '0.0.0.0', '::', '[::]'].includes(address)
+  const isWildcardAddress = !isDatabase && ['', '0.0.0.0', '::', '[::]'].includes(address)
   return context.propose({
     key: 'ports',
     idSuffix: `ports.${index}`,
-    effect: isAll ? 'changed' : 'asked',
+    effect: isWildcardAddress ? 'changed' : 'asked',
     title: ({ way }) =>
       way === 'inside'
         ? `Port ${target} is no longer published`
         : `Port ${target} is published on every node instead of on ${address === '' ? 'a single host' : address}`,
-    reason: isAll
+    reason: isWildcardAddress
       ? 'Swarm always publishes ports on all addresses.'
       : isLoopback
         ? `On ${address}, the port was reachable only from the host itself. Swarm would expose it to anyone who can reach a node.`
@@ -149,7 +149,11 @@ function proposePortBinding(
         ? 'Services on the same network do not need a published port. For external access, use a reverse proxy.'
         : '',
     switchable,
-    ways: isAll ? [] : isLoopback || isDatabase ? [internalOnly, everywhere] : [everywhere, internalOnly],
+    ways: isWildcardAddress
+      ? []
+      : isLoopback || isDatabase
+        ? [internalOnly, everywhere]
+        : [everywhere, internalOnly],
     at: item,
   })
 }

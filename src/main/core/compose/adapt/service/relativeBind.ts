@@ -3,7 +3,7 @@ import { isMap } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import type { StackFile } from '../../../../../shared/model/stack.ts'
 import { toProjectPath } from '../referencedFiles.ts'
-import { folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../names.ts'
+import { folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'
 import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
@@ -29,12 +29,12 @@ export function dropOverriddenMounts(context: RuleContext): void {
   const { node } = context
   const mounts = seqIn(node, 'volumes')
   const definitions = definitionsOf(context)
-  const later = definitions.slice(definitions.indexOf(context) + 1)
-  if (mounts === null || later.length === 0) return
+  const laterDefinitions = definitions.slice(definitions.indexOf(context) + 1)
+  if (mounts === null || laterDefinitions.length === 0) return
   const remainingMounts = mounts.items.filter((item, index) => {
     const overrides = (each: unknown): boolean =>
       targetOf(each) === targetOf(item) && (isRelativeBind(context, each) || isRelativeBind(context, item))
-    const override = later.findLast(
+    const override = laterDefinitions.findLast(
       (definition) => seqIn(definition.node, 'volumes')?.items.some(overrides) === true,
     )
     if (override === undefined) return true
@@ -97,7 +97,7 @@ export function adaptRelativeBind(
     inBuild !== null &&
     ![inBuild, target].some((each) => nonCodePattern.test(each)) &&
     !configFilePattern.test(inBuild)
-  const previous = context.stack.mounted.get(path)
+  const previousConversion = context.stack.mounted.get(path)
   const isReadOnly =
     mount.readOnly ||
     (!writableFilePattern.test(path) &&
@@ -106,11 +106,16 @@ export function adaptRelativeBind(
       ![path, target].some((each) => dataFolderPattern.test(each) || writableConfigPattern.test(each)) &&
       mountedFiles.every(({ encoding, text }) => encoding === 'utf8' && !/^services:/m.test(text)))
   const canUseConfigs = canStoreInSwarm(context, mountedFiles)
-  const kept = describeFileObjects(mountedFiles)
+  const objectsLabel = describeFileObjects(mountedFiles)
   const options = [
     ...(inBuild !== null ? [{ id: 'out', label: 'Remove the mount (the files are in the image)' }] : []),
     ...(canUseConfigs
-      ? [{ id: 'configs', label: `${kept.charAt(0).toUpperCase()}${kept.slice(1)} mounted in every task` }]
+      ? [
+          {
+            id: 'configs',
+            label: `${objectsLabel.charAt(0).toUpperCase()}${objectsLabel.slice(1)} mounted in every task`,
+          },
+        ]
       : []),
     {
       id: 'local',
@@ -121,24 +126,24 @@ export function adaptRelativeBind(
   ]
   const defaultOption =
     canUseConfigs && isReadOnly ? 'configs' : isOneFile || /\.[a-z]{1,5}$/.test(path) ? 'bind' : 'local'
-  const option = isCode ? 'out' : (previous?.way ?? defaultOption)
+  const option = isCode ? 'out' : (previousConversion?.way ?? defaultOption)
   const choice = context.propose({
     key: 'volumes',
     idSuffix: `volumes.${index}`,
     effect: 'asked',
     title: (selected) => {
-      const saved = findSavedShare(context, selected.way)
-      return `${source} ${saved === null ? bindTitle(selected.way, kept, selected.text) : `becomes a volume on the share ${saved.name}`}`
+      const savedShare = findSavedShare(context, selected.way)
+      return `${source} ${savedShare === null ? bindTitle(selected.way, objectsLabel, selected.text) : `becomes a volume on the share ${savedShare.name}`}`
     },
     reason: (selected) =>
       selected.way === 'out'
         ? 'The image is built from these files. A mount would hide the updated files in future images.'
         : 'This path is relative to the Compose file and exists on only one host, but tasks can run on any node.',
     hint: (selected) => {
-      const saved = findSavedShare(context, selected.way)
-      return saved === null
-        ? bindHint(selected.way, kept)
-        : `Copy the files that the service needs to the share. ${passwordHint(saved)}`.trim()
+      const savedShare = findSavedShare(context, selected.way)
+      return savedShare === null
+        ? bindHint(selected.way, objectsLabel)
+        : `Copy the files that the service needs to the share. ${passwordHint(savedShare)}`.trim()
     },
     ways: options,
     way: option,
@@ -149,8 +154,8 @@ export function adaptRelativeBind(
   if (!choice.on) return [item]
   // Return before the choice is recorded for other services, because their images may not contain the files.
   if (choice.way === 'out') return []
-  if (previous === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
-  const entered = (choice.text ?? '').trim()
+  if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
+  const enteredText = (choice.text ?? '').trim()
   const readOnly = mount.readOnly ? ':ro' : ''
   if (choice.way === 'configs') {
     for (const file of mountedFiles)
@@ -164,7 +169,7 @@ export function adaptRelativeBind(
     return []
   }
   if (choice.way === 'bind') {
-    const nodePath = pathOnNodes(context.stack.stack, path, entered)
+    const nodePath = pathOnNodes(context.stack.stack, path, enteredText)
     return [
       withSource(
         item,
@@ -173,19 +178,19 @@ export function adaptRelativeBind(
       ),
     ]
   }
-  if (previous?.way === choice.way && previous?.volume)
-    return [plainScalar(`${previous.volume}:${target}${readOnly}`)]
+  if (previousConversion?.way === choice.way && previousConversion?.volume)
+    return [plainScalar(`${previousConversion.volume}:${target}${readOnly}`)]
   const name = uniqueName(context.stack.main, 'volumes', nameFromPath(path))
-  if (previous === undefined) context.stack.mounted.set(path, { way: choice.way, volume: name })
+  if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: name })
   if (choice.way === 'local') context.stack.localVolumes.add(name)
-  const share =
+  const volumeDefinition =
     choice.way === 'local'
       ? mapping({
           driver: plainScalar('local'),
           labels: mapping({ [folderLabel]: plainScalar(projectPath) }),
         })
-      : shareVolume(context, choice.way, entered)
-  setKey(ensureMap(context.stack.main, 'volumes'), name, share)
+      : shareVolume(context, choice.way, enteredText)
+  setKey(ensureMap(context.stack.main, 'volumes'), name, volumeDefinition)
   return [plainScalar(`${name}:${target}${readOnly}`)]
 }
 
@@ -200,19 +205,19 @@ function filesIn({ stack }: RuleContext, projectPath: string): readonly StackFil
   return files.filter(({ path }) => !stack.compose.includes(path) && !path.endsWith('.env'))
 }
 
-function bindTitle(option: string | null, kept: string, text: string | null): string {
+function bindTitle(option: string | null, objectsLabel: string, text: string | null): string {
   if (option === 'out') return 'is no longer mounted: it is in the image'
-  if (option === 'configs') return `becomes ${kept}`
+  if (option === 'configs') return `becomes ${objectsLabel}`
   if (option === 'bind') return 'becomes a path on the node'
   if (option === 'local') return 'becomes a local volume on each node'
   return `becomes ${option === 'nfs' ? 'an NFS' : 'a CIFS'} volume${text ? ` on ${text}` : ''}`
 }
 
-function bindHint(option: string | null, kept: string): string {
+function bindHint(option: string | null, objectsLabel: string): string {
   if (option === 'out')
     return 'Choose another option if the application writes to this path or the Dockerfile does not copy it.'
   if (option === 'configs')
-    return kept.includes('secret')
+    return objectsLabel.includes('secret')
       ? 'These are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. To let another user read the secret, set its uid in the service’s secrets section.'
       : 'Configs are read-only copies of the current files.'
   if (option === 'bind')
@@ -270,26 +275,26 @@ function describeFileObjects(files: readonly StackFile[]): string {
 function mountAsFileObject(context: RuleContext, file: StackFile, target: string): void {
   const { main } = context.stack
   const kind = kindOf(file)
-  const all = ensureMap(main, kind)
-  const base = file.path.slice(file.path.lastIndexOf('/') + 1)
-  const existing = all.items.find(({ value }) => {
+  const declarations = ensureMap(main, kind)
+  const fileName = file.path.slice(file.path.lastIndexOf('/') + 1)
+  const existing = declarations.items.find(({ value }) => {
     const path = isMap(value) ? (textIn(value, 'file') ?? '') : ''
-    return path.endsWith(base) && toProjectPath(context, path) === file.path
+    return path.endsWith(fileName) && toProjectPath(context, path) === file.path
   })
   const path = rebasePath(file.path, '', foldersOf(context)[1])
   const name =
     existing === undefined ? uniqueName(main, kind, nameFromPath(path)) : (textOf(existing.key) ?? '')
-  if (existing === undefined) setKey(all, name, mapping({ file: plainScalar(path) }))
-  const use = mapping({ source: plainScalar(name), target: plainScalar(target) })
+  if (existing === undefined) setKey(declarations, name, mapping({ file: plainScalar(path) }))
+  const reference = mapping({ source: plainScalar(name), target: plainScalar(target) })
   if (kind === 'secrets') {
     const [uid, gid] = ownerOf(context)
-    if (uid !== undefined) setKey(use, 'uid', quoted(uid))
-    if (gid !== undefined) setKey(use, 'gid', quoted(gid))
-    setKey(use, 'mode', plainScalar('0400'))
-  } else if (isScript(file)) setKey(use, 'mode', plainScalar('0555'))
-  const uses = seqIn(context.node, kind) ?? list([])
-  uses.items.push(use)
-  setKey(context.node, kind, uses)
+    if (uid !== undefined) setKey(reference, 'uid', quoted(uid))
+    if (gid !== undefined) setKey(reference, 'gid', quoted(gid))
+    setKey(reference, 'mode', plainScalar('0400'))
+  } else if (isScript(file)) setKey(reference, 'mode', plainScalar('0555'))
+  const references = seqIn(context.node, kind) ?? list([])
+  references.items.push(reference)
+  setKey(context.node, kind, references)
 }
 
 /** The service's UID and GID, if `user` is numeric. Mounted private keys should be readable only by this user. */

@@ -30,12 +30,12 @@ function moveResource(
   context: RuleContext,
   key: string,
   section: 'limits' | 'reservations',
-  to: string,
+  targetKey: string,
 ): void {
   const { node } = context
   const value = textIn(node, key)
   if (!hasKey(node, key)) return
-  const existing = getResource(context, section, to)
+  const existing = getResource(context, section, targetKey)
   // 0 and -1 mean no limit.
   const isUnlimited = value === null || /^(-1|0(\.0+)?)[bkmg]*$/i.test(value)
   const { on } = context.propose({
@@ -44,8 +44,8 @@ function moveResource(
     title: isUnlimited
       ? `${key} is removed: it sets no limit`
       : existing === null
-        ? `${key} ${value} becomes deploy.resources.${section}.${to}`
-        : `${key} is removed: deploy.resources.${section}.${to} is already ${existing}`,
+        ? `${key} ${value} becomes deploy.resources.${section}.${targetKey}`
+        : `${key} is removed: deploy.resources.${section}.${targetKey} is already ${existing}`,
     reason: 'Swarm reads limits only from deploy.resources.',
     switchable: false,
   })
@@ -54,8 +54,8 @@ function moveResource(
   if (isUnlimited || existing !== null) return
   setKey(
     ensureMap(node, 'deploy', 'resources', section),
-    to,
-    to === 'pids' ? plainScalar(value) : quoted(value),
+    targetKey,
+    targetKey === 'pids' ? plainScalar(value) : quoted(value),
   )
 }
 
@@ -64,9 +64,9 @@ function adaptCpuQuota(context: RuleContext): void {
   const { node } = context
   const key = ['cpu_quota', 'cpu_period'].find((each) => hasKey(node, each))
   if (key === undefined) return
-  const amount = Number(textIn(node, 'cpu_quota') ?? '')
+  const quantity = Number(textIn(node, 'cpu_quota') ?? '')
   const period = parseMicroseconds(textIn(node, 'cpu_period') ?? '100000')
-  const cpus = amount > 0 && period > 0 ? String(Number((amount / period).toFixed(3))) : null
+  const cpus = quantity > 0 && period > 0 ? String(Number((quantity / period).toFixed(3))) : null
   const existing = getResource(context, 'limits', 'cpus')
   context.propose({
     key,
@@ -86,8 +86,8 @@ function adaptCpuQuota(context: RuleContext): void {
 }
 
 const parseMicroseconds = (text: string): number => {
-  const [, amount = '', unit = ''] = /^([\d.]+)(us|ms|s)?$/.exec(text) ?? []
-  return Number(amount) * ({ ms: 1000, s: 1_000_000 }[unit] ?? 1)
+  const [, quantity = '', unit = ''] = /^([\d.]+)(us|ms|s)?$/.exec(text) ?? []
+  return Number(quantity) * ({ ms: 1000, s: 1_000_000 }[unit] ?? 1)
 }
 
 const getResource = ({ node }: RuleContext, section: string, key: string): string | null =>
@@ -96,10 +96,10 @@ const getResource = ({ node }: RuleContext, section: string, key: string): strin
 /** YAML parses `cpus: 0.5` as a number, but stack files require a string. */
 function quoteResourceValues(context: RuleContext): void {
   for (const section of ['limits', 'reservations']) {
-    const found = mapIn(context.node, 'deploy', 'resources', section)
-    if (found === null) continue
+    const resources = mapIn(context.node, 'deploy', 'resources', section)
+    if (resources === null) continue
     for (const key of ['cpus', 'memory']) {
-      const value = valueOf(found, key)
+      const value = valueOf(resources, key)
       if (!isScalar(value) || value.type !== 'PLAIN' || !/^[-+]?[\d._]+(e\d+)?$/i.test(textOf(value) ?? ''))
         continue
       const { on } = context.propose({
@@ -111,16 +111,16 @@ function quoteResourceValues(context: RuleContext): void {
         switchable: false,
         at: value,
       })
-      if (on) setKey(found, key, quoted(textOf(value) ?? ''))
+      if (on) setKey(resources, key, quoted(textOf(value) ?? ''))
     }
   }
 }
 
 function dropDevices(context: RuleContext): void {
   for (const section of ['reservations', 'limits']) {
-    const found = mapIn(context.node, 'deploy', 'resources', section)
-    if (found === null || !hasKey(found, 'devices')) continue
-    const isGpu = JSON.stringify(plainOf(valueOf(found, 'devices'))).includes('gpu')
+    const resources = mapIn(context.node, 'deploy', 'resources', section)
+    if (resources === null || !hasKey(resources, 'devices')) continue
+    const isGpu = JSON.stringify(plainOf(valueOf(resources, 'devices'))).includes('gpu')
     const { on } = context.propose({
       key: 'deploy',
       idSuffix: `deploy.resources.${section}.devices`,
@@ -131,8 +131,8 @@ function dropDevices(context: RuleContext): void {
         ? 'List the GPUs under node-generic-resources in daemon.json on the nodes, and reserve them with generic_resources.'
         : 'Run the service with Compose on the host that has the device.',
       switchable: false,
-      at: pairOf(found, 'devices')?.key,
+      at: pairOf(resources, 'devices')?.key,
     })
-    if (on) dropKey(found, 'devices')
+    if (on) dropKey(resources, 'devices')
   }
 }

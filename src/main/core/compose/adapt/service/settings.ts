@@ -107,14 +107,14 @@ function adaptPlatform(context: RuleContext): void {
   const [os = '', arch] = value.split('/', 2)
   const nodeArch =
     arch === undefined ? undefined : ({ amd64: 'x86_64', arm64: 'aarch64', '386': 'i686' }[arch] ?? arch)
-  const isKnown = /^[a-z0-9_]+$/.test(os) && (nodeArch === undefined || /^[a-z0-9_]+$/.test(nodeArch))
-  const constraints = isKnown
+  const isValidPlatform = /^[a-z0-9_]+$/.test(os) && (nodeArch === undefined || /^[a-z0-9_]+$/.test(nodeArch))
+  const constraints = isValidPlatform
     ? [`node.platform.os == ${os}`, ...(nodeArch === undefined ? [] : [`node.platform.arch == ${nodeArch}`])]
     : []
   context.propose({
     key: 'platform',
-    effect: isKnown ? 'changed' : 'dropped',
-    title: isKnown ? `“platform: ${value}” becomes a placement constraint` : 'platform is dropped',
+    effect: isValidPlatform ? 'changed' : 'dropped',
+    title: isValidPlatform ? `“platform: ${value}” becomes a placement constraint` : 'platform is dropped',
     reason: 'In Swarm, the platform depends on the node that runs the task.',
     switchable: false,
   })
@@ -140,7 +140,7 @@ function inlineLabelFile(context: RuleContext): void {
     switchable: false,
   })
   dropKey(node, 'label_file')
-  const found = paths.flatMap((path) => {
+  const labelLines = paths.flatMap((path) => {
     const text = readReferencedFile(context, path)
     if (text === null) {
       stack.problems.push({
@@ -155,14 +155,14 @@ function inlineLabelFile(context: RuleContext): void {
     }
     return text.split(/\r?\n/).filter((line) => line.includes('=') && !line.trim().startsWith('#'))
   })
-  if (found.length === 0) return
+  if (labelLines.length === 0) return
   const labels = valueOf(node, 'labels')
-  if (isSeq(labels)) labels.items.push(...found.map((line) => quoted(line)))
+  if (isSeq(labels)) labels.items.push(...labelLines.map((line) => quoted(line)))
   else {
-    const into = ensureMap(node, 'labels')
-    for (const line of found) {
+    const targetLabels = ensureMap(node, 'labels')
+    for (const line of labelLines) {
       const [key = '', value = ''] = line.split(/=(.*)/s)
-      if (!hasKey(into, key.trim())) setKey(into, key.trim(), quoted(value))
+      if (!hasKey(targetLabels, key.trim())) setKey(targetLabels, key.trim(), quoted(value))
     }
   }
 }
@@ -184,13 +184,15 @@ function moveProxyLabels(context: RuleContext): void {
   const deploy = ensureMap(node, 'deploy')
   const existing = valueOf(deploy, 'labels')
   if (isSeq(labels)) {
-    const into = isSeq(existing) ? existing : list(isMap(existing) ? existing.items.map(lineOf) : [])
-    into.items.push(...labels.items.filter(isProxyLabel))
-    setKey(deploy, 'labels', into)
+    const targetLabels = isSeq(existing)
+      ? existing
+      : list(isMap(existing) ? existing.items.map(toListEntry) : [])
+    targetLabels.items.push(...labels.items.filter(isProxyLabel))
+    setKey(deploy, 'labels', targetLabels)
     labels.items = labels.items.filter((item) => !isProxyLabel(item))
   } else {
     const moved = labels.items.filter(isProxyLabel)
-    if (isSeq(existing)) existing.items.push(...moved.map(lineOf))
+    if (isSeq(existing)) existing.items.push(...moved.map(toListEntry))
     else ensureMap(deploy, 'labels').items.push(...moved)
     labels.items = labels.items.filter((pair) => !isProxyLabel(pair))
   }
@@ -251,4 +253,4 @@ function isProxyLabel(label: unknown): boolean {
   return /^(traefik|caddy|com\.dnsdock|shepherd|swarmpit|prometheus)([._]|$)/.test(name ?? '')
 }
 
-const lineOf = ({ key, value }: Pair): Scalar => quoted(`${textOf(key) ?? ''}=${textOf(value) ?? ''}`)
+const toListEntry = ({ key, value }: Pair): Scalar => quoted(`${textOf(key) ?? ''}=${textOf(value) ?? ''}`)

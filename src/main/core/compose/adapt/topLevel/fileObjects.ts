@@ -4,7 +4,7 @@ import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { substitute } from '../../load/substituteVariables.ts'
 import { toProjectPath } from '../referencedFiles.ts'
-import { nameFromPath } from '../names.ts'
+import { nameFromPath } from '../generatedNames.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'
 import type { RuleContext } from '../ruleContext.ts'
 import { dropKey, hasKey, setKey, textIn, plainScalar } from '../yamlNodes.ts'
@@ -63,17 +63,18 @@ function interpolateContent(
   { stack }: RuleContext,
   content: string,
 ): { readonly text: string; readonly filled: ReadonlySet<string>; readonly unresolved: ReadonlySet<string> } {
-  const inFile = dotEnvOf(stack.source)
+  const dotEnvValues = dotEnvOf(stack.source)
   const filled = new Set<string>()
   const unresolved = new Set<string>()
   const text = content.replace(variablePattern, (raw) => {
     const { text: value, uses, issues } = substitute(raw, stack.lookup)
     const isUnresolved = uses.some(({ name, fallback }) => {
-      const known = stack.lookup(name)
-      return known === undefined
+      const variableValue = stack.lookup(name)
+      return variableValue === undefined
         ? fallback === null
         : // If a variable's value is hidden, the main process passes `${NAME}` in place of the value.
-          known === `\${${name}}` || (inFile.get(name) !== known && mayBeSecret(name, known))
+          variableValue === `\${${name}}` ||
+            (dotEnvValues.get(name) !== variableValue && mayBeSecret(name, variableValue))
     })
     const isNested = raw.includes('{', 2)
     if (isUnresolved || isNested || issues.some(({ kind }) => kind !== 'foreign')) {

@@ -19,10 +19,10 @@ export function wrapServices(context: RuleContext): void {
     switchable: false,
     at: services[0]?.key,
   })
-  const into = new YAMLMap()
-  into.items = services
+  const servicesSection = new YAMLMap()
+  servicesSection.items = services
   node.items = node.items.filter((pair) => !services.includes(pair))
-  node.items.push(new Pair(plainScalar('services'), into))
+  node.items.push(new Pair(plainScalar('services'), servicesSection))
 }
 
 export function adaptName(context: RuleContext): void {

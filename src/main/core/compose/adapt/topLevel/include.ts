@@ -16,7 +16,7 @@ interface Inclusion {
 }
 
 /** Parses an `include` section. Its paths are resolved against the folder `base`. */
-function inclusionsOf(value: unknown, base: string): readonly Inclusion[] {
+function parseInclusions(value: unknown, base: string): readonly Inclusion[] {
   return (isSeq(value) ? value.items : [value]).flatMap((item) => {
     const pathsAt = (key: string): readonly string[] =>
       textsOf(isMap(item) ? valueOf(item, key) : null).map((path) => joinPath(base, path))
@@ -41,10 +41,10 @@ function variablesFor(
 ): ReadonlyMap<string, string> {
   const { files, source, included } = stack
   const scoped = envFiles.flatMap((path) => {
-    const found = files.get(path)
-    if (found === undefined) return []
+    const envFile = files.get(path)
+    if (envFile === undefined) return []
     return [
-      ...dotEnvOf({ ...source, files: [{ ...found, path: '.env' }], compose: ['.env'], readsDotEnv: true }),
+      ...dotEnvOf({ ...source, files: [{ ...envFile, path: '.env' }], compose: ['.env'], readsDotEnv: true }),
     ]
   })
   return new Map([...scoped, ...(included.get(file.path)?.variables ?? [])])
@@ -60,8 +60,8 @@ export function inlineIncludedVariables(context: RuleContext): void {
   const inclusion = stack.included.get(file.path)
   if (inclusion === undefined) return
   const scoped = new Map([...inclusion.variables].filter(([name]) => stack.lookup(name) === undefined))
-  const filled = new Set<string>()
-  const secret = new Set<string>()
+  const inlinedNames = new Set<string>()
+  const secretNames = new Set<string>()
   visit(file.document, {
     Scalar: (key, scalar) => {
       if (key === 'key' || typeof scalar.value !== 'string') return
@@ -70,26 +70,26 @@ export function inlineIncludedVariables(context: RuleContext): void {
         const value = scoped.get(name)
         if (value === undefined) return raw
         const isSecret = mayBeSecret(name, value)
-        ;(isSecret ? secret : filled).add(name)
+        ;(isSecret ? secretNames : inlinedNames).add(name)
         return isSecret ? raw : withDefault(raw, name, value)
       })
     },
   })
   const from = inclusion.envFiles.join(', ')
-  if (filled.size > 0) {
+  if (inlinedNames.size > 0) {
     context.propose({
       key: 'variables',
       effect: 'changed',
-      title: `Variables specific to ${file.path} become default values: ${[...filled].join(', ')}`,
+      title: `Variables specific to ${file.path} become default values: ${[...inlinedNames].join(', ')}`,
       reason: `The values come from ${from}. A stack uses the same variables for all of its files.`,
       switchable: false,
     })
   }
-  if (secret.size === 0) return
+  if (secretNames.size === 0) return
   stack.problems.push({
     severity: 'warning',
     code: 'adapt.includedVariables',
-    message: `${file.path} uses ${[...secret].join(', ')} from ${from}, which a stack does not read.`,
+    message: `${file.path} uses ${[...secretNames].join(', ')} from ${from}, which a stack does not read.`,
     hint: 'Set the values as stack variables. They may be secret, so they are not written to the file.',
     path: '',
     place: file.place(node),
@@ -133,7 +133,7 @@ function warnMissingEnvFiles(
 export function adaptInclude(context: RuleContext): void {
   const { node, file, stack } = context
   if (!hasKey(node, 'include')) return
-  const inclusions = inclusionsOf(valueOf(node, 'include'), foldersOf(context)[0])
+  const inclusions = parseInclusions(valueOf(node, 'include'), foldersOf(context)[0])
   const paths = [...new Set(inclusions.flatMap((each) => each.paths))]
   const missing = paths.filter((path) => !stack.files.has(path))
   context.propose({
@@ -147,10 +147,10 @@ export function adaptInclude(context: RuleContext): void {
     hint: missing.length > 0 ? 'Add the missing files to the stack and adapt again.' : '',
     switchable: false,
   })
-  const at = stack.compose.indexOf(file.path)
+  const index = stack.compose.indexOf(file.path)
   const added = paths.filter((path) => stack.files.has(path) && !stack.compose.includes(path))
   // Included files must not come first, because relative paths are resolved against the first file's folder.
-  stack.compose.splice(at + 1, 0, ...added)
+  stack.compose.splice(index + 1, 0, ...added)
   for (const { paths: includedPaths, folder, envFiles } of inclusions) {
     warnMissingEnvFiles(
       context,

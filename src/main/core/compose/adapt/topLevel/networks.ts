@@ -40,11 +40,11 @@ export function adaptNetwork(context: RuleContext, name: string): void {
 function dropBridgeOptions(context: RuleContext): void {
   const options = mapIn(context.node, 'driver_opts')
   if (options === null) return
-  const kept = options.items.filter(
+  const supportedOptions = options.items.filter(
     ({ key }) =>
       !/^com\.docker\.network\.(bridge|container_iface)|^parent$|^macvlan|^ipvlan/.test(keyOf(key)),
   )
-  if (kept.length === options.items.length) return
+  if (supportedOptions.length === options.items.length) return
   const { on } = context.propose({
     key: 'driver_opts',
     effect: 'dropped',
@@ -52,17 +52,17 @@ function dropBridgeOptions(context: RuleContext): void {
     reason: 'These options refer to a network device on a single host.',
   })
   if (!on) return
-  options.items = kept
-  if (kept.length === 0) dropKey(context.node, 'driver_opts')
+  options.items = supportedOptions
+  if (supportedOptions.length === 0) dropKey(context.node, 'driver_opts')
 }
 
 function adaptIpam(context: RuleContext): void {
-  const found = mapIn(context.node, 'ipam')
-  if (found === null) return
-  const configs = seqIn(found, 'config')
+  const ipam = mapIn(context.node, 'ipam')
+  if (ipam === null) return
+  const configs = seqIn(ipam, 'config')
   const subnets = (configs?.items ?? []).filter((item) => isMap(item))
   const unsupported = [
-    ...keysExcept(['driver', 'config'], found),
+    ...keysExcept(['driver', 'config'], ipam),
     ...subnets.flatMap((each) => keysExcept(['subnet'], each)),
   ]
   if (unsupported.length === 0) return
@@ -73,14 +73,14 @@ function adaptIpam(context: RuleContext): void {
     reason: 'Stack files can set only the subnets. Swarm assigns the addresses.',
     switchable: false,
   })
-  for (const key of keysExcept(['driver', 'config'], found)) dropKey(found, key)
+  for (const key of keysExcept(['driver', 'config'], ipam)) dropKey(ipam, key)
   for (const each of subnets) for (const key of keysExcept(['subnet'], each)) dropKey(each, key)
   if (configs !== null) {
     configs.items = subnets.filter((each) => hasKey(each, 'subnet'))
-    if (configs.items.length === 0) dropKey(found, 'config')
+    if (configs.items.length === 0) dropKey(ipam, 'config')
   }
-  if (found.items.length === 0) dropKey(context.node, 'ipam')
+  if (ipam.items.length === 0) dropKey(context.node, 'ipam')
 }
 
-const keysExcept = (known: readonly string[], map: YAMLMap): readonly string[] =>
-  map.items.map(({ key }) => keyOf(key)).filter((key) => !known.includes(key))
+const keysExcept = (excludedKeys: readonly string[], map: YAMLMap): readonly string[] =>
+  map.items.map(({ key }) => keyOf(key)).filter((key) => !excludedKeys.includes(key))

@@ -9,39 +9,39 @@ export function adaptVersions(
   services: readonly RuleContext[],
   isChanged: boolean,
 ): void {
-  const needed = Math.max(8, ...services.map(requiredMinorVersion))
-  for (const file of files) adaptVersion(file, needed, isChanged)
+  const requiredMinor = Math.max(8, ...services.map(requiredMinorVersion))
+  for (const file of files) adaptVersion(file, requiredMinor, isChanged)
 }
 
 /** Returns the x of the lowest file format 3.x that supports all of the service's keys. The minimum is 8. */
 function requiredMinorVersion({ node }: RuleContext): number {
-  const uses = mapIn(node, 'networks')?.items ?? []
-  if (uses.some(({ value }) => isMap(value) && hasKey(value, 'driver_opts'))) return 13
+  const attachments = mapIn(node, 'networks')?.items ?? []
+  if (attachments.some(({ value }) => isMap(value) && hasKey(value, 'driver_opts'))) return 13
   if (hasKey(mapIn(node, 'healthcheck'), 'start_interval')) return 12
   return hasKey(node, 'cgroupns_mode') || hasKey(mapIn(node, 'deploy', 'resources', 'limits'), 'pids') ? 9 : 8
 }
 
-function adaptVersion(context: RuleContext, needed: number, isChanged: boolean): void {
+function adaptVersion(context: RuleContext, requiredMinor: number, isChanged: boolean): void {
   const { node } = context
   const pair = pairOf(node, 'version')
   const current = textOf(pair?.value)
   const minor = /^3(?:\.(\d+))?$/.exec(current ?? '')
-  if (minor !== null && (!isChanged || Number(minor[1] ?? '0') >= needed)) return
+  if (minor !== null && (!isChanged || Number(minor[1] ?? '0') >= requiredMinor)) return
   if (pair === undefined && !isChanged) return
   context.propose({
     key: 'version',
     effect: 'changed',
-    title: `version ${current === null ? '' : `${current} `}becomes 3.${needed}`,
+    title: `version ${current === null ? '' : `${current} `}becomes 3.${requiredMinor}`,
     reason:
       current === null
         ? 'The version tells Docker which file format to use.'
         : minor === null
           ? 'Stack files use version 3.'
-          : `The adapted file requires version 3.${needed} or later.`,
+          : `The adapted file requires version 3.${requiredMinor} or later.`,
     switchable: false,
     at: pair?.key,
   })
-  const version = quoted(`3.${needed}`)
+  const version = quoted(`3.${requiredMinor}`)
   if (pair !== undefined) {
     pair.value = version
     return

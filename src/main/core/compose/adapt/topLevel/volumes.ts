@@ -1,5 +1,5 @@
 // Adapts named volumes. In a swarm, each node has its own copy of a volume, unless it is on a network share.
-import { pathOnNodes } from '../names.ts'
+import { pathOnNodes } from '../generatedNames.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
 import { dropKey, hasKey, mapIn, setKey, textIn, ensureMap, plainScalar } from '../yamlNodes.ts'

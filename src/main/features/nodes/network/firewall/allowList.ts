@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { allowedAddress } from '../../../../../shared/actions/firewall.ts'
 import type { SwarmNode } from '../../../../../shared/model/node.ts'
 import { errorMessage } from '../../../../../shared/util/errorMessage.ts'
-import { formatList } from '../../../../core/actions/consequence.ts'
+import { formatList } from '../../../../core/actions/previewText.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 import { forEachConcurrent } from '../../../../core/jobs/forEachConcurrent.ts'
 import { getNodeAddress } from '../../../../core/nodeLinks/knownNodes.ts'
@@ -20,7 +20,7 @@ export const formatLine = (addresses: readonly string[]): string =>
   [...new Set(addresses)].filter(isAddress).join(',')
 export const formatExtraLine = (address: string): string => `${extraMarker},${address}`
 export const isExtraLine = (line: string): boolean => line.startsWith(`${extraMarker},`)
-export const listsAny = (line: string, addresses: readonly string[]): boolean =>
+export const containsAnyAddress = (line: string, addresses: readonly string[]): boolean =>
   line.split(',').some((each) => addresses.includes(each))
 
 /**
@@ -98,7 +98,9 @@ export function revokeServers(
   const ready = remaining.filter(({ state }) => state === 'ready')
   return runOnNodes(ready, getHost, async (host, signal) => {
     const lines = (await readAllowList(host, signal)) ?? []
-    const stale = lines.filter((line) => listsAny(line, addresses) && !listsAny(line, inUse))
+    const stale = lines.filter(
+      (line) => containsAnyAddress(line, addresses) && !containsAnyAddress(line, inUse),
+    )
     if (stale.length > 0) await runFirewallScript(host, ['revoke', ...stale], signal)
   })
 }

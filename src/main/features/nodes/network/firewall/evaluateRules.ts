@@ -25,7 +25,7 @@ interface Chain {
 }
 type Table = Map<string, Chain>
 
-function passes(table: Table): boolean {
+function mayAcceptPacket(table: Table): boolean {
   const cache = new Map<string, Set<string>>()
   const getOutcomes = (name: string): Set<string> => {
     const cached = cache.get(name)
@@ -96,7 +96,7 @@ export function passesIptables(saved: string, packet: Packet): boolean {
       const verdict = isFinal ? target.toLowerCase() : flag === 'g' ? 'goto' : 'jump'
       table.get(name)?.rules.push({ conditions, verdict, target })
     }
-    return passes(table)
+    return mayAcceptPacket(table)
   })
 }
 
@@ -146,6 +146,6 @@ export function passesNftables(ruleset: string, packet: Packet): boolean {
       const rules = lines.flatMap((line) => parseNftRules(line, packet))
       table.set(header.split(' ')[0] ?? '', { rules, ...(policy === undefined ? {} : { policy }) })
     }
-    return passes(table)
+    return mayAcceptPacket(table)
   })
 }

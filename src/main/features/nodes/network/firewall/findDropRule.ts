@@ -72,17 +72,17 @@ function scoreRule(rule: string, { port, peer, direction }: DroppedPackets): num
   const ports = [...rule.matchAll(/dports? (?:\{ )?(\d[\d:-]*(?:, ?\d[\d:-]*)*)/g)].flatMap(([, list = '']) =>
     list.split(','),
   )
-  const isNamed = ports.some((range) => {
+  const matchesPort = ports.some((range) => {
     const [from, to = from] = range.trim().split(/[:-]/).map(Number)
     return from !== undefined && to !== undefined && port >= from && port <= to
   })
-  if (ports.length > 0 && !isNamed) return null
+  if (ports.length > 0 && !matchesPort) return null
   const addressPattern = direction === 'in' ? /(?:^|\s)(?:-s|saddr) (\S+)/ : /(?:^|\s)(?:-d|daddr) (\S+)/
   const other = addressPattern.exec(rule)?.[1]?.replace(/\/(32|128)$/, '')
   // Exclude a rule for a different single address. Keep a rule for a subnet, because the subnet may contain
   // the peer.
   if (other !== undefined && other !== peer && /^[\d.]+$/.test(other)) return null
-  return Number(isNamed) + Number(other === peer)
+  return Number(matchesPort) + Number(other === peer)
 }
 
 /** Guesses a chain's direction (inbound or outbound) from its name. */

@@ -24,10 +24,13 @@ const MAX_LISTED_PEERS = 4
 /** Each route gets a fix for its port, plus a combined fix if the node blocks several ports. */
 export function buildFirewallFixes(blocked: readonly BlockedRoute[]): Map<BlockedRoute, Remedy[]> {
   const fixes = new Map<BlockedRoute, Remedy[]>()
-  for (const routes of Map.groupBy(blocked, ({ at, direction }) => `${direction} ${at.id}`).values()) {
+  for (const routes of Map.groupBy(
+    blocked,
+    ({ at: node, direction }) => `${direction} ${node.id}`,
+  ).values()) {
     const ports = [...Map.groupBy(routes, ({ port, proto }) => `${port}/${proto}`)]
     const remedies = ports.flatMap(([label, portRoutes]) =>
-      portRoutes[0] === undefined ? [] : [remedyOf(portRoutes[0], label, [portRoutes])],
+      portRoutes[0] === undefined ? [] : [buildFix(portRoutes[0], label, [portRoutes])],
     )
     const labels = ports.map(([label]) => label)
     const [first] = routes
@@ -36,12 +39,12 @@ export function buildFirewallFixes(blocked: readonly BlockedRoute[]): Map<Blocke
         ? []
         : [
             {
-              ...remedyOf(
+              ...buildFix(
                 first,
                 labels.join(', '),
                 ports.map(([, portRoutes]) => portRoutes),
               ),
-              id: idOf(first, 'all'),
+              id: getFixId(first, 'all'),
             },
           ]
     for (const [index, [, portRoutes]] of ports.entries())
@@ -50,29 +53,30 @@ export function buildFirewallFixes(blocked: readonly BlockedRoute[]): Map<Blocke
   return fixes
 }
 
-const idOf = ({ at, direction }: BlockedRoute, label: string): string => `open:${at.id}:${direction}:${label}`
+const getFixId = ({ at: node, direction }: BlockedRoute, label: string): string =>
+  `open:${node.id}:${direction}:${label}`
 
 /** @param groups the blocked routes, grouped by port */
-function remedyOf(
+function buildFix(
   blocked: BlockedRoute,
   label: string,
   groups: readonly (readonly BlockedRoute[])[],
 ): Remedy {
-  const { at, direction, rules } = blocked
+  const { at: node, direction, rules } = blocked
   const opened = groups.flatMap((portRoutes) => {
     const [first] = portRoutes
     if (first === undefined) return []
     const { proto, port, drop } = first
-    const peers = peersOf(portRoutes, first)
+    const peers = getPeersToAllow(portRoutes, first)
     return [{ ...getOpenPortCommands(drop.place, { proto, port, peers, direction }), peers }]
   })
   const commands = opened.flatMap((each) => each.commands)
   const peers = [...new Set(opened.flatMap((each) => each.peers))]
   const persistCommands = getPersistCommands(commands, rules.os)
   return {
-    id: idOf(blocked, label),
-    machineId: at.id,
-    label: direction === 'in' ? `Open ${label} on ${at.name}` : `Allow outgoing ${label} on ${at.name}`,
+    id: getFixId(blocked, label),
+    machineId: node.id,
+    label: direction === 'in' ? `Open ${label} on ${node.name}` : `Allow outgoing ${label} on ${node.name}`,
     commands,
     note: `${direction === 'in' ? 'Opens the port to' : 'Allows outgoing traffic to'} ${peers.join(', ')} only. Undo: ${opened.flatMap((each) => each.undo).join('; ')}`,
     runnable: true,
@@ -80,13 +84,13 @@ function remedyOf(
   }
 }
 
-function peersOf(
+function getPeersToAllow(
   routes: readonly BlockedRoute[],
-  { at, rules: { prefixLength } }: BlockedRoute,
+  { at: node, rules: { prefixLength } }: BlockedRoute,
 ): readonly string[] {
   const peers = [...new Set(routes.map(({ peer }) => peer))]
-  if (peers.length <= MAX_LISTED_PEERS || prefixLength === null || at.address.includes(':')) return peers
-  const network = subnetOf(at.address, prefixLength)
+  if (peers.length <= MAX_LISTED_PEERS || prefixLength === null || node.address.includes(':')) return peers
+  const network = subnetOf(node.address, prefixLength)
   return peers.every((peer) => subnetOf(peer, prefixLength) === network) ? [network] : peers
 }
 

@@ -11,7 +11,7 @@ import {
   formatLine,
   getKnownAddresses,
   isExtraLine,
-  listsAny,
+  containsAnyAddress,
   parseLine,
   readAllowList,
   runOnNodes,
@@ -92,16 +92,18 @@ export async function planRestriction(
   // The new allow list builds on the saved lists and is copied to every node. Prefer the managers' lists, so
   // that someone who edits the list on a worker cannot open the ports of the whole swarm.
   const managerLines = ready.flatMap(({ id, role }) => (role === 'manager' ? (lists.get(id) ?? []) : []))
-  const saved = [
+  const savedLines = [
     ...new Set(managerLines.length > 0 ? managerLines : [...lists.values()].flatMap((list) => list ?? [])),
   ]
   const nodeLines = nodes.map((node) => {
-    const known = getKnownAddresses(node)
-    const others = addresses.get(node.id) ?? saved.filter((line) => listsAny(line, known)).flatMap(parseLine)
-    return formatLine([...known, ...others])
+    const reportedAddresses = getKnownAddresses(node)
+    const additionalAddresses =
+      addresses.get(node.id) ??
+      savedLines.filter((line) => containsAnyAddress(line, reportedAddresses)).flatMap(parseLine)
+    return formatLine([...reportedAddresses, ...additionalAddresses])
   })
-  const extras = [...saved.filter(isExtraLine).flatMap(parseLine), ...allow].filter(
-    (address) => !revoke.includes(address) && !nodeLines.some((line) => listsAny(line, [address])),
+  const extras = [...savedLines.filter(isExtraLine).flatMap(parseLine), ...allow].filter(
+    (address) => !revoke.includes(address) && !nodeLines.some((line) => containsAnyAddress(line, [address])),
   )
   const lines = [...new Set([...nodeLines, ...extras.map(formatExtraLine)])].filter((line) => line !== '')
   return {
@@ -110,6 +112,6 @@ export async function planRestriction(
     targets,
     skipped,
     lines,
-    isUpdate: saved.length > 0,
+    isUpdate: savedLines.length > 0,
   }
 }

@@ -2,7 +2,7 @@
 import { AppError } from '../../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../../shared/model/node.ts'
 import { retryRequest, type Step } from '../../../../core/actions/steps.ts'
-import type { ActionTools } from '../../../../core/actions/tools.ts'
+import type { ActionTools } from '../../../../core/actions/actionTools.ts'
 import { readMembership } from '../../../../core/docker/swarmMembership.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 import { listNodes } from '../../../../core/state/read/nodes.ts'

@@ -1,10 +1,10 @@
 // Actions that add and remove the firewall rules that let only the swarm's nodes reach the swarm ports.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { FollowPlan } from '../../../../core/actions/acceptedAction.ts'
-import { consequence, formatList, pluralize } from '../../../../core/actions/consequence.ts'
+import { consequence, formatList, pluralize } from '../../../../core/actions/previewText.ts'
 import { defineAction } from '../../../../core/actions/defineAction.ts'
 import { runSteps, type Outcome, type Step } from '../../../../core/actions/steps.ts'
-import type { ActionTools } from '../../../../core/actions/tools.ts'
+import type { ActionTools } from '../../../../core/actions/actionTools.ts'
 import { withProgress, type ReportProgress } from '../../../../core/actions/withProgress.ts'
 import { listNodes } from '../../../../core/state/read/nodes.ts'
 import {
@@ -32,7 +32,7 @@ async function loadNodeHostGetter(tools: ActionTools, signal: AbortSignal): Prom
   return (id, deadline) => tools.nodeHost(id, deadline)
 }
 
-function followStep(
+function createSingleStepPlan(
   title: string,
   work: (report: ReportProgress, signal: AbortSignal) => Promise<string>,
 ): FollowPlan {
@@ -92,7 +92,7 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
     const plan = await planRestriction(engine, getHost, action, signal)
     return {
       target: { kind: 'cluster', id: null, name: tools.connection.name },
-      follow: followStep('Restrict the ports and test the network', (report, stop) =>
+      follow: createSingleStepPlan('Restrict the ports and test the network', (report, stop) =>
         applyRestriction(plan, getHost, report, stop),
       ),
       warnings: plan.skipped.map(
@@ -128,7 +128,7 @@ export const unrestrictPorts = defineAction<'cluster.unrestrictPorts'>({
   run: async (action, { engine, tools, signal }) => {
     const getHost = await loadNodeHostGetter(tools, signal)
     const nodes = await listNodes(engine, signal)
-    const follow = followStep('Remove the rules', async () => {
+    const follow = createSingleStepPlan('Remove the rules', async () => {
       let count = 0
       const failures = await runOnNodes(nodes, getHost, async (host, deadline) => {
         if ((await readAllowList(host, deadline)) === null) return

@@ -3,7 +3,7 @@
 import { errorMessage } from '../../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { engineRequest, parseJsonMessages } from '../../../../core/docker/engineRequest.ts'
-import { getStreamError } from '../../../../core/docker/streamFailure.ts'
+import { getStreamError } from '../../../../core/docker/streamError.ts'
 
 /**
  * Returns the cause, such as "its DNS cannot resolve HOST", or null if the pull now succeeds. Never rejects.

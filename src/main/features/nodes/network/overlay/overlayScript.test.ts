@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { fetchScript, parseFetchResults } from './overlayScript.ts'
+import { buildFetchScript, parseFetchResults } from './overlayScript.ts'
 
 let folder: string
 beforeEach(() => {
@@ -24,7 +24,7 @@ function runFetch(lost: number): string | undefined {
   writeFileSync(join(folder, 'nc'), `${nc.join('\n')}\n`)
   chmodSync(join(folder, 'nc'), 0o755)
   const env = { PATH: `${folder}:/usr/bin:/bin` }
-  const output = execFileSync('sh', ['-c', fetchScript(['10.0.1.3'], 2)], { env, encoding: 'utf8' })
+  const output = execFileSync('sh', ['-c', buildFetchScript(['10.0.1.3'], 2)], { env, encoding: 'utf8' })
   return parseFetchResults(output)[0]?.result
 }
 

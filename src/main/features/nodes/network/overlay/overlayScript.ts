@@ -27,7 +27,7 @@ export interface FetchResult {
  * The script retries, because an overlay network takes a moment to learn about new containers. It uses nc,
  * because wget is unreliable in some images.
  */
-export function fetchScript(addresses: readonly string[], attempts: number): string {
+export function buildFetchScript(addresses: readonly string[], attempts: number): string {
   return [
     `get() { printf 'GET /%s HTTP/1.0\\r\\n\\r\\n' "$2" | nc -w 2 "$1" ${HTTP_PORT} 2>/dev/null | wc -c; }`,
     `large() { [ "$(get "$1" index.html)" -ge ${LARGE_PAGE_BYTES} ]; }`,

@@ -4,7 +4,7 @@ import { AppError } from '../../../../../shared/errors.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { execInContainer } from '../../../../core/docker/containerExec.ts'
 import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
-import { fetchScript, parseFetchResults, type FetchResult } from './overlayScript.ts'
+import { buildFetchScript, parseFetchResults, type FetchResult } from './overlayScript.ts'
 import { createTestService, removeTestServices, waitForTestTasks, type TestTask } from './testService.ts'
 import { explainPullFailure } from './explainPullFailure.ts'
 
@@ -82,7 +82,7 @@ async function fetchAll(plan: OverlayProbeOptions, signal: AbortSignal): Promise
   const { engine, names, image, name, id, options, report } = plan
   report('Starting a container on every node')
   const test = await createTestService(engine, { name, image, setupId: id, options }, signal)
-  let remark = ''
+  let progressSuffix = ''
   const tasks = await waitForTestTasks(
     engine,
     test,
@@ -90,9 +90,9 @@ async function fetchAll(plan: OverlayProbeOptions, signal: AbortSignal): Promise
     image,
     {
       timeoutMs: START_TIMEOUT_MS,
-      onCount: (running) => report(`${running} of ${names.size} containers running${remark}`),
+      onCount: (running) => report(`${running} of ${names.size} containers running${progressSuffix}`),
       checkNodes: async () => {
-        remark = (await plan.checkNodes?.()) ?? ''
+        progressSuffix = (await plan.checkNodes?.()) ?? ''
       },
       explainPullFailure: async (nodeId) => {
         const source = await plan.getNodeEngine(nodeId).catch(() => null)
@@ -102,11 +102,11 @@ async function fetchAll(plan: OverlayProbeOptions, signal: AbortSignal): Promise
     signal,
   )
   report('Sending requests between all containers')
-  const found = await Promise.all(tasks.map((task) => probeFromTask(plan, task, tasks, signal)))
+  const results = await Promise.all(tasks.map((task) => probeFromTask(plan, task, tasks, signal)))
   const skippedNodes = tasks.flatMap(({ nodeId }, index) =>
-    found[index] === null ? [names.get(nodeId) ?? nodeId] : [],
+    results[index] === null ? [names.get(nodeId) ?? nodeId] : [],
   )
-  return { pairs: found.flatMap((pairs) => pairs ?? []), skippedNodes }
+  return { pairs: results.flatMap((pairs) => pairs ?? []), skippedNodes }
 }
 
 /**
@@ -120,12 +120,12 @@ async function probeFromTask(
   signal: AbortSignal,
 ): Promise<readonly OverlayPair[] | null> {
   const others = tasks.filter((task) => task !== source)
-  const found = new Map<string, FetchResult['result']>()
+  const results = new Map<string, FetchResult['result']>()
   const getUnreached = (): TestTask[] =>
-    others.filter(({ address }) => (found.get(address) ?? 'nothing') === 'nothing')
+    others.filter(({ address }) => (results.get(address) ?? 'nothing') === 'nothing')
   const nameOf = ({ nodeId }: TestTask): string => names.get(nodeId) ?? nodeId
   const probe = async (): Promise<TestTask[] | null> => {
-    const script = fetchScript(
+    const script = buildFetchScript(
       getUnreached().map(({ address }) => address),
       ATTEMPTS_PER_ROUND,
     )
@@ -138,7 +138,7 @@ async function probeFromTask(
           signal,
         },
       )
-      for (const { address, result } of parseFetchResults(stdout.toString())) found.set(address, result)
+      for (const { address, result } of parseFetchResults(stdout.toString())) results.set(address, result)
     } catch (error) {
       if (signal.aborted || !canSkipNode(source.nodeId)) throw error
       return null
@@ -160,7 +160,7 @@ async function probeFromTask(
   return others.map(({ nodeId, address }) => ({
     from: source.nodeId,
     to: nodeId,
-    result: found.get(address) ?? 'untried',
+    result: results.get(address) ?? 'untried',
   }))
 }
 
@@ -187,11 +187,11 @@ export function checkOverlayResult(
     return `${pairs.length} of ${pairs.length} overlay routes work${skippedNote}`
   }
   const nameOf = (id: string): string => names.get(id) ?? id
-  const shown = failed.slice(0, 3).map(({ from, to }) => `${nameOf(from)} to ${nameOf(to)}`)
-  const more = failed.length > shown.length ? ` and ${failed.length - shown.length} more` : ''
+  const examples = failed.slice(0, 3).map(({ from, to }) => `${nameOf(from)} to ${nameOf(to)}`)
+  const more = failed.length > examples.length ? ` and ${failed.length - examples.length} more` : ''
   throw new AppError(
     'engine.failed',
-    `${failed.length} of ${pairs.length} overlay routes do not work: ${shown.join(', ')}${more}.`,
+    `${failed.length} of ${pairs.length} overlay routes do not work: ${examples.join(', ')}${more}.`,
     {
       hint: failed.every(isMtuProblem)
         ? 'Lower the overlay network’s MTU, or fix the MTU of the network between these nodes.'

@@ -3,7 +3,7 @@
 import { AppError } from '../../../../../shared/errors.ts'
 import type { OverlayTest } from '../../../../../shared/model/networkTest.ts'
 import type { StepTools } from '../../../../core/actions/acceptedAction.ts'
-import { consequence } from '../../../../core/actions/consequence.ts'
+import { consequence } from '../../../../core/actions/previewText.ts'
 import { defineAction } from '../../../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../../../core/actions/steps.ts'
 import { streamOutput } from '../../../../core/actions/streamOutput.ts'

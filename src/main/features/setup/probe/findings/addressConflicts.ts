@@ -6,7 +6,7 @@ import { upgradeDockerRemedy } from './dockerPackages.ts'
 import { addressFinding } from './network.ts'
 import { isVersionBelow } from './version.ts'
 import { findPoolOverlaps } from '../../addressPools.ts'
-import { formatList } from '../../../../core/actions/consequence.ts'
+import { formatList } from '../../../../core/actions/previewText.ts'
 
 interface NamedMachine extends RemedyTarget {
   readonly name: string
@@ -17,12 +17,12 @@ export function uniqueAddresses(
   peer: NamedMachine,
   peers: readonly NamedMachine[],
 ): MachineFacts['addresses'] {
-  const taken = new Set(
+  const otherAddresses = new Set(
     peers
       .filter((each) => each !== peer)
       .flatMap((each) => each.facts.addresses.map(({ address }) => address)),
   )
-  return peer.facts.addresses.filter(({ address }) => !taken.has(address))
+  return peer.facts.addresses.filter(({ address }) => !otherAddresses.has(address))
 }
 
 /** The first Docker version that supports overlay networks over IPv6 (moby#46790). */
@@ -33,9 +33,9 @@ export function compareAddresses(
   peers: readonly NamedMachine[],
   context: ComparisonContext,
 ): Finding {
-  const own = addressFinding(peer.facts)
+  const individualFinding = addressFinding(peer.facts)
   const [first] = peer.facts.addresses
-  if (!first) return own
+  if (!first) return individualFinding
   const usable = uniqueAddresses(peer, peers)
   const [best] = usable
   const duplicates = peers.filter(
@@ -62,7 +62,7 @@ export function compareAddresses(
       `${first.address} is also used by ${duplicates.map((each) => each.name).join(' and ')}; ${best.address} on ${best.interface} is unique`,
       'The other nodes need a unique address to reach this server. Advertise the unique address.',
     )
-  return own
+  return individualFinding
 }
 
 /** The setup itself needs the first two subnets of the pool: one for ingress and one for the network test. */

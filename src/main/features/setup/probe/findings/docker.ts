@@ -11,7 +11,7 @@ import {
   warning,
 } from './finding.ts'
 import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
-import { dockerService } from './dockerServiceCommands.ts'
+import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 import { isVersionBelow } from './version.ts'
 
 export const formatDockerVersion = ({
@@ -38,7 +38,7 @@ function liveRestoreFinding(inspection: Inspection): Finding {
           commands: [
             `cp -p ${daemonConfigPath} ${daemonConfigPath}.before-swarm`,
             change,
-            ...dockerService(facts, snap).reload,
+            ...getDockerServiceCommands(facts, snap).reload,
           ],
           note: `Changes only this setting and saves a backup as ${daemonConfigPath}.before-swarm. Containers keep running.`,
         })
@@ -124,7 +124,7 @@ function dockerFinding(inspection: Inspection): Finding {
         rootRemedy(target, {
           id: 'docker.start',
           label: 'Start Docker',
-          commands: [...dockerService(reading.facts, reading.snap).start],
+          commands: [...getDockerServiceCommands(reading.facts, reading.snap).start],
           note: 'Starts Docker now and at every boot.',
         }),
       ],
@@ -169,22 +169,22 @@ function versionFinding(inspection: Inspection): Finding {
 function accessFinding(inspection: Inspection): Finding {
   const { reading, engine } = inspection
   const { facts } = reading
-  const { login } = facts
-  if (facts.docker.permitted) return passed('dockerAccess', `${login} has access to Docker`)
+  const { login: username } = facts
+  if (facts.docker.permitted) return passed('dockerAccess', `${username} has access to Docker`)
   const [addCommand, removeCommand] =
     facts.os.id === 'alpine'
-      ? [`addgroup ${login} docker`, `delgroup ${login} docker`]
-      : [`usermod -aG docker ${login}`, `gpasswd -d ${login} docker`]
+      ? [`addgroup ${username} docker`, `delgroup ${username} docker`]
+      : [`usermod -aG docker ${username}`, `gpasswd -d ${username} docker`]
   return blocking(
     'dockerAccess',
-    `${login} does not have access to Docker`,
+    `${username} does not have access to Docker`,
     reading.snap
       ? 'Only root can use the Docker socket, unless the docker group existed when Docker started. The snap package does not create that group.'
       : 'Only root and members of the docker group can use the Docker socket.',
     [
       rootRemedy(toRemedyTarget(inspection), {
         id: 'docker.group',
-        label: `Add ${login} to the docker group`,
+        label: `Add ${username} to the docker group`,
         commands: reading.snap
           ? ['groupadd -f --system docker', addCommand, 'snap disable docker', 'snap enable docker']
           : [addCommand],

@@ -10,11 +10,11 @@ import {
   type Inspection,
   type RemedyTarget,
 } from './finding.ts'
-import { dockerService } from './dockerServiceCommands.ts'
+import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 import { isVersionBelow } from './version.ts'
 import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 
-const script = 'curl -fsSL https://get.docker.com | sh'
+const officialInstallCommand = 'curl -fsSL https://get.docker.com | sh'
 
 /**
  * A new server often runs automatic updates on first boot, which locks the package manager. apt can wait for
@@ -38,15 +38,15 @@ const debian = [
 
 const packages: Readonly<Record<OsFamily, readonly string[]>> = {
   debian,
-  fedora: [script],
-  rhel: [script],
+  fedora: [officialInstallCommand],
+  rhel: [officialInstallCommand],
   amazon: [
     'if command -v amazon-linux-extras; then amazon-linux-extras install -y docker; else dnf install -y docker; fi',
   ],
   alpine: [`sed -i 's|^#\\(.*/community\\)$|\\1|' /etc/apk/repositories`, 'apk add --update-cache docker'],
   suse: ['zypper --non-interactive install docker'],
   arch: ['pacman -Sy --noconfirm docker'],
-  other: [script],
+  other: [officialInstallCommand],
 }
 
 /** The earliest release of each distribution whose packages include Docker Engine 20.10 or later. */
@@ -54,24 +54,24 @@ const minOsVersions: Readonly<Record<string, string>> = { debian: '11', ubuntu: 
 
 /** Installs the package, starts and enables the service, and adds a non-root user to the docker group. */
 export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): Remedy {
-  const { os, login, root } = facts
+  const { os, login: username, root } = facts
   const family = getOsFamily(os)
-  const first = minOsVersions[os.id]
-  const isOld = first !== undefined && os.version !== '' && isVersionBelow(os.version, first)
-  const addToGroup = family === 'alpine' ? `addgroup ${login} docker` : `usermod -aG docker ${login}`
+  const minOsVersion = minOsVersions[os.id]
+  const isOld = minOsVersion !== undefined && os.version !== '' && isVersionBelow(os.version, minOsVersion)
+  const addToGroup = family === 'alpine' ? `addgroup ${username} docker` : `usermod -aG docker ${username}`
   const remedy = {
     id: 'docker.install',
     label: 'Install Docker',
     commands: [
-      ...(isOld ? [script] : packages[family]),
+      ...(isOld ? [officialInstallCommand] : packages[family]),
       ...(root === 'root' ? [] : [addToGroup]),
-      ...dockerService(facts).start,
+      ...getDockerServiceCommands(facts).start,
     ],
   }
   const name = os.name === '' ? 'this system' : os.name
   if (family === 'other' || isOld)
     return manualRemedy(target, { ...remedy, note: `Docker’s install script may not work on ${name}.` })
-  const from = packages[family].includes(script)
+  const from = packages[family].includes(officialInstallCommand)
     ? 'Docker’s official repository'
     : `the package repository of ${name}`
   return rootRemedy(target, { ...remedy, note: `Installs from ${from}. To undo this, remove the package.` })
@@ -81,7 +81,7 @@ export const upgradeDockerRemedy = (target: RemedyTarget): Remedy =>
   manualRemedy(target, {
     id: 'docker.own',
     label: 'Upgrade Docker',
-    commands: [script],
+    commands: [officialInstallCommand],
     note: 'Update the system first. If that does not upgrade Docker, remove the distribution’s Docker packages and run this script to install the official packages. Containers stop during the upgrade.',
   })
 

@@ -19,7 +19,7 @@ export const detectInitSystem = ({ tools }: Pick<MachineFacts, 'tools'>): InitSy
   tools.includes('systemd') ? 'systemd' : tools.includes('openrc') ? 'openrc' : 'other'
 
 /** Falls back to `service`, which almost every init system supports. */
-export function dockerService(facts: Pick<MachineFacts, 'tools'>, snap = false): ServiceCommands {
+export function getDockerServiceCommands(facts: Pick<MachineFacts, 'tools'>, snap = false): ServiceCommands {
   if (snap) return { start: ['snap start --enable docker'], stop: ['snap stop docker'], reload: [sendSighup] }
   const init = detectInitSystem(facts)
   switch (init) {

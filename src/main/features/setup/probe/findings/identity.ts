@@ -1,7 +1,7 @@
 // Detects cloned servers and servers that are listed twice.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
-import { dockerService } from './dockerServiceCommands.ts'
+import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 
 interface NamedMachine extends RemedyTarget {
   readonly name: string
@@ -52,7 +52,7 @@ function isSameMachine(one: MachineFacts, other: MachineFacts): boolean {
  * data root. Earlier versions derive it from key.json, which later versions also still read.
  */
 function newEngineIdRemedy(peer: NamedMachine) {
-  const service = dockerService(peer.facts)
+  const service = getDockerServiceCommands(peer.facts)
   return rootRemedy(peer, {
     id: 'identity.new',
     label: 'Generate a new Docker engine ID',

@@ -56,7 +56,7 @@ export function addressFinding(facts: Pick<MachineFacts, 'addresses'>): Finding 
  * Returns the MTU of the interface that has the advertised address, which may differ from the interface of
  * the default route. Falls back to the first interface if the address is not found.
  */
-export const mtuAt = (
+export const getInterfaceMtu = (
   { addresses }: Pick<MachineFacts, 'addresses'>,
   advertised: string | undefined,
 ): number | undefined => (addresses.find(({ address }) => address === advertised) ?? addresses[0])?.mtu
@@ -68,20 +68,22 @@ export function mtuFinding(
   smallest: number | null = null,
   advertised?: string,
 ): Finding {
-  const own = mtuAt(facts, advertised)
-  if (own === undefined) return passed('mtu', 'The MTU is unknown because the server has no address')
-  const minMtu = Math.min(own, smallest ?? own)
-  const differs = smallest !== null && smallest !== own
+  const serverMtu = getInterfaceMtu(facts, advertised)
+  if (serverMtu === undefined) return passed('mtu', 'The MTU is unknown because the server has no address')
+  const minMtu = Math.min(serverMtu, smallest ?? serverMtu)
+  const differs = smallest !== null && smallest !== serverMtu
   if (minMtu >= DEFAULT_MTU_BYTES)
     return passed(
       'mtu',
-      differs ? `MTU ${own}; the smallest among the servers is ${minMtu}, which is enough` : `MTU ${own}`,
+      differs
+        ? `MTU ${serverMtu}; the smallest among the servers is ${minMtu}, which is enough`
+        : `MTU ${serverMtu}`,
     )
   return warning(
     'mtu',
-    own === minMtu
-      ? `MTU ${own}, which leaves ${minMtu - VXLAN_OVERHEAD_BYTES} for overlay networks`
-      : `MTU ${own}, but another server has ${minMtu}, which leaves ${minMtu - VXLAN_OVERHEAD_BYTES} for overlay networks`,
+    serverMtu === minMtu
+      ? `MTU ${serverMtu}, which leaves ${minMtu - VXLAN_OVERHEAD_BYTES} for overlay networks`
+      : `MTU ${serverMtu}, but another server has ${minMtu}, which leaves ${minMtu - VXLAN_OVERHEAD_BYTES} for overlay networks`,
     `Docker assumes an MTU of 1500, and overlay networks use ${VXLAN_OVERHEAD_BYTES} bytes of it. Large packets are silently dropped unless you create networks with MTU ${minMtu}.`,
     [
       manualRemedy(target, {

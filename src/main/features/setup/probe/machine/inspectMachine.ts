@@ -36,8 +36,11 @@ export async function inspectMachine(
     onStep('Logging in')
     const shell = await host.shell(deadline)
     onStep('Checking the system, Docker and the clock')
-    const [read, engine] = await Promise.all([readMachine(shell, now, deadline), queryEngine(host, deadline)])
-    const reading = withEngine(read, engine)
+    const [scriptReading, engine] = await Promise.all([
+      readMachine(shell, now, deadline),
+      queryEngine(host, deadline),
+    ])
+    const reading = withEngine(scriptReading, engine)
     const ports =
       reading.facts.root === 'none' ? null : await readSwarmPorts(host, DEFAULT_DATA_PATH_PORT, deadline)
     const inspection: Inspection = {
@@ -69,20 +72,20 @@ export async function readMachine(
   const sentAt = now()
   let receivedAt: number | null = null
   const { stdout } = await shell.run(machineScript, { signal, onOutput: () => (receivedAt ??= now()) })
-  const read = parseMachine(stdout)
+  const scriptReading = parseMachine(stdout)
   // The script prints the server's time first. To allow for network latency, assume that the time was read
   // halfway between sending the command and receiving the first output.
   const clockOffsetMs =
-    read.time === null ? null : Math.round(read.time - (sentAt + (receivedAt ?? now())) / 2)
-  const userReading = { ...read, facts: { ...read.facts, clockOffsetMs } }
+    scriptReading.time === null ? null : Math.round(scriptReading.time - (sentAt + (receivedAt ?? now())) / 2)
+  const userReading = { ...scriptReading, facts: { ...scriptReading.facts, clockOffsetMs } }
   if (userReading.facts.root !== 'none' || classifySudoError(userReading.sudoError) === null)
     return userReading
   try {
     // Run the script again for the facts that only root can read. Keep the user's identity and permissions
     // from the first run.
     const asRoot = await shell.run(machineScript, { signal, asRoot: true })
-    const login = stdout.split('\n').filter((line) => /^(login|groups|sudo|socket) /.test(line))
-    const merged = parseMachine(['root sudo', ...login, asRoot.stdout].join('\n'))
+    const userLines = stdout.split('\n').filter((line) => /^(login|groups|sudo|socket) /.test(line))
+    const merged = parseMachine(['root sudo', ...userLines, asRoot.stdout].join('\n'))
     return { ...merged, facts: { ...merged.facts, clockOffsetMs } }
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'host.rootNeeded') throw error

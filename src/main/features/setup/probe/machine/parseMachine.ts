@@ -14,11 +14,11 @@ export function parseMachine(output: string): MachineReading {
   const running = lines.first('engine') === 'running' || lines.first('engine') === 'listening'
   const snap =
     lines.first('dockerdPath').startsWith('/snap/') || lines.first('dockerPath').startsWith('/snap/')
-  const command = lines.has('dockerPath') && !podman
+  const hasDockerCli = lines.has('dockerPath') && !podman
   // The Docker CLI alone does not prove that Docker is installed. The snap package is an exception, because
   // its daemon is not on the PATH.
-  const installed = lines.has('dockerdPath') || (command && (running || snap))
-  const member = memberOf(lines.all('certificate'))
+  const installed = lines.has('dockerdPath') || (hasDockerCli && (running || snap))
+  const member = parseNodeCertificate(lines.all('certificate'))
   const socket = oneOf(lines.first('socket'), ['usable', 'refused'] as const) ?? 'absent'
   const root = oneOf(lines.first('root'), ['root', 'sudo'] as const) ?? 'none'
   const groups = lines.first('groups').split(' ')
@@ -32,7 +32,7 @@ export function parseMachine(output: string): MachineReading {
       kernel: lines.first('kernel'),
       architecture: lines.first('architecture'),
       cpus: parseInteger(lines.first('cpus')),
-      memoryBytes: kibibytes(/(\d+) kB/.exec(lines.first('memory'))?.[1]),
+      memoryBytes: kibToBytes(/(\d+) kB/.exec(lines.first('memory'))?.[1]),
       disk: diskOf(lines.first('disk')),
       docker: {
         installed,
@@ -62,7 +62,7 @@ export function parseMachine(output: string): MachineReading {
     aptError: lines.first('aptError'),
     aptFiles: lines.all('aptFile'),
     podman,
-    isDaemonMissing: command && !installed,
+    isDaemonMissing: hasDockerCli && !installed,
     snap,
     liveRestoreInFile,
     time: timeOf(lines.first('time')),
@@ -88,8 +88,8 @@ function osOf(lines: readonly string[]): MachineFacts['os'] {
 /** Parses a `df -Pk` line: device, blocks, used, available, percent, mount. The device may contain spaces. */
 function diskOf(line: string): MachineFacts['disk'] {
   const [, total, free] = /\s(\d+)\s+\d+\s+(-?\d+)\s+\d+%\s/.exec(line) ?? []
-  const totalBytes = kibibytes(total)
-  const freeBytes = kibibytes(free)
+  const totalBytes = kibToBytes(total)
+  const freeBytes = kibToBytes(free)
   return totalBytes === null || freeBytes === null ? null : { totalBytes, freeBytes }
 }
 
@@ -119,7 +119,7 @@ function firewallOf(lines: ScriptLines): MachineFacts['firewall'] {
 /**
  * Parses the subject of a node certificate: `O` is the swarm ID, `CN` is the node ID and `OU` is the role.
  */
-function memberOf(lines: readonly string[]): Omit<MachineFacts['swarm'], 'state'> {
+function parseNodeCertificate(lines: readonly string[]): Omit<MachineFacts['swarm'], 'state'> {
   const none = { nodeId: null, clusterId: null, manager: false }
   if (lines.length === 0) return none
   try {
@@ -144,7 +144,7 @@ function timeOf(text: string): number | null {
 const versionOf = (text: string): string | null => /\bversion v?(\d+(?:\.\d+)+)/i.exec(text)?.[1] ?? null
 
 const parseInteger = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null)
-const kibibytes = (text: string | undefined): number | null =>
+const kibToBytes = (text: string | undefined): number | null =>
   text === undefined ? null : Math.max(0, Number(text)) * 1024
 const oneOf = <T extends string>(text: string, allowed: readonly T[]): T | null =>
   allowed.find((word) => word === text) ?? null

@@ -13,7 +13,7 @@ export const actual = defineTemplate({
   checkedAgainst: [{ repository: 'actualbudget/actual', version: '@actual-app/sync-server 26.9.0' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open it right after the deploy and set the server password. It needs HTTPS.',
+    note: 'Open the application right after the deploy and set the server password. It needs HTTPS.',
   },
   compose: `services:
   actual:

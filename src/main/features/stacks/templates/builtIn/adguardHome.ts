@@ -23,7 +23,7 @@ export const adguardHome = defineTemplate({
   checkedAgainst: [{ repository: 'AdguardTeam/AdGuardHome', version: 'v0.107.79' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open it right after the deploy and finish the setup wizard, keeping ports 3000 and 53. DNS runs on the chosen node and answers anyone: do not expose that port to the internet.',
+    note: 'Open the application right after the deploy and finish the setup wizard, keeping ports 3000 and 53. DNS runs on the chosen node and answers anyone: do not expose that port to the internet.',
   },
   compose: `services:
   adguard:

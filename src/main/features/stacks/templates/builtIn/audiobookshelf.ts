@@ -13,7 +13,7 @@ export const audiobookshelf = defineTemplate({
   checkedAgainst: [{ repository: 'advplyr/audiobookshelf', version: 'v2.36.0' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open it right after the deploy and create the root user. Then add /audiobooks and /podcasts as libraries.',
+    note: 'Open the application right after the deploy and create the root user. Then add /audiobooks and /podcasts as libraries.',
   },
   compose: `services:
   audiobookshelf:

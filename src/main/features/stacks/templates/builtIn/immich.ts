@@ -18,7 +18,7 @@ export const immich = defineTemplate({
   ],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open it right after the deploy and create the admin account. The first start takes a few minutes.',
+    note: 'Open the application right after the deploy and create the admin account. The first start takes a few minutes.',
   },
   compose: `services:
   immich-server:

@@ -14,7 +14,7 @@ export const jellyfin = defineTemplate({
   checkedAgainst: [{ repository: 'jellyfin/jellyfin-packaging', version: 'v10.11.11-202606061137' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open it right after the deploy and finish the setup wizard. Then add /media as a library.',
+    note: 'Open the application right after the deploy and finish the setup wizard. Then add /media as a library.',
   },
   compose: `services:
   jellyfin:

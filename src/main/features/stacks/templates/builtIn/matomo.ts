@@ -14,7 +14,7 @@ export const matomo = defineTemplate({
   checkedAgainst: [{ repository: 'matomo-org/docker', version: '901bc242ec' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open it right after the deploy and finish the installer. Its database fields are already filled in.',
+    note: 'Open the application right after the deploy and finish the installer. Its database fields are already filled in.',
   },
   compose: `services:
   matomo:

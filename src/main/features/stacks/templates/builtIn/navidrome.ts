@@ -14,7 +14,7 @@ export const navidrome = defineTemplate({
   checkedAgainst: [{ repository: 'navidrome/navidrome', version: 'v0.63.2' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open it right after the deploy and create the admin user. It reads music from the volume at /music.',
+    note: 'Open the application right after the deploy and create the admin user. It reads music from the volume at /music.',
   },
   compose: `services:
   navidrome:

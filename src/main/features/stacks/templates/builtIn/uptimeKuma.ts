@@ -13,7 +13,7 @@ export const uptimeKuma = defineTemplate({
   checkedAgainst: [{ repository: 'louislam/uptime-kuma', version: '2.5.3' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open it right after the deploy, choose a database (SQLite needs no setup) and create the admin account.',
+    note: 'Open the application right after the deploy, choose a database (SQLite needs no setup) and create the admin account.',
   },
   compose: `services:
   uptime-kuma:

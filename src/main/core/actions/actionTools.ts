@@ -1,0 +1,228 @@
+import type { Json } from '../../../shared/util/json.ts'
+import type { Caller } from '../../../shared/contract/index.ts'
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import type { ClusterState } from '../state/clusterState.ts'
+import type { Host } from '../hosts/host.ts'
+import type { RegistryAuthConfig, RegistryAuthProvider } from '../images/credentials.ts'
+import type { ImageUses } from '../store/imageUsageStore.ts'
+import type { ImageRegistry } from '../store/imageRegistry.ts'
+import type { RawSpec } from '../state/read/rawService.ts'
+import type { AcceptedAction } from './acceptedAction.ts'
+import type { ActionContext, PreviewBody } from './defineAction.ts'
+import type { GuardedDeploy, SiteGuard } from './siteCheckAfterDeploy.ts'
+
+/**
+ * Dependencies available to every action. Features provide some of them through `Feature.tools`, so that
+ * actions do not have to import those features. If only one feature uses a dependency, declare it in that
+ * feature instead.
+ */
+export interface ActionTools {
+  readonly connection: { readonly id: string; readonly name: string }
+  readonly caller: Caller
+  /** Waits until the cluster state is synced. */
+  clusterState(signal: AbortSignal): Promise<ClusterState>
+  /**
+   * Provides access to a node's Docker API and shell. The host is shared, so do not close it. Throws a
+   * `nodeLink.*` or `ssh.*` error if the node cannot be reached.
+   */
+  nodeHost(nodeId: string, signal: AbortSignal): Promise<Host>
+  /** Returns the host that Swarmdeck is connected to, even if it is not in a swarm. Do not close this shared host. */
+  connectedHost(signal: AbortSignal): Promise<Host>
+  /** The path of the Docker socket on the connected host. Null if the connection uses no socket. */
+  readonly socket: string | null
+
+  /** The latest node metrics. Empty if metrics are not being collected. */
+  nodeMetrics(): readonly NodeMetrics[]
+  /** Ids of the nodes that are missing from the latest metrics. */
+  unreachableNodes(): ReadonlySet<string>
+  readonly logins: RegistryAuthProvider
+  /** The saved credentials for a registry, such as `docker.io`. */
+  savedCredentials(server: string): RegistryAuthConfig | null
+  /** The password saved with a CIFS share profile. */
+  sharePassword(profileId: string): string | null
+  readonly stackFile: StackFileTools
+  /**
+   * Looks up volumes by name on each node. Nodes that do not respond are missing from the result.
+   * @param nodeIds the nodes to search, or undefined to search all nodes
+   */
+  findVolumes(
+    names: readonly string[],
+    nodeIds: readonly string[] | undefined,
+    signal: AbortSignal,
+  ): Promise<VolumesByNode>
+  readonly imageUses: ImageUses
+  /** Returns a registry that runs inside Swarmdeck. Nodes pull images from it over Swarmdeck's connections to them. */
+  imageRegistry(): Promise<ImageRegistry>
+  /**
+   * Finds the newest patch or minor version of an image. Throws `registry.refused` or `registry.unreachable`
+   * if the tags cannot be listed.
+   */
+  newestImage(
+    image: string,
+    step: 'patch' | 'minor',
+    signal: AbortSignal,
+    options?: NewestImageOptions,
+  ): Promise<string>
+  /** Records temporary replica counts, such as during a drain, so that they can be restored after a crash. */
+  readonly replicaJournal: ReplicaJournal
+  /**
+   * Throws `data.atRisk` if the changes put data at risk. An action calls this if its changes are only known
+   * once it runs, and so cannot be checked in advance.
+   */
+  readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
+  /**
+   * Records which websites work now, and returns a function that rechecks them after the deploy. Call this
+   * before the deploy changes anything. Returns undefined if none of the services has a working website.
+   */
+  readonly guardSites?: (deploy: GuardedDeploy, signal: AbortSignal) => Promise<SiteGuard | undefined>
+  /**
+   * Updates backup rules after a volume has moved.
+   * @returns the names of the changed rules
+   */
+  readonly followMove: (move: DataMove) => readonly string[]
+  /** Set if an automation rule started the action. */
+  readonly imageRule?: ImageRule
+}
+
+/** If `caller` is omitted, actions are attributed to Swarmdeck itself. */
+export type GetTools = (connection: ActionTools['connection'], caller?: Caller) => ActionTools
+
+/** Updates a stack's file along with its service, so that the next deploy does not revert the change. */
+export interface StackFileTools {
+  /** Adds the stack file changes to an action preview. */
+  preview(
+    context: ActionContext,
+    request: StackFileRequest,
+    specs: SpecPair,
+    body: PreviewBody,
+    stale?: StaleFileWarning,
+  ): Promise<PreviewBody>
+  /**
+   * Call before the service changes.
+   * @returns a function that writes the stack file. That function reports failures as warnings.
+   */
+  prepareWrite(
+    context: ActionContext,
+    request: StackFileRequest,
+    change: (spec: RawSpec) => RawSpec,
+  ): Promise<(specs: SpecPair) => Promise<StackFileResult>>
+}
+
+export interface StackFileRequest {
+  readonly service: string
+  readonly stackFile?: boolean | undefined
+  /** The previous spec, if the service has already changed. */
+  readonly before?: RawSpec
+}
+
+export type SpecPair = readonly [before: RawSpec, after: RawSpec]
+
+/** Builds the warning that is shown if a service changes but its stack file is not updated. */
+export type StaleFileWarning = (stack: string) => readonly [text: string, detail: string]
+
+export interface Pin {
+  /** The service id. */
+  readonly id: string
+  readonly name: string
+  /** IDs of the nodes that hold the service's data. Empty if the service can run on any node. */
+  readonly nodes: readonly string[]
+  /** The constraints added to the spec. Empty if existing constraints already keep the service on `nodes`. */
+  readonly constraints: readonly string[]
+}
+
+/**
+ * Saves temporary placement constraints, so that they can be removed after a crash. Methods throw
+ * `store.failed` on a database error.
+ */
+export interface PinJournal {
+  get(serviceId: string): Pin | null
+  add(pin: Pin): void
+  remove(serviceId: string): void
+  /** Waits in the background until the service is running, and then removes its temporary constraints. */
+  releaseLater(serviceId: string): void
+  /**
+   * Returns true if the service must stay pinned to its node, because another node may have an incomplete copy
+   * of its data.
+   */
+  isHeld?(serviceId: string): boolean
+}
+
+/**
+ * Records temporary changes to replica counts, so that they can be reverted after a crash. Methods throw
+ * `store.failed` on a database error.
+ */
+export interface ReplicaJournal {
+  note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void
+  forget(serviceId: string): void
+  /** Returns the original replica count if an operation has changed it temporarily. */
+  readonly findOriginal?: ((serviceId: string) => number | undefined) | undefined
+  /** Temporary placement constraints that make stopped services restart on the same nodes. */
+  readonly pins?: PinJournal | undefined
+}
+
+export type StackFileResult = Pick<AcceptedAction, 'warnings' | 'onEnd'>
+
+export interface FoundVolume {
+  readonly name: string
+  /** The stack that created the volume. */
+  readonly stack: string | null
+  /** The volume's driver options, without passwords. The key `driver` holds the driver name. */
+  readonly options: Readonly<Record<string, string>>
+  /** A fingerprint of the volume's password. It lets callers compare passwords without seeing them. */
+  readonly passwordMark: string
+}
+
+/** Volumes by node ID. Unreachable nodes have no entry. */
+export type VolumesByNode = ReadonlyMap<string, readonly FoundVolume[]>
+
+export interface NewestImageOptions {
+  /** Image references whose tags must not be chosen. Each reference may include a digest. */
+  readonly except?: readonly string[] | undefined
+  /** True for a preview. Previews refresh every few seconds, so they may use a cached tag list. */
+  readonly isPreview?: boolean
+}
+
+/** State saved from earlier runs of the automation rule that started the action. */
+export interface ImageRule {
+  /** True if the rule runs only once and has not succeeded yet. */
+  readonly isOneTime: boolean
+  readonly hasSucceeded: boolean
+  /**
+   * Saves state about this service for the rule's next run. `lastImage` replaces the saved value. `rejected` is
+   * added to the images that the rule skips.
+   */
+  remember(service: string, memory: { readonly lastImage?: string; readonly rejected?: string }): void
+}
+
+export interface SpecChange {
+  readonly id: string
+  readonly name: string
+  readonly before: Json
+  readonly after: Json
+  /** Whether running tasks are replaced. */
+  readonly restarts: boolean
+  /** True if the new placement constraints may allow a pending task to be scheduled. */
+  readonly placesWaitingTask?: boolean
+  /**
+   * True if the caller adds a constraint that keeps the service on its current node. Tasks then move only if
+   * that node cannot run them.
+   */
+  readonly isPinned?: boolean
+}
+
+export interface DataMove {
+  /** The old and new volume names. They are equal if the volume only moved to another node. */
+  readonly from: string
+  readonly to: string
+  /** The node that the data moved from. If set, volumes with the same name on other nodes are not affected. */
+  readonly fromNode?: { readonly id: string; readonly hostname: string }
+  /** The nodes that have the new volume. Empty if the data stayed on its nodes. */
+  readonly nodes: ReadonlyArray<{
+    readonly id: string
+    readonly hostname: string
+    /** The value that backup rules use to refer to this node. */
+    readonly reference: string
+  }>
+  /** True if a service may still write to the old volume. Backup rules must then include both volumes. */
+  readonly isOldInUse: boolean
+}

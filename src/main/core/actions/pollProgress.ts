@@ -1,0 +1,124 @@
+// Polls the progress of an action once a second until it finishes. Retries if the connection is lost.
+import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { FollowPlan } from './acceptedAction.ts'
+import { CONNECTION_TIMEOUT_MS, STALL_TIMEOUT_MS, stallError, unreachableError } from './timeouts.ts'
+import { watchCaRotation } from './watchCaRotation.ts'
+import { watchDrain } from './watchDrain.ts'
+import { watchRemoval } from './watchRemoval.ts'
+import { watchRoleChange } from './watchRoleChange.ts'
+import { watchServiceUpdate } from './watchServiceUpdate.ts'
+import { StallTimer, type ProgressPoller, type Nodes, type PollStatus } from './progressPoller.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+
+export interface ProgressPollerDeps {
+  /** Rejects with the connection error while disconnected. */
+  engine(signal: AbortSignal): Promise<Engine>
+  nodes(): Nodes
+}
+
+const POLL_INTERVAL_MS = 1000
+
+/** The kinds of change that Docker applies in the background while Swarmdeck polls their progress. */
+export type PolledPlan = Exclude<FollowPlan, { kind: 'nothing' | 'steps' }>
+
+/**
+ * Yields a status after each poll until the state is no longer `running`. If `signal` aborts, the generator
+ * ends without a final status.
+ */
+export async function* pollProgress(
+  plan: PolledPlan,
+  name: string,
+  deps: ProgressPollerDeps,
+  signal: AbortSignal,
+): AsyncGenerator<PollStatus> {
+  yield* runPoller(createProgressPoller(plan, name), deps, signal)
+}
+
+/**
+ * Like `pollProgress`, but with a custom poller. Throws `timeout` if the change makes no progress or the
+ * cluster stays unreachable.
+ */
+export async function* runPoller(
+  poller: ProgressPoller,
+  deps: ProgressPollerDeps,
+  signal: AbortSignal,
+): AsyncGenerator<PollStatus> {
+  const stall = new StallTimer()
+  let disconnectedSince: number | null = null
+  let last: PollStatus | null = null
+  while (!signal.aborted) {
+    let status: PollStatus
+    try {
+      const engine = await deps.engine(signal)
+      status = await poller.poll(engine, deps.nodes(), signal)
+    } catch (error) {
+      if (signal.aborted) return
+      const reason = errorMessage(error)
+      if (!isTransientError(error)) throw error
+      poller.resume()
+      stall.skipTo(Date.now())
+      const detail = `Waiting for the cluster: ${reason}`
+      const log = disconnectedSince === null ? [detail] : []
+      disconnectedSince ??= Date.now()
+      if (Date.now() - disconnectedSince >= CONNECTION_TIMEOUT_MS)
+        throw unreachableError(CONNECTION_TIMEOUT_MS, reason, last?.detail)
+      yield { state: 'running', progress: last?.progress ?? null, detail, log, isUnreachable: true }
+      await pause(POLL_INTERVAL_MS, signal)
+      continue
+    }
+    yield disconnectedSince === null ? status : { ...status, log: ['Connection restored', ...status.log] }
+    if (status.state !== 'running') return
+    disconnectedSince = null
+    last = status
+    const { progress, detail, timeoutMs = STALL_TIMEOUT_MS } = status
+    // The timeout is part of the key, so a new timeout restarts the timer. For example, a drain switches to a
+    // shorter timeout once the node's last job has finished.
+    if (stall.check(`${progress?.done}/${timeoutMs}`, Date.now()) >= timeoutMs)
+      throw stallError(timeoutMs, detail)
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+}
+
+/**
+ * Temporary errors that clear when the connection is restored. Docker keeps applying the change in the
+ * meantime.
+ */
+const TRANSIENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'connection.notConnected',
+  'link.lost',
+  'timeout',
+])
+/** Swarm errors that mean the request was rejected, so a retry would not help. */
+const PERMANENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'swarm.already',
+  'swarm.quorumAtRisk',
+  'swarm.lastManager',
+  'swarm.tokenRefused',
+  'swarm.unlockKeyWrong',
+])
+/** Whether a retry may succeed: the connection is down, or the swarm is temporarily unavailable. */
+export const isTransientError = (error: unknown): boolean =>
+  error instanceof AppError &&
+  !PERMANENT_CODES.has(error.code) &&
+  (error.retryable || TRANSIENT_CODES.has(error.code) || /^(?:ssh|docker|tls|swarm)\./.test(error.code))
+
+function createProgressPoller(plan: PolledPlan, name: string): ProgressPoller {
+  switch (plan.kind) {
+    case 'serviceConverges':
+      return watchServiceUpdate(plan.serviceId, plan.rollback)
+    case 'jobEnds':
+      return watchServiceUpdate(plan.serviceId, false, { asJob: true })
+    case 'tasksGone':
+      return watchRemoval(plan.serviceId, name)
+    case 'nodeDrains':
+      return watchDrain(plan.nodeId)
+    case 'roleSettles':
+      return watchRoleChange(plan.nodeId, plan.role, plan.connected)
+    case 'caRotates':
+      return watchCaRotation(plan.round, plan.issuerBefore)
+    default:
+      return assertNever(plan)
+  }
+}

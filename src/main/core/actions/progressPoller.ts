@@ -1,0 +1,77 @@
+// The interface for polling an operation, and the status that each poll returns.
+import type { OperationState } from '../../../shared/model/operation.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { PULL_ALLOWANCE_MS } from './timeouts.ts'
+
+export interface PollStatus {
+  /** Polling continues as long as this is `running`. */
+  readonly state: OperationState
+  /** Null if the progress cannot be counted, as for a role change. */
+  readonly progress: { readonly done: number; readonly total: number } | null
+  /** A short status message. */
+  readonly detail: string
+  /** New log lines since the last poll. */
+  readonly log: readonly string[]
+  /** True if the cluster is temporarily unreachable. `detail` gives the reason. */
+  readonly isUnreachable?: boolean
+  /**
+   * How long the operation may stay in this state without making progress. Defaults to `STALL_TIMEOUT_MS`. Use
+   * Infinity if the poller enforces its own deadline.
+   */
+  readonly timeoutMs?: number
+  /** Set when a job has finished. */
+  readonly exitCode?: number
+}
+
+export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
+
+/** Polls the progress of one change. `resume` is called after each poll that fails with a temporary error. */
+export interface ProgressPoller {
+  poll(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<PollStatus>
+  resume(): void
+}
+
+/**
+ * Measures how long an operation has made no progress. Returning to an earlier state does not reset the
+ * timer, so a flapping service still times out.
+ */
+export class StallTimer {
+  readonly #states = new Set<string>()
+  #progressAt: number | null = null
+  #checkedAt = 0
+  #pullMs = 0
+
+  /** The time spent on image pulls since the last progress. Callers add it to their timeout. */
+  get pullMs(): number {
+    return Math.min(this.#pullMs, PULL_ALLOWANCE_MS)
+  }
+
+  /**
+   * @param state a key for the current state. A key that was not seen before resets the timer, and so does null.
+   * @param tasks the tasks on reachable nodes, used to detect image pulls
+   * @returns the milliseconds since the last progress
+   */
+  check(
+    state: string | null,
+    nowMs: number,
+    tasks: ReadonlyArray<Pick<Task, 'state' | 'phase'>> = [],
+  ): number {
+    if (this.#progressAt === null || state === null || !this.#states.has(state)) {
+      this.#progressAt = nowMs
+      this.#pullMs = 0
+    } else if (tasks.some((task) => task.state === 'preparing' && task.phase === 'starting')) {
+      this.#pullMs += nowMs - this.#checkedAt
+    }
+    if (state !== null) this.#states.add(state)
+    this.#checkedAt = nowMs
+    return nowMs - this.#progressAt
+  }
+
+  /** Call while the cluster is unreachable, so that the outage does not count as time without progress. */
+  skipTo(nowMs: number): void {
+    if (this.#progressAt !== null) this.#progressAt += nowMs - this.#checkedAt
+    this.#checkedAt = nowMs
+  }
+}

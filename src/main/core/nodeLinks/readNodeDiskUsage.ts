@@ -1,0 +1,98 @@
+// Measures Docker's disk usage on a node. Log sizes come from the shell and everything else from the Docker
+// API.
+import { z } from 'zod'
+import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { readDiskUsage } from '../docker/diskUsage.ts'
+import { list, parseRecord, text, numberOrZero } from '../docker/fieldSchemas.ts'
+import type { Host } from '../hosts/host.ts'
+import { toAppError } from '../docker/toAppError.ts'
+
+type DiskCategory = NodeDisk['parts'][number]
+interface SizedItem {
+  readonly name: string
+  readonly bytes: number
+}
+
+const infoSchema = z.object({ DockerRootDir: text })
+const containerSchema = z.object({ Id: z.string(), Names: list(z.string()), SizeRw: numberOrZero })
+const volumeSchema = z.object({
+  Name: z.string(),
+  UsageData: z.object({ Size: numberOrZero }).nullish(),
+})
+const buildCacheSchema = z.object({ Size: numberOrZero, Shared: z.boolean().nullish() })
+
+/** Throws if Docker is not responding or `signal` aborts. A failure to measure the logs only adds a note. */
+export async function readNodeDiskUsage(host: Host, signal: AbortSignal): Promise<NodeDisk> {
+  const engine = await host.engine(signal)
+  const usage = await readDiskUsage(engine, ['image', 'container', 'volume', 'build-cache'], signal)
+  const containers = usage.containers.map((each) => parseRecord(containerSchema, each, 'a container'))
+  const names = new Map(
+    // Strip the task ID from the name, leaving for example `shop_web.1`.
+    containers.map(({ Id, Names }) => [
+      Id,
+      (Names[0] ?? Id.slice(0, 12)).replace(/^\//, '').replace(/\.[a-z0-9]{25}$/, ''),
+    ]),
+  )
+  const volumes = usage.volumes.map((each) => parseRecord(volumeSchema, each, 'a volume'))
+  const cache = usage.buildCache.map((each) => parseRecord(buildCacheSchema, each, 'the build cache'))
+  const notes: string[] = []
+  const logs = await readLogSizes(host, names, signal).catch((error: unknown): SizedItem[] => {
+    if (signal.aborted) throw error
+    notes.push(`Container logs: ${toAppError(error, 'Measuring the logs').message}`)
+    return []
+  })
+  const categories: DiskCategory[] = [
+    { kind: 'images', bytes: usage.imageBytes, largest: null },
+    summarizeCategory(
+      'containers',
+      containers.map(({ Id, SizeRw }) => ({ name: names.get(Id) ?? Id, bytes: SizeRw })),
+    ),
+    summarizeCategory(
+      'volumes',
+      // Docker reports -1 if the size is unknown.
+      volumes.map(({ Name, UsageData }) => ({ name: Name, bytes: Math.max(0, UsageData?.Size ?? 0) })),
+    ),
+    {
+      kind: 'buildCache',
+      // Shared cache entries are already counted under images.
+      bytes: cache.reduce((sum, { Size, Shared }) => sum + (Shared ? 0 : Size), 0),
+      largest: null,
+    },
+    ...(notes.length === 0 ? [summarizeCategory('logs', logs)] : []),
+  ]
+  return { parts: categories.sort((one, other) => other.bytes - one.bytes), notes }
+}
+
+function summarizeCategory(kind: DiskCategory['kind'], all: readonly SizedItem[]): DiskCategory {
+  const [largest] = all.toSorted((one, other) => other.bytes - one.bytes)
+  return {
+    kind,
+    bytes: all.reduce((sum, { bytes }) => sum + bytes, 0),
+    largest: largest === undefined || largest.bytes === 0 ? null : largest,
+  }
+}
+
+/** Estimates log sizes from the size of each container's directory. The other files in it are negligible. */
+async function readLogSizes(
+  host: Host,
+  names: ReadonlyMap<string, string>,
+  signal: AbortSignal,
+): Promise<SizedItem[]> {
+  const shell = await host.shell(signal)
+  const response = await requestJson(
+    await host.engine(signal),
+    { path: '/info', about: 'system information' },
+    signal,
+  )
+  const folder = `${parseRecord(infoSchema, response, 'system information').DockerRootDir || '/var/lib/docker'}/containers`
+  const output = await shell.runOrThrow(`cd ${shellQuote(folder)} && du -sk ./* 2>/dev/null; :`, {
+    signal,
+    asRoot: true,
+  })
+  return output.split('\n').flatMap((line) => {
+    const [, kib, id = ''] = /^(\d+)\s+\.\/(\w+)$/.exec(line) ?? []
+    return kib === undefined ? [] : [{ name: names.get(id) ?? id.slice(0, 12), bytes: Number(kib) * 1024 }]
+  })
+}

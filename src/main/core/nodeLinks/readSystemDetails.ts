@@ -1,0 +1,149 @@
+// Reads a node's system details from Docker and the shell. Unavailable values are null and explained in
+// `notes`.
+import { z } from 'zod'
+import type { AppError } from '../../../shared/errors.ts'
+import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { Engine } from '../docker/engine.ts'
+import { toAppError } from '../docker/toAppError.ts'
+import type { Host, Shell } from '../hosts/host.ts'
+import { requestJson } from '../docker/readRequests.ts'
+import { parseRecord, text } from '../docker/fieldSchemas.ts'
+import { readNodeCertificate } from './nodeCertificate.ts'
+
+const count = z.number().int().nullish().catch(null)
+const infoSchema = z.object({
+  KernelVersion: text,
+  Driver: text,
+  DockerRootDir: text,
+  SystemTime: text,
+  Containers: count,
+  ContainersRunning: count,
+})
+type Info = z.infer<typeof infoSchema>
+
+const DEFAULT_ROOT_DIR = '/var/lib/docker'
+
+/**
+ * Calls GET /info, then reads /proc/uptime, df and the node certificate through the shell.
+ * @throws only if the signal aborts
+ */
+export async function readSystemDetails(host: Host, signal: AbortSignal): Promise<NodeMachine> {
+  const notes: string[] = []
+  const note = (label: string, error: AppError): void => void notes.push(`${label}: ${error.message}`)
+  const attempt = async <T>(label: string, work: () => Promise<T>): Promise<T | null> => {
+    try {
+      return await work()
+    } catch (error) {
+      if (signal.aborted) throw error
+      note(label, toAppError(error, label))
+      return null
+    }
+  }
+  const engine = await attempt('Docker', () => host.engine(signal))
+  const shell = await attempt('Shell access', () => host.shell(signal))
+  const infoWithOffset = engine && (await attempt('Docker', () => readInfoAndClockOffset(engine, signal)))
+  const info = infoWithOffset?.info ?? null
+  const rootDir = info?.DockerRootDir || DEFAULT_ROOT_DIR
+  const facts = await attempt('Disk and uptime', async () =>
+    shell !== null
+      ? await readShellFacts(shell, rootDir, signal)
+      : host.simulated !== undefined
+        ? parseSimulatedFacts(await host.simulated('counters', signal))
+        : null,
+  )
+  const certificate =
+    shell && (await attempt('Certificate', () => readNodeCertificate(shell, rootDir, signal)))
+  return {
+    certificate,
+    kernel: info?.KernelVersion || facts?.kernel || null,
+    ipvs: facts?.ipvs ?? null,
+    storageDriver: info?.Driver || null,
+    dockerRootDir: info?.DockerRootDir || null,
+    disk: facts?.disk ?? null,
+    uptimeSeconds: facts?.uptimeSeconds ?? null,
+    clockOffsetMs: infoWithOffset?.clockOffsetMs ?? facts?.clockOffsetMs ?? null,
+    containers:
+      typeof info?.Containers === 'number' && typeof info.ContainersRunning === 'number'
+        ? { running: info.ContainersRunning, total: info.Containers }
+        : null,
+    notes,
+  }
+}
+
+/** Derives the clock offset from Docker's system time. It is accurate to half the round-trip time. */
+async function readInfoAndClockOffset(
+  engine: Engine,
+  signal: AbortSignal,
+): Promise<{ readonly info: Info; readonly clockOffsetMs: number | null }> {
+  await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Opens the socket before timing.
+  const startedAt = Date.now()
+  const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
+  const midpoint = (startedAt + Date.now()) / 2
+  const info = parseRecord(infoSchema, response, 'system information')
+  const remoteTime = Date.parse(info.SystemTime)
+  return { info, clockOffsetMs: Number.isNaN(remoteTime) ? null : Math.round(remoteTime - midpoint) }
+}
+
+const simulatedCountersSchema = z.object({
+  machine: z.object({ uptimeSeconds: z.number(), diskUsed: z.number(), diskTotal: z.number() }),
+})
+
+/** Demo nodes have no shell, so their values come from the simulated counters. */
+function parseSimulatedFacts(response: unknown): ShellFacts {
+  const { uptimeSeconds, diskUsed, diskTotal } = parseRecord(
+    simulatedCountersSchema,
+    response,
+    'the simulated counters',
+  ).machine
+  const disk = { totalBytes: diskTotal, freeBytes: diskTotal - diskUsed }
+  return { kernel: null, ipvs: null, uptimeSeconds: Math.floor(uptimeSeconds), disk, clockOffsetMs: null }
+}
+
+/**
+ * Checks whether the IPVS kernel module is loaded, loadable or built in. Falls back to reading the kernel
+ * config. Prints nothing if the result is unknown.
+ */
+const ipvsCheckScript = `release=$(uname -r); deps=/lib/modules/$release/modules.dep
+conf() { { gzip -dc /proc/config.gz || cat "/boot/config-$release"; } 2>/dev/null | grep 'CONFIG_IP_VS[ =]'; }
+if [ -d /sys/module/ip_vs ]; then echo ipvs:yes
+elif [ -r "$deps" ]; then
+  if grep -qs '/ip_vs\\.ko' "$deps" "/lib/modules/$release/modules.builtin"; then echo ipvs:yes; else echo ipvs:no; fi
+else case $(conf) in *=y) echo ipvs:yes;; *'not set') echo ipvs:no;; esac; fi`
+
+interface ShellFacts {
+  readonly kernel: string | null
+  readonly ipvs: boolean | null
+  readonly uptimeSeconds: number | null
+  readonly disk: NodeMachine['disk']
+  readonly clockOffsetMs: number | null
+}
+
+async function readShellFacts(shell: Shell, rootDir: string, signal: AbortSignal): Promise<ShellFacts> {
+  const startedAt = Date.now()
+  const output = await shell.runOrThrow(
+    `date +now:%s; uname -r | sed s/^/kernel:/; sed s/^/uptime:/ /proc/uptime; df -Pk ${shellQuote(rootDir)} 2>/dev/null | sed s/^/df:/
+${ipvsCheckScript}`,
+    { signal },
+  )
+  const midpoint = (startedAt + Date.now()) / 2
+  const getField = (name: string): string | null =>
+    output
+      .split('\n')
+      .findLast((line) => line.startsWith(`${name}:`))
+      ?.slice(name.length + 1) ?? null
+  const number = (value: string | undefined | null): number | null =>
+    value && Number.isFinite(Number(value)) ? Number(value) : null
+  // `df -P` prints: Filesystem 1024-blocks Used Available Capacity Mounted-on. The file system name may contain
+  // spaces, so match the numbers instead of splitting the line.
+  const [, total, free] = /\s(\d+)\s+\d+\s+(\d+)\s+\d+%\s/.exec(getField('df') ?? '') ?? []
+  const now = number(getField('now'))
+  return {
+    kernel: getField('kernel'),
+    ipvs: getField('ipvs') === null ? null : getField('ipvs') === 'yes',
+    uptimeSeconds: number(getField('uptime')?.split(' ')[0]),
+    disk: total && free ? { totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 } : null,
+    // `date` truncates to whole seconds, so add the average error of 500 ms.
+    clockOffsetMs: now === null ? null : Math.round(now * 1000 + 500 - midpoint),
+  }
+}

@@ -1,0 +1,48 @@
+// Records the last known swarm ID of each connection. The ID is needed to look up the saved unlock key, and a
+// locked manager does not report it.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import { withStoreErrors } from './database.ts'
+
+export interface SwarmIdStore {
+  /** Null if the connection has never reached a manager. */
+  get(connectionId: string): string | null
+  /**
+   * Saves the swarm ID if it has changed. Throws `store.failed` if the write fails, but still caches the ID in
+   * memory.
+   */
+  record(connectionId: string, swarmId: string): void
+  /** Call this when the connection is pointed at a different host. Throws `store.failed`. */
+  forget(connectionId: string): void
+}
+
+const row = z.object({ connection_id: z.string(), swarm_id: z.string() })
+
+export function createSwarmIdStore(database: DatabaseSync): SwarmIdStore {
+  const swarmIds = new Map<string, string>()
+  const rows = withStoreErrors('read the swarms', () =>
+    database.prepare('SELECT connection_id, swarm_id FROM seen_swarms').all(),
+  )
+  for (const each of rows) {
+    const { connection_id: connectionId, swarm_id: swarmId } = row.parse(each)
+    swarmIds.set(connectionId, swarmId)
+  }
+  return {
+    get: (connectionId) => swarmIds.get(connectionId) ?? null,
+    record: (connectionId, swarmId) => {
+      if (swarmIds.get(connectionId) === swarmId) return
+      swarmIds.set(connectionId, swarmId)
+      withStoreErrors('save the swarm', () =>
+        database
+          .prepare('INSERT OR REPLACE INTO seen_swarms (connection_id, swarm_id) VALUES (?, ?)')
+          .run(connectionId, swarmId),
+      )
+    },
+    forget: (connectionId) => {
+      if (!swarmIds.delete(connectionId)) return
+      withStoreErrors('forget the swarm', () =>
+        database.prepare('DELETE FROM seen_swarms WHERE connection_id = ?').run(connectionId),
+      )
+    },
+  }
+}

@@ -1,0 +1,57 @@
+// Summarizes the health of all clusters for the tray.
+import type { ConnectionSummary } from '../../shared/model/cluster.ts'
+import type { Connection } from '../../shared/model/connection.ts'
+import { getClusterStatus, isOffline, type ConnectionStatus } from '../../shared/model/connectionStatus.ts'
+
+/** Worst first. `unknown` ranks above `healthy`, so the icon shows healthy only if every cluster's state is known. */
+const HEALTH_ORDER = ['critical', 'degraded', 'unknown', 'healthy'] as const
+export type Health = (typeof HEALTH_ORDER)[number]
+
+const HEALTH_BY_STATUS: Readonly<Record<ConnectionStatus['status'], Health>> = {
+  bad: 'critical',
+  warn: 'degraded',
+  hold: 'degraded',
+  busy: 'unknown',
+  idle: 'unknown',
+  ok: 'healthy',
+}
+
+export interface HealthSummary {
+  readonly worst: Health
+  readonly headline: string
+  /** Worst first. */
+  readonly clusters: ReadonlyArray<{ readonly id: string; readonly label: string }>
+}
+
+export function summarizeHealth(
+  saved: ReadonlyArray<{
+    readonly connection: Pick<Connection, 'id' | 'name' | 'demo'>
+    readonly glance: ConnectionSummary
+  }>,
+): HealthSummary {
+  const clusters = saved
+    .map(({ connection: { id, name, demo }, glance: summary }) => {
+      const { status, word: statusLabel } = getClusterStatus(summary)
+      // Ignore clusters that the user disconnected. Also ignore the demo cluster, because its problems are
+      // intentional.
+      const affectsHealth = !demo && (status !== 'idle' || isOffline(summary.link))
+      return { id, label: `${name}: ${statusLabel}`, health: HEALTH_BY_STATUS[status], counts: affectsHealth }
+    })
+    .sort(
+      (a, b) =>
+        Number(b.counts) - Number(a.counts) ||
+        HEALTH_ORDER.indexOf(a.health) - HEALTH_ORDER.indexOf(b.health),
+    )
+  const [worst] = clusters
+  const healthy = clusters.filter(
+    ({ counts: affectsHealth, health }) => affectsHealth && health === 'healthy',
+  ).length
+  return {
+    worst: worst?.health ?? 'unknown',
+    headline:
+      worst?.health === 'healthy' && healthy > 1
+        ? `${healthy} clusters are healthy`
+        : (worst?.label ?? 'No clusters'),
+    clusters: clusters.map(({ id, label }) => ({ id, label })),
+  }
+}

@@ -1,0 +1,268 @@
+// Plans the restore of a cluster or stack. The plan creates only missing objects, so running it again
+// resumes an interrupted restore.
+import type { RebuildScope } from '../../../shared/actions/rebuild.ts'
+import { isAutomatic, previewSettingsLabel, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
+import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '../../../shared/apps/appRecord.ts'
+import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
+import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
+import { getServiceData } from '../../core/state/records/mountsRecord.ts'
+import { labelsOf } from '../apps/index.ts'
+import type { StoredBackup } from '../backups/index.ts'
+import { mountsOf } from '../services/index.ts'
+import { readLiveSwarm, type LiveSwarm } from '../stacks/index.ts'
+import { checkServiceStep } from './checkServices.ts'
+import { createServiceSteps } from './createServices.ts'
+import { describePlan } from './describePlan.ts'
+import { mapSpec, pinSpec, placementOf, type NodeMapping } from './nodeMapping.ts'
+import { planData } from './planVolumeRestores.ts'
+import { isolateFailures, type RebuildSource } from './rebuildPlan.ts'
+import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools.ts'
+import { restoreImageStep } from './restoreImages.ts'
+import { planObjects } from './restoreObjects.ts'
+import { planRules, restoreRevisions } from './restoreStacksAndRules.ts'
+import { listBackups, restoreVolumeStep } from './restoreVolumes.ts'
+import { resolveSecrets, type SecretValues } from './secretValues.ts'
+import { isTemporary, selectStack } from './filterDefinition.ts'
+
+interface Inventory {
+  readonly destination: string
+  readonly definition: ClusterDefinition
+  readonly backups: readonly StoredBackup[]
+  readonly live: LiveSwarm
+  /**
+   * Service specs from the backup. `pending` holds the services to create, and `existing` those already in
+   * the swarm.
+   */
+  readonly pending: readonly RawSpec[]
+  readonly existing: readonly RawSpec[]
+  readonly secrets: SecretValues
+  readonly buildSecrets: ClusterDefinition['buildSecrets']
+}
+
+export async function readDefinitionSource(
+  scope: Exclude<RebuildScope, { kind: 'node' }>,
+  entered: RebuildAction['secrets'],
+  context: RebuildContext,
+): Promise<RebuildSource> {
+  const { engine, tools, signal } = context
+  const { destination } = scope
+  const fullDefinition = await tools.definitions.read({ destination, path: scope.copy }, signal)
+  const definition = scope.kind === 'stack' ? selectStack(fullDefinition, scope.stack) : fullDefinition
+  const [live, backups] = await Promise.all([
+    readLiveSwarm(engine, signal),
+    listBackups(destination, context),
+  ])
+  const specs = definition.services
+    .filter((each) => !isTemporary(each))
+    .map(({ spec }) => withoutCanaryWeight(rawSpec.parse(spec)))
+  const { pending = [], existing = [] } = Object.groupBy(specs, ({ Name }) =>
+    live.services.some(({ name }) => name === Name) ? 'existing' : 'pending',
+  )
+  const journaled = tools.rebuildJournal().readLogins()
+  const secrets = await resolveSecrets({ secrets: definition.secrets, specs, live, entered, journaled })
+  const missingSecrets = [...secrets.missing]
+  const buildSecrets = pending
+    .filter((spec) => isApp(labelsOf(spec)))
+    .map((spec) => {
+      const app = spec.Name
+      const values = {
+        ...definition.buildSecrets.find((each) => each.app === app)?.values,
+        ...tools.buildSecrets.get(app),
+      }
+      for (const name of readAppRecord(labelsOf(spec))?.buildSecrets ?? []) {
+        if (values[name]) continue
+        missingSecrets.push({ name: `${app}/${name}`, services: [app], isDatabasePassword: false })
+        values[name] = entered[`${app}/${name}`] ?? ''
+      }
+      return { app, values }
+    })
+  const inventory = { destination, definition, backups, live, pending, existing, secrets, buildSecrets }
+  return {
+    nodes: definition.nodes
+      .map((node) => ({
+        ...node,
+        data: definition.data.filter(({ nodeId }) => nodeId === node.id).map(({ name }) => name),
+      }))
+      // A node that rejoined the swarm is listed twice. A lookup by hostname finds the first entry, so sort
+      // the entry with the data first.
+      .sort((a, b) => a.hostname.localeCompare(b.hostname) || b.data.length - a.data.length),
+    missingSecrets,
+    plan: async (mapping) => {
+      const plan = await planDefinition(inventory, mapping, context)
+      const hasOriginals = definition.services.every(
+        (saved) => isTemporary(saved) || live.services.some(({ id }) => id === saved.id),
+      )
+      const hasNoEffect =
+        hasOriginals &&
+        plan.objects.count + plan.rules.length + plan.stacks.length + plan.data.restores.length === 0
+      const outcomes: string[] = []
+      return {
+        ...describePlan(plan, tools),
+        hasNoEffect,
+        risks: plan.data.risks,
+        outcomes,
+        steps: createSteps(plan, outcomes, tools),
+      }
+    },
+  }
+}
+
+/** Removes the label that splits an app's traffic with its canary, because canaries are not restored. */
+function withoutCanaryWeight(spec: RawSpec): RawSpec {
+  const { [weightKey(spec.Name)]: _, ...Labels } = labelsOf(spec)
+  return isApp(Labels) ? { ...spec, Labels } : spec
+}
+
+/**
+ * Returns the labels that turn off an app's automatic deploys and preview deployments. No new commit should
+ * be deployed before the user has checked the restored data.
+ */
+function getManualDeployLabels(spec: RawSpec): Record<string, string> {
+  const record = readAppRecord(labelsOf(spec))
+  const previews = readPreviewSettings(labelsOf(spec))
+  return {
+    ...(record?.autoDeploy === true && toAppRecordLabel({ ...record, autoDeploy: false })),
+    ...(isAutomatic(previews) && previewSettingsLabel({ ...previews, branches: [], pullRequests: false })),
+  }
+}
+
+async function planDefinition(inventory: Inventory, mapping: NodeMapping, context: RebuildContext) {
+  const { destination, definition, live, pending } = inventory
+  const { tools, signal } = context
+  const state = await tools.clusterState(signal)
+  const objects = planObjects({ ...inventory, state, mapping }, tools)
+  const data = await planData({ ...inventory, mapping }, context)
+  const services = pending.map((saved) => {
+    const manualLabels = getManualDeployLabels(saved)
+    const mapped = mapSpec({ ...saved, Labels: { ...labelsOf(saved), ...manualLabels } }, mapping)
+    const dataNodes = data.findDataNodes(saved.Name)
+    // A spec can mount a network share by volume name, without driver options. The service must then run on
+    // the nodes where the restore recreates that volume.
+    const { localVolumes } = getServiceData(mountsOf(saved))
+    const shareNodes = objects.volumes
+      .filter(({ name }) => localVolumes.includes(name))
+      .map(({ node }) => node)
+    const spec = pinSpec(mapped, dataNodes.length > 0 ? dataNodes : shareNodes, objects.nodes)
+    const archive = definition.images.find(({ image }) => image === imageOf(saved))?.archive ?? null
+    const nodes = eligibleNodes(objects.nodes.values(), placementOf(spec))
+    return {
+      name: saved.Name,
+      saved,
+      mapped,
+      wasAutomatic: Object.keys(manualLabels).length > 0,
+      spec,
+      dataNodes,
+      nodes,
+      archive: archive && { ...archive, destination },
+    }
+  })
+  const swarmId = state.info?.swarmId ?? ''
+  // A running stack normally keeps its current stack files. Restore the backed-up files only if this is the
+  // original swarm and Swarmdeck has no revisions of the stack, such as on a new computer.
+  const lacksFiles = (stack: string): boolean =>
+    swarmId === definition.swarmId && tools.stacks.revisions.list(swarmId, stack).length === 0
+  const stacks = definition.stacks.filter(
+    ({ name, revisions }) =>
+      revisions.length > 0 && (!live.services.some(({ stack }) => stack === name) || lacksFiles(name)),
+  )
+  const rules = planRules(definition, mapping, destination, tools)
+  return {
+    ...inventory,
+    ...rules,
+    swarmId,
+    mapping,
+    objects,
+    data,
+    services,
+    stacks,
+  }
+}
+
+export type DefinitionPlan = Awaited<ReturnType<typeof planDefinition>>
+
+function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildTools): Step[] {
+  const { definition, live, services, objects, data, secrets } = plan
+  const isolate = isolateFailures()
+  const specs = new Map(services.map(({ name, spec }) => [name, spec]))
+  const createStep = createServiceSteps({ definition, restores: data.restores }, specs, tools)
+  const read = createBatchReader()
+  const checkStep = (spec: RawSpec, isBlocking: boolean): Step => {
+    const name = spec.Name
+    const [node, ...others] = data.findDataNodes(name)
+    const restores = data.restores.filter(
+      (each) => others.length === 0 && each.node === node && each.services.includes(name),
+    )
+    return isolate(
+      [name],
+      checkServiceStep({ name, restores, logins: secrets.findChangedLogins(spec), isBlocking, read }, tools),
+    )
+  }
+  const recordsStep: Step = {
+    title: 'Restore stack files and rules',
+    async *run() {
+      yield { detail: '' }
+      for (const stack of plan.stacks)
+        await restoreRevisions(stack, { ...plan, specs: plan.pending }, tools.stacks)
+      for (const { app, values } of plan.buildSecrets) await tools.buildSecrets.save(app, values)
+      for (const rule of plan.rules) tools.rules.import({ rule, nextAt: null, runs: [] })
+      return {
+        state: 'done',
+        detail: `${pluralize(plan.stacks.length, 'stack')}, ${pluralize(plan.rules.length, 'rule')}`,
+      }
+    },
+  }
+  const { databases = [], others = [] } = Object.groupBy(services, ({ spec }) =>
+    databaseStorage(spec) === null ? 'others' : 'databases',
+  )
+  // An existing service with a different ID than in the backup may have been created by an interrupted
+  // restore. That restore may not have verified the service, so verify it now.
+  const unchecked = plan.existing.filter(({ Name }) =>
+    definition.services.some(
+      ({ id, name }) => name === Name && !live.services.some((each) => each.id === id),
+    ),
+  )
+  return [
+    objects.step,
+    recordsStep,
+    ...objects.volumes.flatMap(({ name, step }) => {
+      const users = services.filter(({ spec }) => mountsOf(spec).some(({ Source }) => Source === name))
+      return users.length === 0
+        ? []
+        : [
+            isolate(
+              users.map((user) => user.name),
+              step,
+            ),
+          ]
+    }),
+    ...services
+      .filter(({ spec, archive }) => archive !== null || isApp(labelsOf(spec)))
+      .map((service) => isolate([service.name], restoreImageStep(service, specs, tools))),
+    ...[...data.restores, ...data.shareRestores].map((restore) => {
+      const database = specs.get(restore.backup.name)
+      const passwords = database === undefined ? [] : secrets.findChangedLogins(database)
+      const step = restoreVolumeStep({ ...restore, passwords }, specs, tools)
+      return isolate(restore.services, {
+        ...step,
+        async *run(steps, signal) {
+          const outcome = yield* step.run(steps, signal)
+          if (restore.share !== undefined)
+            outcomes.push(
+              outcome.state === 'skipped' ? outcome.detail : `${restore.share.address} holds its backup`,
+            )
+          return outcome
+        },
+      })
+    }),
+    // Databases start first, because many apps exit if their database does not respond.
+    ...databases.map(({ name, mapped }) => isolate([name], createStep(mapped))),
+    ...databases.map(({ spec }) => checkStep(spec, true)),
+    ...others.map(({ name, mapped }) => isolate([name], createStep(mapped))),
+    ...[...others.map(({ spec }) => spec), ...unchecked].map((spec) => checkStep(spec, false)),
+  ]
+}

@@ -1,0 +1,161 @@
+// Decides whether an automation rule may update a service's image. If in doubt, it blocks the update.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { runsToCompletion } from '../../../shared/model/service.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
+import { toFamiliarImage, parseImage } from '../../core/docker/imageReference.ts'
+import { isNewerVersion } from '../../core/images/newestVersion.ts'
+import type { ResolvedImage } from '../../core/images/resolveImage.ts'
+import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { listTasksOf } from '../../core/state/read/tasksByService.ts'
+import type { ImageRule } from '../../core/actions/actionTools.ts'
+import { checkMajorVersion } from './databaseVersion.ts'
+import { isLive } from './serviceContext.ts'
+
+type ImageAction = ActionOf<'service.image'>
+
+const digestOf = (image: string): string | null => parseImage(image).digest
+const tagOf = (image: string): string => toFamiliarImage(withoutDigest(image))
+const repositoryOf = (image: string): string => tagOf(image).replace(/:[^:/]+$/, '')
+const previousImageOf = ({ PreviousSpec: spec }: RawService): string => (spec ? imageOf(spec) : '')
+const describeImage = (image: string): string => image.replace(/(@sha256:[\da-f]{12})[\da-f]+$/, '$1')
+
+/** Compares images by digest. If `entry` has no digest, it matches every image with the same tag. */
+const matches = (entry: string, image: string): boolean =>
+  digestOf(entry) === null ? tagOf(entry) === tagOf(image) : digestOf(entry) === digestOf(image)
+
+/**
+ * Records any image change that someone else made since the automation rule last ran.
+ * @returns the action, with the replaced image added to `except` so that it is not deployed again
+ * @throws AppError `engine.conflict` if the rule specifies a tag and someone has since deployed another tag
+ */
+export function recordExternalImageChange(
+  action: ImageAction,
+  service: RawService,
+  rule?: ImageRule,
+): ImageAction {
+  const current = imageOf(service.Spec)
+  if (action.newest === undefined && wouldRevertRelease(action, service, rule))
+    throw new AppError(
+      'engine.conflict',
+      `${service.Spec.Name} was not updated: it now runs ${withoutDigest(current)}, and this rule would replace that with ${withoutDigest(action.image)}.`,
+      {
+        hint: 'Edit the rule. Set Version to the newest build of the current tag (newest: "build"), or enter the next tag.',
+      },
+    )
+  const { lastImage, except = [] } = action
+  if (lastImage === current) return action
+  // The image that the rule last saw has been replaced manually or rolled back, so do not deploy it again.
+  const rejected = lastImage !== undefined && digestOf(lastImage) !== null ? lastImage : undefined
+  rule?.remember(action.service, { lastImage: current, ...(rejected !== undefined && { rejected }) })
+  return rejected === undefined ? action : { ...action, except: [...except, rejected] }
+}
+
+function wouldRevertRelease(
+  { image, lastImage }: ImageAction,
+  service: RawService,
+  rule?: ImageRule,
+): boolean {
+  const current = imageOf(service.Spec)
+  if (matches(image, current)) return false
+  if (lastImage !== undefined) return tagOf(lastImage) !== tagOf(current)
+  // `lastImage` is missing if the rule was saved by an older Swarmdeck, or while the cluster was unreachable.
+  const previous = previousImageOf(service)
+  if (rule?.hasSucceeded === true || (previous !== '' && matches(image, previous))) return true
+  const isUpgrade =
+    repositoryOf(image) === repositoryOf(current) &&
+    isNewerVersion(parseImage(image).tag ?? '', parseImage(current).tag ?? '')
+  return !isUpgrade && rule?.isOneTime !== true
+}
+
+/**
+ * @param action the result of `recordExternalImageChange`
+ * @returns the reason to skip the update, or null if it can proceed
+ * @throws AppError `image.unresolved`, `engine.conflict` or `operation.failed`
+ * @throws AppError `input.invalid` if the update may change a database's major version
+ */
+export async function findReasonToSkip(
+  action: ImageAction,
+  service: RawService,
+  { image, failure }: ResolvedImage,
+  context: ActionContext,
+): Promise<string | null> {
+  const { Name: name } = service.Spec
+  const current = imageOf(service.Spec)
+  const normalized = normalizeService(service)
+  const state = service.UpdateStatus?.State ?? ''
+  const isExcluded = action.except?.some((entry) => matches(entry, image)) === true
+  if (failure !== undefined)
+    throw new AppError(
+      'image.unresolved',
+      `${name} was not updated, because ${withoutDigest(image)} could not be looked up: ${failure.reason}`,
+      failure.kind === 'refused'
+        ? {
+            hint: 'Save credentials for the registry in Settings ▸ Registries. Docker does not reveal a service’s credentials.',
+          }
+        : {},
+    )
+  if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
+    // Docker also pauses an update when a one-off task exits normally. Do not report that as a failure.
+    if (state === 'paused' && (isExcluded || normalized.restart === 'any'))
+      throw new AppError(
+        'operation.failed',
+        `The update of ${name} to ${describeImage(image)} is still paused.`,
+        {
+          hint: 'Roll the service back, or push a fixed image.',
+        },
+      )
+    return `${name} already runs ${describeImage(image)}`
+  }
+  if (digestOf(current) === null && tagOf(image) === tagOf(current)) {
+    if (action.newest === 'patch' || action.newest === 'minor') return `${name} has no newer version`
+    // The current image has no digest, so a rollback would not work: the nodes would pull the same tag and
+    // get the new build again.
+    throw new AppError(
+      'image.unresolved',
+      `${name} was not updated: it was deployed without a digest, so it is unknown whether ${tagOf(image)} has changed.`,
+      {
+        hint: 'Run “Change image” manually once to record the digest. To keep the digest, deploy the service’s stack with registry credentials.',
+      },
+    )
+  }
+
+  const tasks =
+    (await listTasksOf(context.engine, [normalized], new Map(), context.signal)).get(service.ID) ?? []
+  const isRollback = state.startsWith('rollback')
+  // An automatic rollback clears the previous spec, so the failed tasks are the only record of the bad image.
+  const hasFailed =
+    isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
+  // The tag may point to the image that the service ran before. If a user or a rollback replaced that image,
+  // do not deploy it again. If this rule replaced it, the publisher must have reverted the tag, and the rule
+  // follows the tag.
+  const wasReplaced =
+    digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
+  if (isExcluded || hasFailed || wasReplaced) {
+    if (!isExcluded) context.tools.imageRule?.remember(action.service, { rejected: image })
+    const reason = `${name} keeps its image: ${describeImage(image)} failed or was rolled back before`
+    if (action.newest !== undefined || tagOf(image) === tagOf(current)) return reason
+    throw new AppError('operation.failed', `${reason}.`, {
+      hint: 'Push a fixed image, or run “Change image” manually to retry this image.',
+    })
+  }
+
+  const majorChange = checkMajorVersion(service.Spec, image)
+  if (majorChange !== null) throw majorChange
+  if (runsToCompletion(normalized) && tasks.some(isLive)) {
+    const reason = `${name} was not updated, because the job is still running`
+    // A one-time rule must fail instead of skipping the update. A skipped update counts as a success, and the
+    // rule would then be deleted.
+    if (context.tools.imageRule?.isOneTime !== true) return reason
+    throw new AppError('engine.conflict', `${reason}.`, {
+      hint: 'Run the rule again when the job has finished.',
+    })
+  }
+  if (state === 'updating' || state === 'rollback_started')
+    throw new AppError('engine.conflict', `${name} was not updated, because another update is in progress.`, {
+      hint: 'The rule tries again on its next run.',
+    })
+  return null
+}

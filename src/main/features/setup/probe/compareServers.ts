@@ -1,0 +1,128 @@
+// Finds problems by comparing servers with each other. Running the comparison on its own output gives the
+// same result.
+import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
+import { clockFinding, CLOCK_WARNING_MS, type ReferenceClock } from './findings/clock.ts'
+import { formatSystem } from './findings/login.ts'
+import { formatDockerVersion } from './findings/docker.ts'
+import { passed, warning, type FindingTopic, type RemedyTarget } from './findings/finding.ts'
+import { compareAddresses, subnetFindings, uniqueAddresses } from './findings/addressConflicts.ts'
+import { identityFinding } from './findings/identity.ts'
+import { hostnameFinding, getInterfaceMtu, mtuFinding, renameRemedy } from './findings/network.ts'
+import { swarmFinding, extractSwarmError } from './findings/swarm.ts'
+import { compareVersions, releaseIndex } from './findings/version.ts'
+import type { ComparisonContext } from './probes.ts'
+
+/** A server that was inspected successfully. */
+export interface Peer extends RemedyTarget {
+  readonly name: string
+  readonly facts: MachineFacts
+  getFinding(about: FindingTopic): Finding | undefined
+}
+
+/**
+ * Returns the comparison results by server ID. They take precedence over results on the same topic from
+ * checking a server alone.
+ */
+export function compareMachines(
+  checks: readonly MachineCheck[],
+  context: ComparisonContext,
+): ReadonlyMap<string, readonly Finding[]> {
+  const peers = checks.flatMap(peerOf)
+  const reference = findReferenceClock(peers)
+  const advertised = (peer: Peer): string | undefined =>
+    context.addresses?.get(peer.machineId) ?? uniqueAddresses(peer, peers)[0]?.address
+  const mtus = [
+    ...peers.flatMap((peer) => getInterfaceMtu(peer.facts, advertised(peer)) ?? []),
+    ...(context.memberMtus ?? []),
+  ]
+  const smallest = mtus.length > 1 ? Math.min(...mtus) : null
+  return new Map(
+    peers.map((peer) => {
+      const others = peers.filter((each) => each !== peer)
+      return [
+        peer.machineId,
+        [
+          ...unlessBlocked(peer, compareArchitectures(peer, others)),
+          ...unlessBlocked(peer, compareDockerVersions(peer, others)),
+          swarmFinding(peer, peer.facts, context, extractSwarmError(peer.getFinding('swarm'))),
+          ...identityFinding(peer, others),
+          compareHostnames(peer, others),
+          clockFinding(peer, peer.facts, reference),
+          compareAddresses(peer, peers, context),
+          ...subnetFindings(peer, context),
+          mtuFinding(peer, peer.facts, smallest, advertised(peer)),
+        ],
+      ] as const
+    }),
+  )
+}
+
+function peerOf(check: MachineCheck): Peer[] {
+  const { facts, machineId, findings } = check
+  if (facts === null) return []
+  return [
+    {
+      machineId,
+      root: facts.root,
+      name: facts.hostname === '' ? machineId : facts.hostname,
+      facts,
+      getFinding: (about) => findings.find((each) => each.about === about),
+    },
+  ]
+}
+
+/**
+ * Picks the time that most clocks agree on, counting the servers and this computer. If there is a tie, this
+ * computer's clock is used.
+ */
+function findReferenceClock(peers: readonly Peer[]): ReferenceClock {
+  const clocks = [0, ...peers.flatMap(({ facts }) => facts.clockOffsetMs ?? [])]
+  const votes = (offset: number): number =>
+    clocks.filter((each) => Math.abs(each - offset) <= CLOCK_WARNING_MS).length
+  const best = clocks.reduce((one, other) => (votes(other) > votes(one) ? other : one), 0)
+  return best === 0 ? { offsetMs: 0, source: 'here' } : { offsetMs: best, source: 'others' }
+}
+
+/** Drops a comparison result if it would hide a blocking problem that the server has on the same topic. */
+const unlessBlocked = (peer: Peer, finding: Finding | null): Finding[] =>
+  finding === null || peer.getFinding(finding.about)?.severity === 'blocking' ? [] : [finding]
+
+function compareArchitectures(peer: Peer, others: readonly Peer[]): Finding {
+  const architecture = peer.facts.architecture
+  const different = [...new Set(others.map((each) => each.facts.architecture))].filter(
+    (each) => each !== architecture,
+  )
+  if (different.length === 0) return passed('system', formatSystem(peer.facts))
+  return warning(
+    'system',
+    `${formatSystem(peer.facts)}; other servers use ${different.join(', ')}`,
+    'An image runs only on the architectures it was built for. Use multi-platform images or placement constraints on node.platform.arch.',
+  )
+}
+
+/** Adds a note, but no warning, if another server's Docker is two or more major versions newer. */
+function compareDockerVersions(peer: Peer, others: readonly Peer[]): Finding | null {
+  const { version } = peer.facts.docker
+  if (version === null) return null
+  const newest = others
+    .flatMap((each) => each.facts.docker.version ?? [])
+    .toSorted(compareVersions)
+    .at(-1)
+  const older = newest !== undefined && releaseIndex(newest) - releaseIndex(version) >= 2
+  return passed(
+    'dockerVersion',
+    `${formatDockerVersion(peer.facts)}${older ? `; another server runs ${newest}` : ''}`,
+  )
+}
+
+function compareHostnames(peer: Peer, others: readonly Peer[]): Finding {
+  const individualFinding = hostnameFinding(peer, peer.facts)
+  const duplicates = others.filter((each) => each.facts.hostname === peer.facts.hostname)
+  if (individualFinding.severity !== 'fine' || duplicates.length === 0) return individualFinding
+  return warning(
+    'hostname',
+    `The hostname ${peer.facts.hostname} is also used by ${duplicates.length === 1 ? 'another server' : `${duplicates.length} other servers`}`,
+    'These servers would be indistinguishable in lists, logs and node.hostname constraints.',
+    [renameRemedy(peer, peer.facts, peer.facts.hostname)],
+  )
+}

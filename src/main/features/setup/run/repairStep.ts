@@ -1,0 +1,43 @@
+// The setup step that applies a fix that the user selected, such as installing Docker, to one server.
+import { AppError } from '../../../../shared/errors.ts'
+import type { MachineFacts, Repair } from '../../../../shared/model/setup.ts'
+import type { StepHandler } from './stepHandler.ts'
+
+/** Installing Docker on a slow server can take a long time. */
+const REPAIR_TIMEOUT_MS = 20 * 60_000
+
+/** Runs the commands in one shell, as root if possible, and stops at the first failure. */
+export const createRepairStep = (repair: Repair, root: MachineFacts['root']): StepHandler => ({
+  timeoutMs: REPAIR_TIMEOUT_MS,
+  cancelable: true,
+  run: async ({ tools, signal, report }) => {
+    const { machineId, label, commands } = repair
+    const shell = await tools.host(machineId).shell(signal)
+    let partialLine = ''
+    let lastLine = ''
+    try {
+      await shell.runOrThrow(['set -e', ...commands].join('\n'), {
+        signal,
+        asRoot: root !== 'none',
+        onOutput: (text) => {
+          const lines = `${partialLine}${text}`.split(/\r?\n|\r/)
+          partialLine = lines.pop() ?? ''
+          const outputLines = lines.filter((line) => line.trim() !== '')
+          lastLine = outputLines.at(-1) ?? lastLine
+          if (outputLines.length > 0) report(lastLine.slice(0, 200), outputLines)
+        },
+      })
+    } catch (error) {
+      if (signal.aborted || !(error instanceof AppError)) throw error
+      throw new AppError(error.code, `${label} failed: ${error.message}`, {
+        hint:
+          error.hint === ''
+            ? 'Check the log for details. Run the commands on the server yourself, or deselect this fix.'
+            : error.hint,
+        cause: error,
+      })
+    }
+    tools.markRepaired(repair)
+    return 'Done'
+  },
+})

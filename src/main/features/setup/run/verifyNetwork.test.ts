@@ -1,0 +1,91 @@
+import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { restartingShell } from '../../../../testing/cluster/restartFixture.ts'
+import type { FakeMachine } from '../../../../testing/engine/machinesApi.ts'
+import {
+  createCheckedDraft,
+  createSetupEnv,
+  runSetup,
+  findStep,
+  type SetupTestEnv,
+} from '../../../../testing/setup/appFixture.ts'
+import { describeReadiness } from './verifyNetwork.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
+
+let env: SetupTestEnv
+beforeEach(async () => {
+  env = await createSetupEnv(4)
+})
+const machine = (name: string): FakeMachine => env.machines.machine(name)
+/** Creates a swarm from all servers and returns the result text of the network test. */
+async function runNetworkTest(options?: Parameters<SetupTestEnv['start']>[0]): Promise<string> {
+  const app = await env.start(options)
+  const id = await createCheckedDraft(app, ['m1', 'm2', 'm3', 'm4'], 3)
+  const { operation } = await runSetup(app, id)
+  return `${findStep({ operation }, 'Test the network').detail} ${operation.error?.hint ?? ''}`.trim()
+}
+
+describe('the network test', () => {
+  it('waits for a node that is discovered late', async () => {
+    machine('m2').overlayFailures = 1
+    expect(await runNetworkTest({ gossipMs: 60_000 })).toBe(
+      'All 4 nodes are ready; 12 of 12 overlay routes work',
+    )
+  })
+
+  it('restarts Docker on an isolated node', async () => {
+    const isolated = machine('m3')
+    Object.assign(isolated, {
+      isolated: true,
+      shell: restartingShell(() => void (isolated.isolated = false)),
+    })
+    expect(await runNetworkTest()).toMatch(/12 of 12 .*restarted Docker on m3/)
+  })
+
+  it('tells the user to restart Docker if Swarmdeck cannot', async () => {
+    machine('m3').isolated = true
+    expect(await runNetworkTest()).toContain('Restart Docker on m3')
+  })
+
+  it('lists the pairs of nodes that cannot reach each other', async () => {
+    machine('m2').overlayFailures = 9
+    expect(await runNetworkTest()).toContain(
+      '3 of 12 overlay routes do not work: m2 to m1, m2 to m3, m2 to m4.',
+    )
+  })
+
+  it('restarts Docker repeatedly until overlay networking works', async () => {
+    const first = machine('m1')
+    let starts = 0
+    const shell = restartingShell(() => {
+      starts += 1
+      first.lacksOverlays = starts < 2
+    })
+    Object.assign(first, { lacksOverlays: true, shell })
+    expect(await runNetworkTest()).toMatch(/; restarted Docker on m1 because it could not create/)
+    expect(starts).toBe(2)
+  })
+
+  it('does not restart Docker when a finished setup is run again', async () => {
+    const app = await env.start()
+    const id = await createCheckedDraft(app, ['m1', 'm2', 'm3'], 3)
+    expect((await runSetup(app, id)).setup.state).toBe('done')
+    const scripts: string[] = []
+    const shell = async (script: string): Promise<string> => {
+      scripts.push(script)
+      return 'service sysv\n'
+    }
+    Object.assign(machine('m3'), { isolated: true, shell })
+    expect((await runSetup(app, id)).operation.error?.hint).toMatch(/^Restart Docker on m3/)
+    expect(scripts).toEqual([])
+  })
+})
+
+it('counts the nodes that are ready, and names those that are not', () => {
+  const node = (hostname: string, state: 'ready' | 'down' = 'ready') => ({ hostname, state })
+  expect(describeReadiness([node('a'), node('b')])).toBe('All 2 nodes are ready')
+  expect(describeReadiness([node('a'), node('b', 'down')])).toBe('1 of 2 nodes are ready (b is not)')
+  const down = ['b', 'c', 'd', 'e', 'f'].map((name) => node(name, 'down'))
+  expect(describeReadiness([node('a'), ...down])).toBe('1 of 6 nodes are ready (b, c, d and 2 more are not)')
+})

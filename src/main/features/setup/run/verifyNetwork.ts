@@ -1,0 +1,242 @@
+// Verifies that every node is ready and that containers on all nodes can reach each other over an overlay network.
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { listNodes } from '../../../core/state/read/nodes.ts'
+import { overlayOptions } from '../overlayOptions.ts'
+import { testResourceName } from '../plan.ts'
+import type { RunSpec, MachineSpec } from '../setupDocument.ts'
+import { managerEngine } from './managerEngine.ts'
+import { removeNode, waitForNodes } from './nodeOperations.ts'
+import {
+  notReadyHint,
+  repairOverlayNetworking,
+  READY_TIMEOUT_MS,
+  restartDocker,
+  RESTART_BUDGET_MS,
+} from './restartDocker.ts'
+import type { RunContext, StepHandler } from './stepHandler.ts'
+import {
+  isMtuProblem,
+  type OverlayPair,
+  probeOverlay,
+  checkOverlayResult,
+  isWorking,
+  type OverlayProbeOptions,
+  type OverlayProbeResult,
+} from '../../nodes/index.ts'
+
+/** How long the test tolerates a node that is not ready, to allow for a missed heartbeat or a reconnect. */
+const NOT_READY_GRACE_MS = 8000
+
+/** When servers join an existing swarm, at most this many of its nodes take part in the network test. */
+const MAX_TESTED_EXISTING_NODES = 20
+
+export const verify: StepHandler = {
+  timeoutMs: 360_000 + RESTART_BUDGET_MS,
+  cancelable: true,
+  run: async (context) => {
+    const { spec } = context
+    const ready = await waitForAllReady(context, await managerEngine(context))
+    const restartNote = await repairOverlayNetworking(context)
+    const engine = await managerEngine(context)
+    const { nodes, note } = await removeOrphanedNodes(context, engine, ready)
+    const notes = `${restartNote}${note}`
+    const image = spec.verifyImage
+    const readySummary = describeReadiness(nodes)
+    if (image === null) return `${readySummary}; the overlay network was not tested${notes}`
+    const names = selectTestNodes(spec, nodes)
+    if (names.size < 2) {
+      return nodes.length === 1
+        ? `The node is ready; a single node needs no network test${notes}`
+        : `${readySummary}; fewer than two accept tasks, so the overlay network was not tested${notes}`
+    }
+    return `${readySummary}; ${await verifyOverlay(context, { engine, names, image })}${notes}`
+  },
+}
+
+async function waitForAllReady(context: RunContext, engine: Engine): Promise<readonly SwarmNode[]> {
+  context.report('Waiting for all nodes to be ready')
+  const { nodeIds, machines } = context.spec
+  const expected = Object.values(nodeIds)
+  const notReadyIn = (nodes: readonly SwarmNode[]): string[] =>
+    expected.filter((nodeId) => nodes.find(({ id }) => id === nodeId)?.state !== 'ready')
+  const nameOf = (nodeId: string): string => machines.find(({ id }) => nodeIds[id] === nodeId)?.name ?? nodeId
+  return waitForNodes(
+    engine,
+    (nodes) => (notReadyIn(nodes).length === 0 ? nodes : null),
+    {
+      timeoutMs: READY_TIMEOUT_MS + context.tools.electionMs,
+      describeTimeout: (nodes) => notReadyText(notReadyIn(nodes).map(nameOf)),
+      hint: notReadyHint,
+    },
+    context.signal,
+  )
+}
+
+/** Nodes that were in the swarm before the setup may be down. The summary names up to three such nodes. */
+export function describeReadiness(nodes: ReadonlyArray<Pick<SwarmNode, 'hostname' | 'state'>>): string {
+  const unready = nodes.filter(({ state }) => state !== 'ready').map(({ hostname }) => hostname)
+  if (unready.length === 0) return `All ${nodes.length} nodes are ready`
+  const listedNames = unready.slice(0, 3).join(', ')
+  const more = unready.length > 3 ? ` and ${unready.length - 3} more` : ''
+  return `${nodes.length - unready.length} of ${nodes.length} nodes are ready (${listedNames}${more} ${unready.length === 1 ? 'is' : 'are'} not)`
+}
+
+const notReadyText = (names: readonly string[]): string =>
+  `${names.join(', ')} ${names.length === 1 ? 'was' : 'were'} not ready`
+const notReadyError = (names: readonly string[]): AppError =>
+  new AppError('engine.failed', `${notReadyText(names)} during the overlay network test.`, {
+    hint: notReadyHint,
+  })
+
+/**
+ * Selects the nodes for the network test and returns their hostnames by node ID. The test runs as a global
+ * service, so only nodes that are active and ready can take part.
+ */
+function selectTestNodes({ nodeIds }: RunSpec, nodes: readonly SwarmNode[]): ReadonlyMap<string, string> {
+  const addedNodeIds = new Set(Object.values(nodeIds))
+  const schedulable = nodes.filter(
+    ({ state, availability }) => state === 'ready' && availability === 'active',
+  )
+  const existingNodes = schedulable
+    .filter(({ id }) => !addedNodeIds.has(id))
+    .slice(0, MAX_TESTED_EXISTING_NODES)
+  return new Map(
+    schedulable
+      .filter((node) => addedNodeIds.has(node.id) || existingNodes.includes(node))
+      .map(({ id, hostname }) => [id, hostname]),
+  )
+}
+
+/** If the first test fails, restarts Docker on isolated nodes and tests once more. */
+async function verifyOverlay(
+  context: RunContext,
+  plan: Pick<OverlayProbeOptions, 'engine' | 'names' | 'image'>,
+): Promise<string> {
+  const { spec, tools, signal } = context
+  const machineOf = new Map(Object.entries(spec.nodeIds).map(([machineId, nodeId]) => [nodeId, machineId]))
+  const test = (timeoutMs: number): Promise<OverlayProbeResult> =>
+    probeOverlay(
+      {
+        ...plan,
+        name: testResourceName(spec),
+        id: spec.setupId,
+        options: overlayOptions(spec),
+        getNodeEngine: async (nodeId) => {
+          const machineId = machineOf.get(nodeId)
+          const host =
+            machineId === undefined ? await tools.memberHost(nodeId, signal) : tools.host(machineId)
+          return host.engine(signal)
+        },
+        canSkipNode: (nodeId) => !machineOf.has(nodeId),
+        timeoutMs,
+        report: context.report,
+        checkNodes: createReadinessCheck(context, plan),
+      },
+      signal,
+    )
+  const firstAttempt = await test(tools.gossipMs / 5)
+  if (firstAttempt.pairs.every((pair) => isWorking(pair) || isMtuProblem(pair)))
+    return checkOverlayResult(firstAttempt, plan.names)
+  const restartHints: string[] = []
+  const restarted: string[] = []
+  for (const machine of findIsolatedMachines(firstAttempt.pairs, spec)) {
+    const { name } = machine
+    if (context.mayStopTasks)
+      context.report(
+        `Restarting Docker on ${name} because it did not discover the other nodes when it joined`,
+      )
+    if (context.mayStopTasks && (await restartDocker(context, machine))) restarted.push(name)
+    else
+      restartHints.push(
+        `Restart Docker on ${name}, which may not have discovered the other nodes when it joined`,
+      )
+  }
+  const note = checkOverlayResult(await test(tools.gossipMs), plan.names, restartHints)
+  return restarted.length === 0
+    ? note
+    : `${note}; restarted Docker on ${restarted.join(', ')} because it had not discovered the other nodes`
+}
+
+/**
+ * Creates a check that the network test calls repeatedly. The check returns a progress note that names any
+ * nodes that are not ready. It throws if the nodes stay that way for too long.
+ */
+function createReadinessCheck(
+  { signal, tools }: RunContext,
+  { engine, names }: Pick<OverlayProbeOptions, 'engine' | 'names'>,
+): () => Promise<string> {
+  let lastAllReadyAt = Date.now()
+  return async () => {
+    const nodes = await listNodes(engine, signal)
+    const notReadyNames = [...names].flatMap(([id, name]) =>
+      nodes.find((node) => node.id === id)?.state === 'ready' ? [] : [name],
+    )
+    if (notReadyNames.length === 0) {
+      lastAllReadyAt = Date.now()
+      return ''
+    }
+    if (Date.now() - lastAllReadyAt > NOT_READY_GRACE_MS + tools.electionMs)
+      throw notReadyError(notReadyNames)
+    return `; ${notReadyNames.join(', ')} ${notReadyNames.length === 1 ? 'is' : 'are'} not ready yet`
+  }
+}
+
+/**
+ * Finds servers that can neither send nor receive overlay traffic. The first manager is never included.
+ * A daemon becomes isolated if it joins before it knows any other node, because libnetwork joins the
+ * gossip cluster only once. Restarting Docker fixes this.
+ */
+export function findIsolatedMachines(
+  pairs: readonly OverlayPair[],
+  { machines, first, nodeIds }: Pick<RunSpec, 'machines' | 'first' | 'nodeIds'>,
+): MachineSpec[] {
+  // If no two nodes can reach each other, the underlying network is broken and a restart would not help.
+  // This does not hold for a two-node swarm, where a single isolated node also breaks all traffic.
+  if (pairs.length > 2 && !pairs.some(isWorking)) return []
+  return machines.filter(({ id }) => {
+    const nodePairs = pairs.filter(({ from, to }) => [from, to].includes(nodeIds[id] ?? ''))
+    return (
+      id !== first &&
+      nodePairs.length > 0 &&
+      nodePairs.every((pair) => !isWorking(pair) && !isMtuProblem(pair))
+    )
+  })
+}
+
+/**
+ * If a join is interrupted before the node certificate is issued, the swarm keeps an unnamed node that
+ * never becomes ready.
+ */
+function findOrphanedNodes(
+  nodes: readonly SwarmNode[],
+  addedNodeIds: ReadonlySet<string>,
+): readonly SwarmNode[] {
+  return nodes.filter(
+    ({ id, hostname, engineVersion, state }) =>
+      hostname === '' && engineVersion === '' && state !== 'ready' && !addedNodeIds.has(id),
+  )
+}
+
+/**
+ * Removes orphaned nodes (see `findOrphanedNodes`) from a new swarm. In an existing swarm, they are only
+ * reported, because an unnamed node could be a server that someone else is adding right now.
+ * @returns the remaining nodes, and a note about the orphaned nodes (empty if there are none)
+ */
+async function removeOrphanedNodes(
+  context: RunContext,
+  engine: Engine,
+  nodes: readonly SwarmNode[],
+): Promise<{ readonly nodes: readonly SwarmNode[]; readonly note: string }> {
+  const { kind, nodeIds } = context.spec
+  const orphaned = findOrphanedNodes(nodes, new Set(Object.values(nodeIds)))
+  const validNodes = nodes.filter((node) => !orphaned.includes(node))
+  if (orphaned.length === 0) return { nodes: validNodes, note: '' }
+  const count = orphaned.length === 1 ? '1 unnamed node' : `${orphaned.length} unnamed nodes`
+  if (kind === 'join')
+    return { nodes: validNodes, note: `. The swarm lists ${count} left by an interrupted join` }
+  context.report(`Removing ${count} left by an interrupted join`)
+  for (const { id } of orphaned) await removeNode(engine, id, context.signal)
+  return { nodes: validNodes, note: `. Removed ${count} left by an interrupted join` }
+}

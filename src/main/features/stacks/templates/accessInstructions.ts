@@ -1,0 +1,53 @@
+// Provides the URLs and first-login instructions for a stack that was created from a template.
+import type { Service } from '../../../../shared/model/service.ts'
+import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/template.ts'
+import { portAddress } from '../../../../shared/network/portAddress.ts'
+import { findRoutes } from '../../../../shared/network/siteTargets.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { StoredRevision } from '../revisionTable.ts'
+import type { TemplateOrigin, Template } from './template.ts'
+import { isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
+import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
+
+/**
+ * Returns the template settings of the last successful deploy, because a failed update may not be in effect.
+ * Falls back to the newest revision if no deploy succeeded or if the stack now uses a different template.
+ * @param history the stack's revisions, newest first
+ */
+export function findDeployedOrigin(history: readonly StoredRevision[]): TemplateOrigin | undefined {
+  const newest = history[0]?.document.source.template
+  const deployed = history.find(({ revision }) => revision.outcome === 'converged')?.document.source.template
+  return newest !== undefined && deployed?.id === newest.id && deployed.catalogue === newest.catalogue
+    ? deployed
+    : newest
+}
+
+/**
+ * Returns the stack's URLs and first-login instructions. The URLs come from the running services, because the
+ * domain or port may have changed since the stack was created.
+ * @param template the built-in template, or undefined if the template came from a catalog
+ */
+export function describeFirstVisit(
+  stack: string,
+  origin: TemplateOrigin,
+  template: Template | undefined,
+  state: Pick<ClusterState, 'services' | 'nodes' | 'tasks'>,
+): StackFirstVisit {
+  const services = [...state.services.values()].filter((service) => service.stack === stack)
+  // For a built-in template, link only to the web port, not to ports such as SSH or DNS.
+  const isWebPort = ({ name }: Service, target: number): boolean =>
+    template === undefined ||
+    (name === `${stack}_${template.site?.service}` && target === template.site?.port)
+  const portUrls = services.flatMap((service) =>
+    service.ports
+      .filter(({ target }) => isWebPort(service, target) && !isDatabasePort(service, target))
+      .flatMap((port) => {
+        const runsOn = port.mode === 'host' ? findRunningNodes(state.tasks, service.id) : null
+        return portAddress(port, state.nodes.values(), runsOn)?.url ?? []
+      }),
+  )
+  return {
+    ...(template?.firstVisitOf?.(origin) ?? UNCHECKED_FIRST_VISIT),
+    urls: [...services.flatMap((service) => findRoutes(service).map(({ url }) => url)), ...portUrls],
+  }
+}

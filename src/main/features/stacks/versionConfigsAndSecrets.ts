@@ -1,0 +1,124 @@
+// Chooses a versioned name for each config and secret, because Swarm cannot change their content. If a
+// deployed version has the same content, its name is reused. Otherwise the next unused version is chosen.
+// Only the swarm is consulted, so the result is the same on a computer without a deploy history.
+import { renameFileObject } from '../../../shared/compose/renameFileObject.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
+import type { StackSource } from '../../../shared/model/stack.ts'
+import { byVersion, nextVersionName, versionOf } from '../../../shared/swarm/objectVersion.ts'
+import { engineName } from '../../core/compose/convert/convertContext.ts'
+import { usedObjects } from '../../core/compose/convert/fileObjects.ts'
+import { loadInWorker } from '../../core/compose/loadInWorker.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { rawRequest } from '../../core/docker/engineRequest.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
+import { isOutOfSequence } from '../services/index.ts'
+import { readLiveSwarm, type LiveObject, type LiveSwarm } from './liveStack.ts'
+
+/**
+ * Throws `connection.readOnly` if a secret must be compared over a read-only connection, because the
+ * comparison sends an update request. Errors from Docker are passed on.
+ */
+export async function versionConfigsAndSecrets(
+  engine: Engine,
+  connection: Pick<Connection, 'name' | 'readOnly'>,
+  stack: string,
+  original: StackSource,
+  signal: AbortSignal,
+) {
+  const { file } = await loadInWorker(original, signal)
+  const matchingIds = new Set<string>()
+  let source = original
+  let live: LiveSwarm | undefined
+  for (const kind of ['secret', 'config'] as const) {
+    const objects = Object.entries(file?.[`${kind}s`] ?? {})
+    const claimedNames = new Set(objects.map(([key, object]) => engineName(stack, key, object)))
+    for (const [key, object] of objects) {
+      if (object.data === undefined || object.data.length === 0 || object.driver) continue
+      live ??= await readLiveSwarm(engine, signal)
+      const declaredName = engineName(stack, key, object)
+      const all = live[`${kind}s`]
+      const usedNames = new Set(
+        live.services.flatMap((each) => (each.stack === stack ? usedObjects(each.spec)[`${kind}s`] : [])),
+      )
+      // If several versions have the same content, prefer the version in use, so that no task restarts.
+      const versions = all
+        .filter((each) => each.stack === stack)
+        .filter(
+          ({ name }) =>
+            name === declaredName || (!claimedNames.has(name) && isLaterVersion(name, declaredName)),
+        )
+        .toSorted((a, b) => Number(usedNames.has(b.name)) - Number(usedNames.has(a.name)) || byVersion(a, b))
+      if (versions.length === 0) continue
+      if (connection.readOnly && versions.some(({ data }) => data === null))
+        throw new AppError(
+          'connection.readOnly',
+          `${connection.name} is read-only, so the secret ${declaredName} cannot be compared with its file.`,
+          {
+            hint: 'Swarm can compare a secret only through an update request. Use a connection that allows changes.',
+          },
+        )
+      const match = await findByContent(engine, versions, Buffer.from(object.data).toString('base64'), signal)
+      if (match !== null) matchingIds.add(match.id)
+      const name =
+        match?.name ?? nextVersionName(declaredName, [...all.map((each) => each.name), ...claimedNames])
+      claimedNames.add(name)
+      if (name !== declaredName)
+        source = renameFileObject(withNameSupport(source), { kind, key, name }) ?? source
+    }
+  }
+  return { source, matchingIds }
+}
+
+function isLaterVersion(name: string, declaredName: string): boolean {
+  const [candidate, first] = [versionOf(name), versionOf(declaredName)]
+  return candidate.base === first.base && candidate.version > first.version
+}
+
+async function findByContent(
+  engine: Engine,
+  versions: readonly LiveObject[],
+  data: string,
+  signal: AbortSignal,
+) {
+  for (const each of versions)
+    if (each.data === null ? await hasSecretValue(engine, each, data, signal) : each.data === data)
+      return each
+  return null
+}
+
+/**
+ * Swarm never returns a secret's value, so this function sends an update with the expected value. The update
+ * has version 0, which no object has, so Swarm always rejects it. Swarm checks the value before the version.
+ * A version error therefore means that the values are equal.
+ */
+async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, signal: AbortSignal) {
+  const subject = `secret ${secret.name}`
+  const path = `/secrets/${encodeURIComponent(secret.id)}/update`
+  try {
+    await rawRequest(
+      engine,
+      { method: 'POST', path, query: { version: 0 }, body: { ...secret.spec, Data: data }, about: subject },
+      signal,
+    )
+    return true
+  } catch (error) {
+    if (isOutOfSequence(error)) return true
+    const failure = toSwarmError(error, subject)
+    if (/only updates to labels/i.test(failure.message)) return false
+    throw failure
+  }
+}
+
+/**
+ * Upgrades Compose file versions 3.0 to 3.4 to 3.5, which the `name` key requires. Version 3.5 accepts
+ * everything that those versions accept.
+ */
+const withNameSupport = (source: StackSource): StackSource => ({
+  ...source,
+  files: source.files.map((file) =>
+    source.compose.includes(file.path)
+      ? { ...file, text: file.text.replace(/^version:\s*(["'])3\.[0-4]\1/m, 'version: "3.5"') }
+      : file,
+  ),
+})

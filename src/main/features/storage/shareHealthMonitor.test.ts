@@ -1,0 +1,133 @@
+import { describe, expect, it } from 'vitest'
+import type { MountedShare } from '../../../shared/model/share.ts'
+import { evaluateRules } from '../alerts/evaluateRules.ts'
+import { defaultAlertRules } from '../alerts/defaultRules.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { clusterHealth } from '../../core/state/health/health.ts'
+import {
+  sampleManager,
+  sampleNode,
+  sampleService,
+  sampleState,
+  sampleTask,
+} from '../../../testing/state/samples.ts'
+import type { NodeShare } from '../../core/state/health/shareMounts.ts'
+import { ShareHealthMonitor } from './shareHealthMonitor.ts'
+
+const GIB = 1024 ** 3
+const share = (part: Partial<MountedShare> = {}): MountedShare => ({
+  nodeId: 'n0',
+  address: 'nas.test:/app',
+  server: 'nas.test',
+  volumes: ['app'],
+  readOnly: false,
+  problem: null,
+  totalBytes: 100 * GIB,
+  freeBytes: 50 * GIB,
+  ...part,
+})
+
+function swarm(size: number, localVolumes = ['app'], taskPrefix = 't'): ClusterState {
+  const ids = Array.from({ length: size }, (_, index) => `n${index}`)
+  return sampleState({
+    nodes: [sampleManager('manager', true, true), ...ids.map((id) => sampleNode({ id }))],
+    services: [sampleService({ data: { written: [], hostPaths: [], localVolumes } })],
+    tasks: ids.map((nodeId) => sampleTask({ id: `${taskPrefix}${nodeId}`, nodeId })),
+  })
+}
+
+function watching(state: ClusterState, check: () => NodeShare[]) {
+  const context = { state, check, checked: [] as string[], published: [] as readonly MountedShare[] }
+  const watch = new ShareHealthMonitor({
+    clusters: () => new Map([['c', context.state]]),
+    check: async (_, nodeId) => {
+      context.checked.push(nodeId)
+      return context.check()
+    },
+    publish: (_, shares) => (context.published = shares),
+    log: () => {},
+  })
+  const rounds = async (count: number) => {
+    for (let round = 0; round < count; round += 1) await watch.checkRound(new AbortController().signal)
+  }
+  return Object.assign(context, { rounds })
+}
+
+describe('ShareHealthMonitor', () => {
+  it('contacts no node if no service has a volume', async () => {
+    const context = watching(swarm(3, []), () => [])
+    await context.rounds(2)
+    expect(context.checked).toEqual([])
+  })
+
+  it('checks a node without shares again only when its tasks change', async () => {
+    const context = watching(swarm(1), () => [])
+    await context.rounds(3)
+    expect(context.checked).toEqual(['n0'])
+    context.state = swarm(1, ['app'], 'new')
+    await context.rounds(3)
+    expect(context.checked).toEqual(['n0', 'n0'])
+  })
+
+  it('checks a limited number of nodes at a time, and eventually checks every node', async () => {
+    const context = watching(swarm(50), () => [share()])
+    await context.rounds(1)
+    expect(context.checked).toHaveLength(20)
+    await context.rounds(2)
+    expect(new Set(context.published.map(({ nodeId }) => nodeId)).size).toBe(50)
+  })
+
+  it('keeps checking a share until it is unmounted, even after its task is gone', async () => {
+    const context = watching(swarm(1), () => [share({ problem: 'no response' })])
+    await context.rounds(1)
+    context.state = swarm(1, [])
+    await context.rounds(1)
+    expect(context.published).toHaveLength(1)
+    context.check = () => []
+    await context.rounds(1)
+    expect(context.published).toEqual([])
+  })
+
+  it('keeps the last result through a few failed checks, then drops it and backs off', async () => {
+    const context = watching(swarm(1), () => [share()])
+    await context.rounds(1)
+    context.check = () => {
+      throw new Error('connection lost')
+    }
+    await context.rounds(4)
+    expect(context.published).toHaveLength(1)
+    await context.rounds(10)
+    expect(context.published).toEqual([])
+    expect(context.checked).toHaveLength(6)
+  })
+})
+
+describe('share findings', () => {
+  const alertsFor = (...shares: MountedShare[]) => {
+    const state = { ...swarm(2), shares }
+    const seen = { name: 'prod', state, health: clusterHealth(state), metrics: null, failures: () => [] }
+    return evaluateRules(defaultAlertRules, seen, 0).active.map(({ key, details }) => [key, details.severity])
+  }
+
+  it('raise one alert for each server that hangs', () => {
+    const hung = { problem: 'no response', totalBytes: null, freeBytes: null }
+    expect(
+      alertsFor(share(hung), share({ ...hung, nodeId: 'n1' }), share({ ...hung, server: 'other.test' })),
+    ).toEqual([
+      ['shareHung nas.test shareHung', 'critical'],
+      ['shareHung other.test shareHung', 'critical'],
+    ])
+  })
+
+  it.each([
+    [{ freeBytes: 0 }, 'critical'],
+    [{ freeBytes: 10 * GIB }, 'degraded'],
+    [{ freeBytes: 11 * GIB }, undefined],
+    [{ freeBytes: 0, readOnly: true }, undefined],
+    [{ freeBytes: 500 * GIB, totalBytes: 50_000 * GIB }, undefined],
+    [{ freeBytes: 0, totalBytes: 0 }, undefined],
+    [{ freeBytes: 0, nodeId: 'removed' }, undefined],
+  ])('rate the space %j as %s', (space, severity) => {
+    expect(alertsFor(share(space))[0]?.[1]).toBe(severity)
+  })
+})

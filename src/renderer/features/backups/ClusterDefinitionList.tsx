@@ -1,0 +1,113 @@
+// A "definition" is a backup of the configuration of a cluster or stack. This table lists the newest
+// definition of each cluster and stack, and shows whether it has everything that a restore needs.
+import { useCallback } from 'react'
+import type { Client } from '../../../shared/contract/index.ts'
+import type { DefinitionSummary } from '../../../shared/model/definitionManifest.ts'
+import { useClusterSelect } from '../../api/cluster.ts'
+import { useNodeScan } from '../../api/useNodeScan.ts'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { formatPlural } from '../../ui/format.ts'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { ActionButton } from '../actions/ActionButton.tsx'
+import { RebuildButton } from './rebuild/RebuildButton.tsx'
+import classes from './Backups.module.css'
+
+interface Row extends DefinitionSummary {
+  readonly name: string
+  /** The paths of this definition and its older versions at the same backup destination. */
+  readonly paths: readonly string[]
+}
+
+/** A restored cluster usually has the same name as the original, so backups of other swarms are marked. */
+function DefinitionName({ cluster, stack, swarmId }: Row) {
+  const isCurrentSwarm = useClusterSelect(({ info }) => info?.swarmId ?? swarmId) === swarmId
+  return `${stack === null ? '' : `${stack} in `}${cluster}${isCurrentSwarm ? '' : ' (other swarm)'}`
+}
+
+function renderStatus({ format, fileProblem, missingCount, lostCount, tested, secretValues }: Row) {
+  if (format !== 1) return <StatusLabel status="idle">From a newer version</StatusLabel>
+  if (fileProblem !== undefined) return <StatusLabel status="bad">Damaged</StatusLabel>
+  const count = Math.max(missingCount + lostCount, tested?.missingCount ?? 0)
+  if (count > 0) return <StatusLabel status="warn">{formatPlural(count, 'item')} missing</StatusLabel>
+  return <StatusLabel status="ok">{secretValues ? 'Complete' : 'Without secret values'}</StatusLabel>
+}
+
+const columns: readonly SimpleColumn<Row>[] = [
+  {
+    label: 'Cluster definition',
+    isRowHeader: true,
+    render: (row) => <DefinitionName {...row} />,
+  },
+  { label: 'Status', render: renderStatus },
+  { label: 'Saved', render: ({ createdAt }) => <RelativeTime at={createdAt} suffix="ago" /> },
+  { label: 'Destination', render: ({ destination }) => destination },
+  {
+    label: 'Tested',
+    render: ({ tested }) => (tested === undefined ? 'never' : <RelativeTime at={tested.at} suffix="ago" />),
+  },
+  {
+    label: 'Actions',
+    unlabelled: true,
+    align: 'right',
+    render: ({ destination, path, paths, name, stack }) => (
+      <span className={classes.rowActions}>
+        <RebuildButton size="xs" preset={{ stack: stack ?? undefined, backup: { destination, path } }}>
+          Restore…
+        </RebuildButton>
+        <ActionButton size="xs" action={{ kind: 'backup.testDefinition', destination, path, name }}>
+          Test…
+        </ActionButton>
+        <ActionButton
+          size="xs"
+          action={{ kind: 'backup.remove', copies: paths.map((copy) => ({ destination, copy, name })) }}
+        >
+          Remove…
+        </ActionButton>
+      </span>
+    ),
+  },
+]
+
+const rowId = ({ destination, swarmId, stack }: DefinitionSummary): string =>
+  `${destination}/${swarmId}/${stack ?? ''}`
+
+export function ClusterDefinitionList({ connectionId }: { readonly connectionId: string }) {
+  const read = useCallback(
+    (client: Client, signal: AbortSignal) => readRows(client, connectionId, signal),
+    [connectionId],
+  )
+  const { reading, error, again } = useNodeScan({
+    connectionId,
+    read,
+    changedBy: 'backup.',
+    intervalMs: 60_000,
+  })
+  if (error !== null)
+    return <ErrorNotice error={error} title="The cluster definitions could not be read." onRetry={again} />
+  if (reading === null || reading.rows.length === 0) return null
+  return (
+    <div className={classes.definitions}>
+      <SimpleTable
+        label="Cluster definitions"
+        rows={reading.rows}
+        columns={columns}
+        rowId={rowId}
+        stickyHeader
+      />
+    </div>
+  )
+}
+
+async function* readRows(client: Client, connectionId: string, signal: AbortSignal) {
+  const groups = Map.groupBy(await client.backups.definitions({ connectionId }, { signal }), rowId)
+  const rows = [...groups.values()].flatMap((group): Row[] =>
+    group.slice(0, 1).map((newest) => ({
+      ...newest,
+      name: newest.stack ?? newest.cluster,
+      paths: group.map(({ path }) => path),
+    })),
+  )
+  yield { rows, ended: true }
+}

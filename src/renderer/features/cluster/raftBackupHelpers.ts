@@ -1,0 +1,103 @@
+// Helpers for backups of the swarm's Raft state: formatting, and choosing the manager to back up.
+import { byName } from '../../../shared/text/naturalSort.ts'
+import { majority } from '../../../shared/swarm/majority.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { Backup } from '../../../shared/model/swarm.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
+import { formatAge } from '../../ui/format.ts'
+
+const DAY_MS = 86_400_000
+/** If the latest backup is older than this, its age is shown as a warning. */
+const STALE_AFTER_MS = 7 * DAY_MS
+
+/** Describes the age of the latest backup, such as `None yet`, `2 h old` or `9 d old`. */
+export function backupAge(last: Backup | null, now: number): LabeledStatus {
+  if (last === null) return { status: 'warn', word: 'None yet' }
+  const age = formatAge(last.at, now)
+  const word = age === 'now' ? 'Just now' : `${age} old`
+  return { status: now - Date.parse(last.at) > STALE_AFTER_MS ? 'warn' : 'ok', word }
+}
+
+export interface BackupChoice {
+  readonly id: string
+  readonly name: string
+  /** The node reference to use in the action: the hostname if it is unique, otherwise the ID. */
+  readonly reference: string
+  readonly reachable: boolean
+  /** Drawbacks of choosing this manager. May be empty. */
+  readonly note: string
+}
+
+/**
+ * Sorts managers by suitability for a backup, best first. The manager must be reachable and allow root access.
+ * A backup stops Docker for a few seconds, so the leader and the node that Swarmdeck connects to rank lower.
+ * @param links Swarmdeck's connection to each node, by node ID. Untested connections are assumed to work.
+ */
+export function backupChoices(
+  nodes: readonly SwarmNode[],
+  connectedNodeId: string | null,
+  links: ReadonlyMap<string, Pick<NodeLink, 'state'>> | null,
+): readonly BackupChoice[] {
+  return nodes
+    .flatMap((node) => {
+      if (node.manager === null) return []
+      const reachable = node.manager.reachability === 'reachable'
+      const accessProblem = describeAccessProblem(links?.get(node.id)?.state)
+      const notes = [
+        ...(reachable ? [] : ['not responding']),
+        ...(accessProblem === null ? [] : [accessProblem]),
+        ...(node.manager.leader ? ['current leader, so another manager takes over'] : []),
+        ...(node.id === connectedNodeId
+          ? ['Swarmdeck connects through this node and briefly disconnects']
+          : []),
+      ]
+      const rank =
+        (reachable ? 0 : 8) +
+        (accessProblem === null ? 0 : 4) +
+        (node.manager.leader ? 2 : 0) +
+        (node.id === connectedNodeId ? 1 : 0)
+      const isNameUnique = nodes.every((each) => each.id === node.id || each.hostname !== node.hostname)
+      const reference = isNameUnique ? node.hostname : node.id
+      return [{ id: node.id, name: node.hostname, reference, reachable, note: notes.join('; '), rank }]
+    })
+    .sort((a, b) => a.rank - b.rank || byName(a.name, b.name))
+    .map(({ id, name, reference, reachable, note }) => ({ id, name, reference, reachable, note }))
+}
+
+function describeAccessProblem(link: NodeLink['state'] | undefined): string | null {
+  if (link?.state === 'failed') return 'Swarmdeck cannot log in'
+  return link?.state === 'ready' && link.root === 'none' ? 'no root access' : null
+}
+
+export function describeBackupQuorum(
+  managers: number,
+  reachable: number,
+): { readonly holds: boolean; readonly message: string } {
+  const needed = majority(managers)
+  const remaining = reachable - 1
+  return remaining >= needed
+    ? { holds: true, message: `Quorum is maintained with ${remaining} of ${managers} managers.` }
+    : {
+        holds: false,
+        message:
+          managers === 1
+            ? 'This node is the only manager, so the swarm cannot be changed during the backup.'
+            : `Quorum is lost during the backup: ${remaining} of ${managers} managers remain, and ${needed} are needed.`,
+      }
+}
+
+/** Builds a file name that is valid on every OS, such as `prod-eu-node3-2026-11-20-1404.tar.gz`. */
+export function backupFileName({ connectionName, node, at }: Backup): string {
+  const stamp = at.slice(0, 16).replace('T', '-').replace(':', '')
+  const name = `${connectionName}-${node}-${stamp}`.replaceAll(/[^\p{L}\p{N}._-]+/gu, '-')
+  return `${name}.tar.gz`
+}
+
+/** Returns a suffix such as ` · Engine 28.5.2`. Imported backups have no known version and get no suffix. */
+export const formatEngineVersion = ({ engineVersion }: Pick<Backup, 'engineVersion'>): string =>
+  engineVersion === '' ? '' : ` · Engine ${engineVersion}`
+
+/** Returns the path of the backups folder. It uses a backslash if `dataDir` is a Windows path. */
+export const backupFolder = (dataDir: string): string =>
+  `${dataDir}${dataDir.includes('\\') ? '\\' : '/'}backups`

@@ -1,0 +1,149 @@
+// Chunked file transfers between a container and the browser.
+import type { Client } from '../../../shared/contract/index.ts'
+import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/tasks.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { encodeBase64, decodeBase64 } from '../../ui/saveFile.ts'
+
+export interface TaskRef {
+  readonly connectionId: string
+  /** The task ID. */
+  readonly task: string
+}
+
+export interface Progress {
+  readonly done: number
+  /** Null if unknown. */
+  readonly total: number | null
+}
+
+export type OnProgress = (progress: Progress) => void
+
+/** Downloaded chunks are merged into blobs of this size, because the browser can move blobs out of memory. */
+const BLOB_BATCH_BYTES = 32 * 2 ** 20
+
+/** Downloads a file or folder from a container. Throws `cancelled` if the signal aborts. */
+export async function fetchFile(
+  client: Client,
+  request: TaskRef & { readonly path: string },
+  signal: AbortSignal,
+  onProgress: OnProgress,
+): Promise<{ readonly name: string; readonly blob: Blob }> {
+  const blobs: Blob[] = []
+  let chunks: BlobPart[] = []
+  let pending = 0
+  let done = 0
+  let name = ''
+  let total: number | null = null
+  for await (const item of client.tasks.download(request, { signal })) {
+    if (item.kind === 'begin') {
+      name = item.name
+      total = item.bytes
+    } else {
+      const bytes = decodeBase64(item.base64)
+      chunks.push(bytes)
+      pending += bytes.length
+      done += bytes.length
+    }
+    onProgress({ done, total })
+    if (pending < BLOB_BATCH_BYTES) continue
+    blobs.push(new Blob(chunks))
+    chunks = []
+    pending = 0
+  }
+  if (signal.aborted) throw new AppError('cancelled', 'The download was canceled.')
+  return { name, blob: new Blob([...blobs, ...chunks]) }
+}
+
+export interface UploadFile {
+  /** Relative to the target folder, such as `note.txt` or `site/css/main.css`. */
+  readonly name: string
+  readonly file: File
+}
+
+/** If the user selected a folder, each returned file name is a path that starts with the folder name. */
+export const toUploadFiles = (files: FileList | null): UploadFile[] =>
+  [...(files ?? [])].map((file) => ({ name: file.webkitRelativePath || file.name, file }))
+
+/** Reads dropped folders recursively. Stops as soon as it has more than `limit` files. */
+export async function readDroppedFiles(items: DataTransferItemList, limit: number): Promise<UploadFile[]> {
+  // Browsers allow access to dropped items only during the drop event, so collect them before the first await.
+  const pending: FileSystemEntry[] = []
+  const found: UploadFile[] = []
+  for (const item of items) {
+    const entry = item.webkitGetAsEntry()
+    const file = item.getAsFile()
+    if (entry !== null) pending.push(entry)
+    else if (file !== null) found.push({ name: file.name, file })
+  }
+  for (let entry = pending.shift(); entry !== undefined && found.length <= limit; entry = pending.shift()) {
+    const name = entry.fullPath.replace(/^\//, '')
+    if (isFileEntry(entry)) {
+      found.push({ name, file: await new Promise<File>((resolve, reject) => entry.file(resolve, reject)) })
+    } else if (isFolderEntry(entry)) {
+      const reader = entry.createReader()
+      // readEntries returns at most 100 entries per call.
+      for (;;) {
+        const batch = await new Promise<FileSystemEntry[]>((resolve, reject) =>
+          reader.readEntries(resolve, reject),
+        )
+        if (batch.length === 0) break
+        pending.push(...batch)
+      }
+    }
+  }
+  return found
+}
+
+const isFileEntry = (entry: FileSystemEntry): entry is FileSystemFileEntry => entry.isFile
+const isFolderEntry = (entry: FileSystemEntry): entry is FileSystemDirectoryEntry => entry.isDirectory
+
+/** Several chunks are sent at once, because waiting for each response is slow. The transport preserves their order. */
+const MAX_CHUNKS_IN_FLIGHT = 6
+
+interface Uploader {
+  readonly tasks: Pick<Client['tasks'], 'upload' | 'uploadPiece' | 'uploadEnd' | 'uploadCancel'>
+}
+
+/**
+ * Uploads files to a container and returns an empty list. If some of the files already exist and `replace` is
+ * false, uploads nothing and returns their names.
+ */
+export async function sendFiles(
+  client: Uploader,
+  request: TaskRef & { readonly folder: string; readonly replace: boolean },
+  files: readonly UploadFile[],
+  signal: AbortSignal,
+  onProgress: OnProgress,
+): Promise<readonly string[]> {
+  const manifest = files.map(({ name, file }) => ({ name, bytes: file.size }))
+  const total = manifest.reduce((sum, { bytes }) => sum + bytes, 0)
+  onProgress({ done: 0, total })
+  const { id, existing } = await client.tasks.upload({ ...request, files: manifest }, { signal })
+  if (id === null) return existing
+  try {
+    let done = 0
+    const inFlight: Promise<void>[] = []
+    const send = async (id: string, { size }: Blob, base64: string): Promise<void> => {
+      await client.tasks.uploadPiece({ id, base64 }, { signal })
+      done += size
+      onProgress({ done, total })
+    }
+    for (const { file } of files) {
+      for (let offset = 0; offset < file.size; offset += UPLOAD_CHUNK_BYTES) {
+        const chunk = file.slice(offset, offset + UPLOAD_CHUNK_BYTES)
+        const base64 = await encodeBase64(chunk)
+        const sending = send(id, chunk, base64)
+        sending.catch(() => {}) // Avoids an unhandled rejection. The promise is awaited below.
+        inFlight.push(sending)
+        if (inFlight.length >= MAX_CHUNKS_IN_FLIGHT) await inFlight.shift()
+      }
+    }
+    await Promise.all(inFlight)
+    await client.tasks.uploadEnd({ id }, { signal })
+    return []
+  } catch (error) {
+    // If this request fails, the backend cancels the upload after its idle timeout.
+    await client.tasks.uploadCancel({ id }).catch(() => {})
+    throw signal.aborted ? new AppError('cancelled', 'The upload was canceled.') : error
+  }
+}
