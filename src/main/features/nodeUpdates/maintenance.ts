@@ -55,7 +55,7 @@ export function readWorkload(context: NodeContext): Work<Workload> {
       await assertNoFloatingDatabaseTags(
         engine,
         ids,
-        `Until then, a rule cannot update ${node.hostname}.`,
+        `Until then, automation rules cannot update ${node.hostname}.`,
         signal,
       )
     const running = Map.groupBy(

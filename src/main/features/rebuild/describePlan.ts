@@ -104,7 +104,7 @@ export function describePlan(
         'warn',
         'Automatic deploys and previews are switched off',
         findNames(({ wasAutomatic }) => wasAutomatic),
-        'Turn them on for each app when you have checked the cluster, and enter its preview branches again.',
+        'After you have checked the cluster, turn on automatic deploys and enter the preview branches again for each app.',
       ),
       ...describeList('warn', 'Rules that this version cannot read', plan.unreadable),
       ...describeList(

@@ -49,7 +49,7 @@ const script = [
   'done',
   '[ "$mode" != check ] || exit 0',
   'cd "$from" || exit 1',
-  // Copy "." only into an empty target, because that also overwrites the target folder's owner and mode.
+  // Copying "." overwrites the target folder's owner and mode, so use it only if the target is empty.
   'if [ -z "$(ls -A "$to" | grep -vx lost+found | head -n 1)" ]; then cp -a . "$to/"',
   `else find . -mindepth 1 -maxdepth 1 -exec sh -c 'cp -a "$@" "$0/"' "$to" {} +; fi || exit 1`,
   'sync',

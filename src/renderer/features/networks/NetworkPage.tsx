@@ -119,7 +119,7 @@ function NetworkView({ connectionId, network, users, shared }: NetworkViewProps)
             onRetry={() => void details.refetch()}
           />
         )}
-        {details.isPending && <LoadingRows label={`Reading ${name} on every node`} rows={6} />}
+        {details.isPending && <LoadingRows label={`Loading the details of ${name} from every node`} rows={6} />}
         {details.data !== undefined && (
           <Details connectionId={connectionId} network={details.data} shared={shared} />
         )}

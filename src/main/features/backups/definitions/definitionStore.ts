@@ -287,7 +287,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       }
     },
 
-    /** Removes the definitions and any images that only they use. Volume and database backups are kept. */
+    /** Removes saved cluster definitions, and then their unused images. Volume and database backups are kept. */
     remove: async (destination: string, paths: readonly string[], signal: AbortSignal): Promise<void> => {
       for (const [folder, group] of Map.groupBy(paths.filter(isDefinitionPath), folderOf)) {
         const { storage, definitions } = await scan(destination, folder, signal)

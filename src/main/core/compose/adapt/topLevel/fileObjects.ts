@@ -100,7 +100,7 @@ function adaptEnvironmentSource(context: RuleContext, kind: 'secrets' | 'configs
     effect: 'asked',
     title: (choice) =>
       choice.way === 'file'
-        ? `The ${noun} ${name} becomes the file ${path}`
+        ? `The ${noun} ${name} will be read from the file ${path}`
         : `The ${noun} ${name} becomes external`,
     reason: `A stack cannot read a ${noun} from a variable.`,
     hint: (choice) =>

@@ -93,7 +93,7 @@ const leaveRemedy = (
     id: 'swarm.leave',
     label: 'Leave that swarm',
     commands: ['docker swarm leave --force'],
-    note: `Tasks from ${swarmLabel} stop on this server${swarm.manager ? '. If it is the only manager, that swarm is lost with its services, secrets and configs' : ''}. This cannot be undone; the server can only rejoin as a new node.`,
+    note: `Tasks from ${swarmLabel} stop on this server${swarm.manager ? '. If this server is the only manager, that swarm is lost with its services, secrets and configs' : ''}. This cannot be undone; the server can only rejoin as a new node.`,
     destructive: true,
   })
   // Leaving a swarm needs only access to Docker, not root.
