@@ -1,8 +1,9 @@
 // Runs against the demo engine. Its containers have no `stat`, so file access uses the archive API.
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { App } from '../../app.ts'
+import * as containerExec from '../../core/docker/containerExec.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 
 const context: HandlerContext = {
@@ -87,6 +88,15 @@ test('uploads a folder recursively', async () => {
   await app.handlers.tasks.uploadEnd({ id: id ?? '' }, context)
   expect((await download('/app/site/css/main.css')).bytes.toString()).toBe('b')
   expect((await app.handlers.tasks.upload(request, context)).existing).toEqual(['site'])
+})
+
+test('fails a download if reading stops partway through an in-memory file', async () => {
+  const exec = vi.spyOn(containerExec, 'execStream').mockImplementationOnce(async function* () {
+    yield await Promise.resolve(Buffer.from('first half'))
+    return { code: 137, stderr: '' }
+  })
+  onTestFinished(() => exec.mockRestore())
+  await expect(download('/dev/shm/dump')).rejects.toThrow('The download of /dev/shm/dump is incomplete')
 })
 
 test('downloads a folder as a tar archive', async () => {

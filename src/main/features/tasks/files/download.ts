@@ -91,8 +91,13 @@ async function* readWithExec(
       throw error instanceof AppError && error.code === 'terminal.noShell' ? notFoundError : error
     })
     if (next.done === true) {
-      if (next.value.code !== 0 && isEmpty) throw notFoundError
-      return
+      const { code, stderr } = next.value
+      if (code === 0) return
+      if (isEmpty) throw notFoundError
+      const reason = stderr.trim() || 'the read was interrupted'
+      throw new AppError('engine.failed', `The download of ${path} is incomplete: ${reason}.`, {
+        hint: 'Download it again.',
+      })
     }
     isEmpty = false
     yield next.value
