@@ -104,6 +104,11 @@ function readValue({ text, base64, generate }: Json): unknown {
       field: 'text',
     })
   }
+  if (generate !== true && typeof generate !== 'number' && !z.object({}).safeParse(generate).success) {
+    throw new AppError('input.invalid', 'Set generate to true, a length or an object with options.', {
+      field: 'generate',
+    })
+  }
   const options = typeof generate === 'number' ? { length: generate } : generate
   return { ...(typeof options === 'object' ? options : {}), from: 'generated' }
 }
