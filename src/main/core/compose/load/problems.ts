@@ -14,12 +14,16 @@ export function formatKeyPath(path: Path): string {
   return text
 }
 
-/** Problems beyond this limit are dropped. A list this long almost always has a single cause. */
+/**
+ * Problems beyond this limit are dropped. A list this long almost always has a single cause. Errors are
+ * counted separately, so that warnings cannot make an invalid file look valid.
+ */
 const MAX_PROBLEMS = 500
 
 export class Problems {
   readonly #all: ComposeProblem[] = []
   readonly #seen = new Set<string>()
+  #errors = 0
 
   error(code: string, path: Path, where: Span | ComposeLocation | null, message: string, hint = ''): void {
     this.#add('error', code, path, where, message, hint)
@@ -38,7 +42,7 @@ export class Problems {
   }
 
   get errors(): number {
-    return this.#all.filter((each) => each.severity === 'error').length
+    return this.#errors
   }
 
   #add(
@@ -49,13 +53,14 @@ export class Problems {
     message: string,
     hint: string,
   ): void {
-    if (this.#all.length >= MAX_PROBLEMS) return
+    if ((severity === 'error' ? this.#errors : this.#all.length) >= MAX_PROBLEMS) return
     const place = where === null ? null : 'source' in where ? placeOf(where) : where
     // A YAML anchor is validated again for each alias that refers to it, so skip problems that are already
     // listed.
     const dedupeKey = `${code} ${place?.file} ${place?.line}:${place?.column} ${message}`
     if (this.#seen.has(dedupeKey)) return
     this.#seen.add(dedupeKey)
+    if (severity === 'error') this.#errors += 1
     this.#all.push({ severity, code: `compose.${code}`, message, hint, path: formatKeyPath(path), place })
   }
 }
