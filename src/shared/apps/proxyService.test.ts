@@ -33,6 +33,18 @@ test('changing settings preserves manually added arguments', () => {
   expect(updateProxyArgs(args, next)).toEqual([...proxyArgs(next), '--accesslog=true'])
 })
 
+test('changing settings preserves manually added ACME options', () => {
+  const added = ['dnsChallenge.provider=route53', 'keyType=EC256', 'caServer=https://ca.example/acme'].map(
+    (option) => `--certificatesResolvers.letsencrypt.acme.${option}`,
+  )
+  const production = { ...settings, staging: false }
+  const args = [...proxyArgs(production), ...added]
+  const next = { ...production, email: 'new@example.com' }
+  expect(updateProxyArgs(args, next)).toEqual([...proxyArgs(next), ...added])
+  // Staging needs its own CA server.
+  expect(updateProxyArgs(args, settings)).toEqual([...proxyArgs(settings), ...added.slice(0, 2)])
+})
+
 test('updates options set by an earlier Swarmdeck release', () => {
   const earlier = proxyArgs(settings)
     .filter((arg) => !arg.startsWith('--serversTransport'))

@@ -45,6 +45,7 @@ export const proxyLabels = ({ node, email, staging, redirect, domain }: ProxySet
 export const hostnameConstraint = (node: string): string => `node.hostname==${node}`
 
 const resolver = '--certificatesResolvers.letsencrypt.acme'
+const stagingServer = `${resolver}.caServer=https://acme-staging-v02.api.letsencrypt.org/directory`
 const redirection = '--entryPoints.web.http.redirections.entryPoint'
 const defaultRule = '--providers.swarm.defaultRule'
 
@@ -76,7 +77,7 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     // Store staging certificates in a separate file, or Traefik would keep serving them after a switch to production.
     `${resolver}.storage=/certificates/${staging ? 'staging' : 'acme'}.json`,
     `${resolver}.httpChallenge.entryPoint=web`,
-    ...(staging ? [`${resolver}.caServer=https://acme-staging-v02.api.letsencrypt.org/directory`] : []),
+    ...(staging ? [stagingServer] : []),
   ]
 }
 
@@ -95,7 +96,7 @@ const desiredArgs = (args: readonly string[], settings: ProxySettings): string[]
 
 /** Applies new settings and preserves manually added arguments. */
 export function updateProxyArgs(args: readonly string[], settings: ProxySettings): string[] {
-  const managed = [resolver, redirection, defaultRule, ...proxyArgs(settings).map(optionName)]
+  const managed = [stagingServer, redirection, defaultRule, ...proxyArgs(settings).map(optionName)]
   const isManaged = (arg: string): boolean =>
     managed.some((name) => arg.toLowerCase().startsWith(name.toLowerCase()))
   return [...desiredArgs(args, settings), ...args.filter((arg) => !isManaged(arg))]
