@@ -69,3 +69,18 @@ it.skipIf(isWindows)(
     )
   },
 )
+
+it.skipIf(isWindows)('keeps the files that it is running from when it reinstalls', () => {
+  const dir = '/usr/local/lib/swarmdeck'
+  const fileSteps = (overrides: Partial<HostInfo>) =>
+    script({ ...overrides, isWorldReadable: (path) => path.startsWith(dir) }).match(/^(?:rm|cp) .*/gm)
+  expect(fileSteps({ node: '/home/ana/node', script: `${dir}/out/main/cli.js` })).toEqual([
+    `rm -f ${dir}/node`,
+    `cp -L /home/ana/node ${dir}/node`,
+  ])
+  expect(fileSteps({ node: `${dir}/node`, script: '/home/ana/sw/out/main/cli.js' })).toEqual([
+    `rm -rf ${dir}/out`,
+    `cp -RL /home/ana/sw/out ${dir}/out`,
+    `cp -L /home/ana/sw/package.json ${dir}`,
+  ])
+})

@@ -67,11 +67,21 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
         ] as const)),
     ...(isCopied
       ? ([
-          ['rm', '-rf', installDir],
           ['mkdir', '-p', installDir],
-          ['cp', '-L', node, nodePath],
-          ['cp', '-RL', outDir, join(installDir, 'out')],
-          ['cp', '-L', join(outDir, '../package.json'), installDir],
+          // The command may be running from the installed copy, which must not be deleted.
+          ...(node === nodePath
+            ? []
+            : ([
+                ['rm', '-f', nodePath],
+                ['cp', '-L', node, nodePath],
+              ] as const)),
+          ...(script === scriptPath
+            ? []
+            : ([
+                ['rm', '-rf', join(installDir, 'out')],
+                ['cp', '-RL', outDir, join(installDir, 'out')],
+                ['cp', '-L', join(outDir, '../package.json'), installDir],
+              ] as const)),
           ['chmod', '-R', 'go+rX', installDir],
         ] as const)
       : []),
