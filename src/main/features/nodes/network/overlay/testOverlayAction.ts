@@ -52,7 +52,7 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
     const state = await tools.clusterState(signal)
     if (getActiveNodeNames(state).size < 2)
       throw new AppError('input.invalid', 'The overlay test needs at least two active nodes.')
-    let result: OverlayTest | null = null
+    let summary = ''
     const steps: Step[] = [
       {
         title: 'Send requests between containers',
@@ -76,14 +76,15 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
               stop,
             ),
           )
-          result = resultOf(probed, names)
-          tools.network.addOverlay(result)
-          return { state: 'done', detail: checkOverlayResult(probed, names) }
+          tools.network.addOverlay(resultOf(probed, names))
+          const detail = checkOverlayResult(probed, names)
+          summary = probed.skippedNodes.length > 0 ? detail : `All ${probed.pairs.length} overlay routes work`
+          return { state: 'done', detail }
         },
       },
     ]
     const summaries = {
-      done: () => `All ${result?.ways ?? 0} overlay routes work`,
+      done: () => summary,
       describeState: () => 'The overlay test has stopped',
     }
     return {
