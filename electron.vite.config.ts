@@ -55,7 +55,7 @@ const windowIcon: Plugin = {
 export const renderer = {
   root: 'src/renderer',
   plugins: [react(), baseAtRoot, scopeMantineReset, windowIcon, manualPlugin(fromRoot('.'))],
-  resolve: { alias: [{ find: /^zod$/, replacement: fromRoot('src/renderer/api/withoutEval.ts') }] },
+  resolve: { alias: [{ find: /^zod$/, replacement: fromRoot('src/renderer/api/zodWithoutEval.ts') }] },
   build: {
     minify: true,
     license: { fileName: 'licenses.md' },

@@ -10,9 +10,9 @@ const posixOnly = [
   'src/main/features/cluster/raftState/{job*,inspectNode,transfer}.test.ts',
   'src/main/core/hosts/{createShell,sudoPassword}.test.ts',
   'src/main/core/logs/searchHistory.test.ts',
-  'src/main/features/metrics/readerProgram.test.ts',
+  'src/main/features/metrics/readerScript.test.ts',
   'src/main/features/nodes/network/overlay/overlayScript.test.ts',
-  'src/main/features/operations/interruptedRecovery.test.ts',
+  'src/main/features/operations/describeInterruptedRecovery.test.ts',
   'src/main/features/standalone/{composeScript,temporaryCredentials,inspectRemoteProject}.test.ts',
   'src/main/features/storage/{copyScript,shareTest/testScript}.test.ts',
 ]

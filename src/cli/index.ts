@@ -25,7 +25,7 @@ else if (command.kind === 'stack') {
 } else if (command.kind === 'service') {
   const { args } = command
   await runOnSupportedNode(['service', ...args], async () => {
-    const { runServiceCommand } = await import('./service.ts')
+    const { runServiceCommand } = await import('./systemdService.ts')
     // cli.js is the built version of this file.
     process.exitCode = await runServiceCommand(args, resolve(import.meta.dirname, 'cli.js'))
   })

@@ -1,5 +1,5 @@
 // A small file system for each simulated container, shared by its terminal and the archive endpoints.
-import type { DemoTask } from './swarmObjects.ts'
+import type { DemoTask } from './swarmObjectSchemas.ts'
 
 export interface DemoFile {
   readonly kind: 'file' | 'folder' | 'link'

@@ -1,7 +1,7 @@
 // A small read-only shell for trying terminals in the demo. It supports a few basic commands.
 import { shellWords } from '../shared/text/shellWords.ts'
 import { filesOf, type DemoFiles } from './containerFiles.ts'
-import type { DemoTask } from './swarmObjects.ts'
+import type { DemoTask } from './swarmObjectSchemas.ts'
 
 export interface ShellOptions {
   readonly task: DemoTask

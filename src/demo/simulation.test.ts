@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { serviceSpec } from './swarmObjects.ts'
-import type { DemoService, ServiceSpec } from './swarmObjects.ts'
+import { serviceSpec } from './swarmObjectSchemas.ts'
+import type { DemoService, ServiceSpec } from './swarmObjectSchemas.ts'
 import type { Simulation } from './simulation.ts'
 import { startSimulation } from './simulation.ts'
 import { findNode, findService } from './swarm/findObject.ts'

@@ -1,5 +1,5 @@
 // The renderer's entry point.
-import './api/withoutEval.ts'
+import './api/zodWithoutEval.ts'
 import './theme/styles.ts'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'

@@ -1,5 +1,5 @@
 // Lists, inspects and removes the containers on a demo node.
-import { isPastRunning, type DemoNode } from '../swarmObjects.ts'
+import { isPastRunning, type DemoNode } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import { imageId, getLeftovers, type LeftoverContainer } from '../seed/unusedImagesAndContainers.ts'

@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers'
 import { extract, pack } from 'tar-stream'
 import { filesOf, type DemoFiles } from '../containerFiles.ts'
-import type { DemoTask } from '../swarmObjects.ts'
+import type { DemoTask } from '../swarmObjectSchemas.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { failTask } from '../swarm/taskLifecycle.ts'

@@ -116,7 +116,7 @@ const sqlDump = (end: string, name: string): string =>
     '',
   ].join('\n')
 
-/** Simulates the output of the backup scripts in `databaseTools.ts`. Returns null for any other script. */
+/** Simulates the output of the backup scripts in `databaseDumpScripts.ts`. Returns null for any other script. */
 export function databaseOutput(script: string): Buffer | null {
   if (script.includes('exec pg_dumpall'))
     return Buffer.from(sqlDump('-- PostgreSQL database cluster dump complete', 'auth'))

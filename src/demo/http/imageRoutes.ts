@@ -1,5 +1,5 @@
 // Images, build cache and disk usage on each demo node.
-import type { DemoNode } from '../swarmObjects.ts'
+import type { DemoNode } from '../swarmObjectSchemas.ts'
 import { digestOf, hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import { isBuildNode, imageId, getLeftovers, type DemoImage } from '../seed/unusedImagesAndContainers.ts'

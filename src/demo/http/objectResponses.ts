@@ -1,6 +1,6 @@
 // Converts the simulation's tasks, services and networks to Docker API responses.
-import { isPastRunning } from '../swarmObjects.ts'
-import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../swarmObjects.ts'
+import { isPastRunning } from '../swarmObjectSchemas.ts'
+import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
 const jsonCache = new WeakMap<DemoTask, { version: number; json: string }>()

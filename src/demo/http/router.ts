@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { z } from 'zod'
 import { DockerApiError } from '../dockerApiError.ts'
-import type { DemoNode } from '../swarmObjects.ts'
+import type { DemoNode } from '../swarmObjectSchemas.ts'
 import type { Simulation } from '../simulation.ts'
 import { MAX_API_VERSION, MIN_API_VERSION } from './systemResponses.ts'
 

@@ -1,6 +1,6 @@
 // Routes for secrets and configs. As in Docker, a secret's data cannot be read back.
 import { z } from 'zod'
-import type { DemoSecret } from '../swarmObjects.ts'
+import type { DemoSecret } from '../swarmObjectSchemas.ts'
 import { DockerApiError, rpcError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { findByIdPrefix } from '../swarm/findObject.ts'

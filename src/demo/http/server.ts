@@ -9,7 +9,7 @@ import { DockerApiError } from '../dockerApiError.ts'
 import { engineVersion } from '../seed/nodes.ts'
 import type { Simulation } from '../simulation.ts'
 import { MAX_API_VERSION } from './systemResponses.ts'
-import { changeRoutes } from './changeRoutes.ts'
+import { writeRoutes } from './writeRoutes.ts'
 import { containerRoutes } from './containerRoutes.ts'
 import { eventRoutes } from './events.ts'
 import { execRoutes, startTerminal } from './execRoutes.ts'
@@ -79,7 +79,7 @@ export function createEngineServer(simulation: Simulation, now: () => number): S
     ping,
     ...logRoutes,
     ...eventRoutes,
-    ...changeRoutes,
+    ...writeRoutes,
     ...statsRoutes,
     ...firewallRoutes,
     ...containerRoutes,

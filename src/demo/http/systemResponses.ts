@@ -1,6 +1,6 @@
 // The responses for GET /version, /info and /swarm.
 import { engineVersion } from '../seed/nodes.ts'
-import type { DemoNode } from '../swarmObjects.ts'
+import type { DemoNode } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
 export const MAX_API_VERSION = '1.51'

@@ -1,6 +1,6 @@
 // The volumes on each demo node, whether mounted by tasks or created manually.
 import { z } from 'zod'
-import type { DemoNode, DemoTask } from '../swarmObjects.ts'
+import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import type { Cluster } from '../swarm/cluster.ts'

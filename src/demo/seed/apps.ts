@@ -1,6 +1,6 @@
 // Marks two services of the `shop` stack as apps that were deployed from Git. Each app gets earlier versions,
 // so that users can try a rollback.
-import { toAppRecordLabel } from '../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../shared/apps/appStateLabels.ts'
 import { digestOf } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 

@@ -1,5 +1,5 @@
 // Seeds the demo swarm with past events and the matching changes to its objects.
-import type { DemoSecret, DemoService } from '../swarmObjects.ts'
+import type { DemoSecret, DemoService } from '../swarmObjectSchemas.ts'
 import { digestOf } from '../random.ts'
 import { getEventFields } from '../swarm/emitEvents.ts'
 import type { Cluster } from '../swarm/cluster.ts'

@@ -1,5 +1,5 @@
 // The demo swarm's networks: Docker's built-in networks and the overlay networks of each stack.
-import type { DemoNetwork } from '../swarmObjects.ts'
+import type { DemoNetwork } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
 const DAY_MS = 86_400_000

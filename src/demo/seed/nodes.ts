@@ -1,4 +1,4 @@
-import type { DemoNode } from '../swarmObjects.ts'
+import type { DemoNode } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { getCertificateAuthority } from './certificateAuthorities.ts'
 

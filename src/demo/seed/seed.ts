@@ -1,5 +1,5 @@
 // Seeds a simulated swarm with nodes, networks, secrets, services and running tasks.
-import type { DemoSecret, DemoService } from '../swarmObjects.ts'
+import type { DemoSecret, DemoService } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { parseConstraints, satisfies } from '../swarm/constraints.ts'
 import { findNetwork } from '../swarm/findObject.ts'

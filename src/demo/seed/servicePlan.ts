@@ -1,6 +1,6 @@
 // Expands a compact service description into a Docker service spec.
-import { serviceSpec } from '../swarmObjects.ts'
-import type { ChangePolicy, PortConfig, ServiceSpec } from '../swarmObjects.ts'
+import { serviceSpec } from '../swarmObjectSchemas.ts'
+import type { ChangePolicy, PortConfig, ServiceSpec } from '../swarmObjectSchemas.ts'
 import { digestOf } from '../random.ts'
 
 export interface ServicePlan {

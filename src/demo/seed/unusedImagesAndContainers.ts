@@ -1,5 +1,5 @@
 // Old images and stopped containers on the demo's nodes, left over from earlier versions and builds.
-import type { DemoNode } from '../swarmObjects.ts'
+import type { DemoNode } from '../swarmObjectSchemas.ts'
 import { digestOf, hash32 } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 

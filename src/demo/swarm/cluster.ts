@@ -1,7 +1,14 @@
 // The simulated swarm's objects, indexed for fast lookups, and its event stream.
 import type { Clock } from '../clock.ts'
-import type { DemoNetwork, DemoNode, DemoSecret, DemoService, DemoTask, TaskState } from '../swarmObjects.ts'
-import { isPastRunning } from '../swarmObjects.ts'
+import type {
+  DemoNetwork,
+  DemoNode,
+  DemoSecret,
+  DemoService,
+  DemoTask,
+  TaskState,
+} from '../swarmObjectSchemas.ts'
+import { isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Random } from '../random.ts'
 import { newSwarm, type DemoSwarm } from './swarmState.ts'
 

@@ -1,6 +1,6 @@
 // Parses and evaluates placement constraints. Mirrors constraint.Parse and NodeMatches in swarmkit.
 import { rpcError } from '../dockerApiError.ts'
-import type { DemoNode } from '../swarmObjects.ts'
+import type { DemoNode } from '../swarmObjectSchemas.ts'
 
 export interface Constraint {
   readonly key: string

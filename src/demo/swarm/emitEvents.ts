@@ -1,5 +1,5 @@
 // Emits service and node events with the same attributes as Docker.
-import type { DemoNode, DemoService } from '../swarmObjects.ts'
+import type { DemoNode, DemoService } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
 
 export interface ServiceEventFields {

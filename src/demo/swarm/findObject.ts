@@ -1,6 +1,6 @@
 // Finds an object by full ID, name or ID prefix, as Docker does.
 import { DockerApiError } from '../dockerApiError.ts'
-import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../swarmObjects.ts'
+import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
 
 export function findService(cluster: Cluster, reference: string): DemoService {

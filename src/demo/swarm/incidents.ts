@@ -1,5 +1,5 @@
 // Random events in the simulated swarm: crashes, failed health checks and job runs.
-import type { DemoTask } from '../swarmObjects.ts'
+import type { DemoTask } from '../swarmObjectSchemas.ts'
 import { shouldBeRunning } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
 import { failTask } from './taskLifecycle.ts'

@@ -1,5 +1,5 @@
 // Decides whether a service update must replace a task. Mirrors IsTaskDirty in swarmkit.
-import type { DemoService, DemoTask } from '../swarmObjects.ts'
+import type { DemoService, DemoTask } from '../swarmObjectSchemas.ts'
 import { isSame } from './validateServiceSpec.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'

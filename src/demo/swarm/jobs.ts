@@ -1,6 +1,6 @@
 // Reconciles replicated and global jobs.
-import type { DemoService, DemoTask } from '../swarmObjects.ts'
-import { isPastRunning } from '../swarmObjects.ts'
+import type { DemoService, DemoTask } from '../swarmObjectSchemas.ts'
+import { isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'
 import { createTask, startTask, stopTask } from './taskLifecycle.ts'

@@ -1,6 +1,6 @@
 // Updates and removes nodes in the simulated swarm, with the same validation as Docker.
 import { DockerApiError, rpcError } from '../dockerApiError.ts'
-import type { DemoNode, NodeSpec } from '../swarmObjects.ts'
+import type { DemoNode, NodeSpec } from '../swarmObjectSchemas.ts'
 import { emitNodeEvent } from './emitEvents.ts'
 import type { Cluster } from './cluster.ts'
 import type { Orchestrator } from './orchestrator.ts'

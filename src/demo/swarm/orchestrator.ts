@@ -1,6 +1,6 @@
 // Reconciles tasks with the desired state: replicas, global services, jobs, restarts, updates and drained nodes.
-import type { DemoNode, DemoService, DemoTask } from '../swarmObjects.ts'
-import { isPastRunning } from '../swarmObjects.ts'
+import type { DemoNode, DemoService, DemoTask } from '../swarmObjectSchemas.ts'
+import { isPastRunning } from '../swarmObjectSchemas.ts'
 import { emitServiceEvent, getEventFields } from './emitEvents.ts'
 import type { Cluster } from './cluster.ts'
 import { shouldBeRunning } from './cluster.ts'

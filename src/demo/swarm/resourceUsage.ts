@@ -1,6 +1,6 @@
 // Simulates the resource usage of containers and nodes, as the counters and gauges that the kernel reports.
 // Container usage is computed from the current time, so all clients see the same values.
-import type { DemoNode, DemoTask } from '../swarmObjects.ts'
+import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import type { Cluster } from './cluster.ts'
 

@@ -1,6 +1,6 @@
 // A rolling update or rollback. It replaces tasks slot by slot, monitors failures and reports the outcome.
-import type { DemoService, DemoTask } from '../swarmObjects.ts'
-import { isPastRunning } from '../swarmObjects.ts'
+import type { DemoService, DemoTask } from '../swarmObjectSchemas.ts'
+import { isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
 import { isDirty } from './isTaskDirty.ts'
 import { createTask, releaseTask, startTask, stopTask } from './taskLifecycle.ts'

@@ -1,7 +1,7 @@
 // Assigns tasks to nodes. Applies the same filters as swarmkit's scheduler, in the same order and with the
 // same error messages.
-import type { DemoNode, DemoService, DemoTask, PortConfig } from '../swarmObjects.ts'
-import { isPastRunning } from '../swarmObjects.ts'
+import type { DemoNode, DemoService, DemoTask, PortConfig } from '../swarmObjectSchemas.ts'
+import { isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
 import { shouldBeRunning } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'

@@ -1,6 +1,6 @@
 // Creates, updates and removes services in the simulated swarm, with the same validation as Docker.
 import { DockerApiError, rpcError } from '../dockerApiError.ts'
-import type { DemoService, ServiceSpec } from '../swarmObjects.ts'
+import type { DemoService, ServiceSpec } from '../swarmObjectSchemas.ts'
 import { emitServiceEvent, getEventFields } from './emitEvents.ts'
 import { checkSpec, completeSpec, allocateEndpoint } from './validateServiceSpec.ts'
 import type { Cluster } from './cluster.ts'

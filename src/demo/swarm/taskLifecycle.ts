@@ -1,7 +1,7 @@
 // Simulates a task's lifecycle with Docker's states, messages, errors and typical durations.
 import { RUN_ONCE_LABEL } from '../../shared/model/service.ts'
-import type { DemoService, DemoTask, TaskState } from '../swarmObjects.ts'
-import { isPastRunning } from '../swarmObjects.ts'
+import type { DemoService, DemoTask, TaskState } from '../swarmObjectSchemas.ts'
+import { isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
 import { placeTask, checkAssignedNode } from './scheduler.ts'
 

@@ -1,5 +1,5 @@
 // Generates task logs. Each line is derived from the task and the line number, so nothing is stored.
-import type { DemoTask } from '../swarmObjects.ts'
+import type { DemoTask } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import type { LogFormat } from './logFormats.ts'
 import { generateLine } from './logFormats.ts'

@@ -1,6 +1,6 @@
 // Validates a service spec with swarmkit's error messages, and applies swarmkit's defaults.
 import { DockerApiError, rpcError } from '../dockerApiError.ts'
-import type { DemoService, PortConfig, ServiceSpec } from '../swarmObjects.ts'
+import type { DemoService, PortConfig, ServiceSpec } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints } from './constraints.ts'
 import { findNetwork } from './findObject.ts'

@@ -1,7 +1,7 @@
 import type { Caller, Handlers } from '../../shared/contract/index.ts'
 import type { ActionTable } from './actions/defineAction.ts'
 import type { ActionTools } from './actions/actionTools.ts'
-import type { Lease } from './store/lease.ts'
+import type { Lease } from './store/crossProcessLease.ts'
 
 /** Returned by the factory in a feature's `index.ts`, along with any services that other features depend on. */
 export interface Feature {

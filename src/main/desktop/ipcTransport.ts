@@ -3,7 +3,7 @@
 import { ipcMain, type IpcMainEvent, type WebContents } from 'electron'
 import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
 import type { Log } from '../core/deps.ts'
-import { isAppUrl } from './session.ts'
+import { isAppUrl } from './sessionSecurity.ts'
 
 const FRAME_CHANNEL = 'swarmdeck:frame'
 const CLOSED_CHANNEL = 'swarmdeck:closed'

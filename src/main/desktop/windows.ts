@@ -6,7 +6,7 @@ import type { Log } from '../core/deps.ts'
 import { AppWindow } from './appWindow.ts'
 import { openInBrowser } from './dialogs.ts'
 import { contextMenuTemplate } from './menu.ts'
-import { APP_ORIGIN, isAppUrl, restrictNavigation, SECURE_PREFERENCES } from './session.ts'
+import { APP_ORIGIN, isAppUrl, restrictNavigation, SECURE_PREFERENCES } from './sessionSecurity.ts'
 import { fitBounds, MIN_SIZE, readWindowState, updateWindowState } from './windowState.ts'
 
 /** A new window is offset from the current one, so that both stay visible. */

@@ -7,14 +7,14 @@ import { Activity } from '../features/activity/activity.ts'
 import { createActivityStore } from '../features/activity/activityStore.ts'
 import { ClusterFeed } from '../core/state/clusterFeed.ts'
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../../testing/engine/fakeEngine.ts'
-import { FakeLink } from '../../testing/state/fakeLink.ts'
+import { FakeConnection } from '../../testing/state/fakeConnection.ts'
 import info from '../../testing/data/engine/info.json' with { type: 'json' }
 import networks from '../../testing/data/engine/networks.json' with { type: 'json' }
 import nodes from '../../testing/data/engine/nodes.json' with { type: 'json' }
 import services from '../../testing/data/engine/services.json' with { type: 'json' }
 import swarm from '../../testing/data/engine/swarm.json' with { type: 'json' }
 import tasks from '../../testing/data/engine/tasks.json' with { type: 'json' }
-import { fakeNodeLinks } from '../../testing/docker/fakeNodeLinks.ts'
+import { fakeNodeConnections } from '../../testing/docker/fakeNodeConnections.ts'
 import { openMemoryDatabase } from '../core/store/database.ts'
 import type { ClusterReader } from '../core/state/clusterReader.ts'
 import { clusterHandlers } from '../features/activity/handlers.ts'
@@ -44,7 +44,7 @@ beforeEach(async () => {
       '/tasks': tasks,
     }),
   )
-  const link = new FakeLink(fake.engine)
+  const link = new FakeConnection(fake.engine)
   feed = new ClusterFeed(link, () => {})
   controller = new AbortController()
   clusters = {
@@ -78,11 +78,11 @@ const createClusterHandlers = () =>
 const createNodeHandlers = () =>
   nodesHandlers({
     clusters,
-    nodeLinks: fakeNodeLinks(),
+    nodeLinks: fakeNodeConnections(),
     network: new NetworkMonitor({
       store: createNetworkTestStore(openMemoryDatabase()),
       getState: () => null,
-      nodeLinks: fakeNodeLinks(),
+      nodeLinks: fakeNodeConnections(),
       reportBrokenRoutes: () => {},
       log: () => {},
     }),

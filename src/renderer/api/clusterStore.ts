@@ -3,8 +3,13 @@
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { Connection, LinkState } from '../../shared/model/connection.ts'
-import { applyChanges, emptySnapshot, type ClusterObjects, type SnapshotState } from './applyChanges.ts'
-import { followStream } from './followStream.ts'
+import {
+  applyClusterChanges,
+  emptySnapshot,
+  type ClusterObjects,
+  type SnapshotState,
+} from './applyClusterChanges.ts'
+import { keepStreamOpen } from './keepStreamOpen.ts'
 import { frameBatch } from './frameBatch.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'
@@ -59,7 +64,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   const publish = () => snapshot.set(buildSnapshot())
   const batch = frameBatch<ClusterChange>(
     (changes) => {
-      state = applyChanges(state, changes)
+      state = applyClusterChanges(state, changes)
       publish()
       onChanges(connectionId, changes)
     },
@@ -91,7 +96,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   }
 
   function openStream(): void {
-    stopStream ??= followStream({
+    stopStream ??= keepStreamOpen({
       wire,
       open: watch,
       onItem: batch.add,

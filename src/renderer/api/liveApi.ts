@@ -7,11 +7,11 @@ import type { Operation } from '../../shared/model/operation.ts'
 import type { ConnectionSummary } from '../../shared/model/cluster.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import type { TaskScope } from '../../shared/model/metrics.ts'
-import { mergeOperations } from './applyOperations.ts'
+import { mergeOperations } from './mergeOperations.ts'
 import { syncCache } from './cacheSync.ts'
 import { createClusterStore, type ClusterStore } from './clusterStore.ts'
 import { createMetricsStore, type MetricsStore } from './metricsStore.ts'
-import { followStream } from './followStream.ts'
+import { keepStreamOpen } from './keepStreamOpen.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import { keys } from './queries.ts'
 import type { TransportStatus } from './transportStatus.ts'
@@ -61,13 +61,13 @@ export function createLiveApi(
   const metrics = new Map<string, MetricsStore>()
   let lastSettingsJson = ''
 
-  const stopConnections = followStream({
+  const stopConnections = keepStreamOpen({
     wire,
     open: (signal) => client.connections.watch(undefined, { signal }),
     onItem: updateConnections,
     onError: (error) => connections.set({ ...connections.get(), error }),
   })
-  const stopOperations = followStream({
+  const stopOperations = keepStreamOpen({
     wire,
     open: (signal) => client.actions.watch(undefined, { signal }),
     onItem(change) {

@@ -1,7 +1,7 @@
 // The metrics of one cluster. All subscribers share one stream, which is open only while needed.
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterMetrics, NodeMetrics, ServiceMetrics, TaskMetrics } from '../../shared/model/metrics.ts'
-import { followStream } from './followStream.ts'
+import { keepStreamOpen } from './keepStreamOpen.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'
 
@@ -86,7 +86,7 @@ export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): M
       const unsubscribe = subscribe(listener)
       listenerCount += 1
       clearTimeout(closeTimer)
-      stopStream ??= followStream({
+      stopStream ??= keepStreamOpen({
         wire,
         open: watch,
         onItem: addSample,

@@ -1,4 +1,4 @@
-// Defines the TanStack Query options for data that is fetched on request. For streamed data, see cluster.ts.
+// Defines the TanStack Query options for data that is fetched on request. For streamed data, see clusterHooks.ts.
 // The keys of cluster queries include the connection ID, so that clusters never share cached data.
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../shared/contract/index.ts'

@@ -3,7 +3,7 @@
 import type { Client } from '../../shared/contract/index.ts'
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import { TransportListeners } from '../../shared/rpc/transport.ts'
-import { errorData } from './followStream.ts'
+import { errorData } from './keepStreamOpen.ts'
 import type { TransportOpener } from './transport.ts'
 
 /**

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../shared/errors.ts'
 import { useApi } from './ApiProvider.tsx'
-import { followStream } from './followStream.ts'
+import { keepStreamOpen } from './keepStreamOpen.ts'
 
 export interface LatestStreamItem<T> {
   /** null until the first item. */
@@ -22,7 +22,7 @@ export function useLatestStreamItem<T>(open: (signal: AbortSignal) => AsyncItera
   const [state, setState] = useState<StreamState<T>>({ source: open, value: null, error: null })
   useEffect(
     () =>
-      followStream<T>({
+      keepStreamOpen<T>({
         wire,
         open,
         onItem: (value) => setState({ source: open, value, error: null }),

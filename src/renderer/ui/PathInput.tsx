@@ -2,7 +2,7 @@
 import { Autocomplete, Button, TextInput, type TextInputProps } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useDesktop, type DesktopClient } from '../api/desktop.ts'
-import { errorData } from '../api/followStream.ts'
+import { errorData } from '../api/keepStreamOpen.ts'
 import { useActiveHost } from '../api/activeHost.ts'
 
 export interface PathInputProps extends Pick<TextInputProps, 'description' | 'error' | 'placeholder'> {

@@ -1,5 +1,5 @@
 // Defines the permissions of an access token. A token has a role and can be limited to certain clusters and stacks.
-// Each API call declares the permissions that it requires (see `contract/define.ts`).
+// Each API call declares the permissions that it requires (see `contract/defineMethod.ts`).
 // `rpc/dispatch.ts` enforces them for both the UI and scripts.
 import { z } from 'zod'
 import { AppError } from '../errors.ts'

@@ -1,7 +1,7 @@
 // API calls and actions declare which resources they affect, so that access can be checked for stack-scoped
 // tokens. A stack-scoped token cannot use a call or action that has no such declaration.
 import type { ResourceKind } from './access.ts'
-import type { SwarmObject } from '../model/swarmObject.ts'
+import type { SwarmObject } from '../model/secretOrConfig.ts'
 
 export const stackLabel = 'com.docker.stack.namespace'
 

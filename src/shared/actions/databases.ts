@@ -1,7 +1,7 @@
 // Actions on app databases.
 import { z } from 'zod'
 import { databaseEngine, engines, majorOf, missingVersionMessage } from '../databases/databaseEngines.ts'
-import { passwordAs, defaultDatabaseName } from '../databases/databaseRecord.ts'
+import { passwordAs, defaultDatabaseName } from '../databases/databaseStateLabels.ts'
 import { imageReference } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { appName } from './apps.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { appName } from '../actions/apps.ts'
 import { dataVariables, matchesAnyPattern, previewNames } from './appPreviews.ts'
-import { databaseLabel } from '../databases/databaseRecord.ts'
+import { databaseLabel } from '../databases/databaseStateLabels.ts'
 import { domainName } from '../model/proxy.ts'
 import { sampleService } from '../../testing/shared/samples.ts'
 

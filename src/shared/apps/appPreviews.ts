@@ -1,7 +1,7 @@
 // Generates names for app previews and stores preview state in service labels. A label on each preview identifies
 // it as a preview, and a label on the parent app holds the preview settings.
 import { z } from 'zod'
-import { getDatabaseResources } from '../databases/databaseRecord.ts'
+import { getDatabaseResources } from '../databases/databaseStateLabels.ts'
 import { parseJsonLabel } from '../swarm/jsonLabel.ts'
 import { previewMark, previewSettings, type PreviewMark, type PreviewSettings } from '../model/appPreview.ts'
 import type { Service } from '../model/service.ts'

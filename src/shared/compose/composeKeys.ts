@@ -1,5 +1,5 @@
 // The stack file schema for versions 3.0 to 3.13, used for validation, completion and hover help.
-import { configKeys, networkKeys, secretKeys, volumeKeys } from './objectKeys.ts'
+import { configKeys, networkKeys, secretKeys, volumeKeys } from './topLevelResourceKeys.ts'
 import { serviceKeys } from './serviceKeys.ts'
 import {
   type ComposeKey,

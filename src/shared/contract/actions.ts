@@ -5,7 +5,7 @@ import { action, getRequiredAccess, getAffectedResources } from '../actions/inde
 import { actionPreview, operation, withoutCommandOutput, type Operation } from '../model/operation.ts'
 import { auditEntry, auditEntryResources } from '../model/audit.ts'
 import { onConnection } from './cluster.ts'
-import { command, query, stream } from './define.ts'
+import { command, query, stream } from './defineMethod.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
 import { toStackResources } from '../access/stackScope.ts'
 

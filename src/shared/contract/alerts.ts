@@ -12,7 +12,7 @@ import {
   rulePreview,
 } from '../model/alert.ts'
 import { onConnection } from './cluster.ts'
-import { command, query, stream } from './define.ts'
+import { command, query, stream } from './defineMethod.ts'
 import { toStackResources } from '../access/stackScope.ts'
 
 export const alertsContract = {

@@ -11,7 +11,7 @@ import {
 } from '../model/alwaysOn.ts'
 import { endpoint } from '../model/connection.ts'
 import { registrySecret, registryServer } from '../model/registry.ts'
-import { command, query, stream } from './define.ts'
+import { command, query, stream } from './defineMethod.ts'
 
 const admin = { role: 'admin', clusters: 'all' } as const
 

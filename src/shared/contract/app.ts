@@ -1,8 +1,8 @@
 // Information about Swarmdeck itself.
 import { z } from 'zod'
 import { role } from '../access/access.ts'
-import { query } from './define.ts'
-import { stackIndependent } from './stackRules.ts'
+import { query } from './defineMethod.ts'
+import { stackIndependent } from './stackAccessRules.ts'
 
 export const appContract = {
   info: query(

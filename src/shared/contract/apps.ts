@@ -14,7 +14,7 @@ import {
 } from '../model/app.ts'
 import { domainName } from '../model/proxy.ts'
 import { onConnection } from './cluster.ts'
-import { command, query } from './define.ts'
+import { command, query } from './defineMethod.ts'
 
 const onApp = onConnection.extend({ app: z.string() })
 

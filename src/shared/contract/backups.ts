@@ -4,10 +4,10 @@ import { backUpData } from '../actions/backups.ts'
 import { reference } from '../actions/describeAction.ts'
 import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
 import { backupOverview, destinationState, newestBackup } from '../model/backupOverview.ts'
-import { definitionSummary } from '../model/definitionManifest.ts'
+import { definitionSummary } from '../model/clusterDefinitionManifest.ts'
 import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
-import { command, query, stream } from './define.ts'
+import { command, query, stream } from './defineMethod.ts'
 
 /**
  * Only admins may manage backup destinations. All clusters share the destinations, and a destination can

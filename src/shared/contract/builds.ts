@@ -1,7 +1,7 @@
 // Build contexts can be large, so they stay in the main process until an image.build action uses them.
 import { z } from 'zod'
 import { stackFile } from '../model/stack.ts'
-import { command } from './define.ts'
+import { command } from './defineMethod.ts'
 
 /** Where a build's files come from. */
 export const buildOrigin = z.discriminatedUnion('kind', [

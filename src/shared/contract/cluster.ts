@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { clusterChange, clusterHealth, clusterInfo, clusterStatistics, swarmEvent } from '../model/cluster.ts'
 import { singlePoint } from '../model/nodeFailure.ts'
 import { network } from '../model/network.ts'
-import { query, stream } from './define.ts'
-import { scopedByHandler, stackIndependent } from './stackRules.ts'
+import { query, stream } from './defineMethod.ts'
+import { scopedByHandler, stackIndependent } from './stackAccessRules.ts'
 
 export const onConnection = z.object({ connectionId: z.string().min(1) })
 

@@ -1,9 +1,9 @@
 // Read access to configs. They are changed through actions.
 import { z } from 'zod'
-import { swarmObject } from '../model/swarmObject.ts'
+import { swarmObject } from '../model/secretOrConfig.ts'
 import { onConnection } from './cluster.ts'
-import { query, stream } from './define.ts'
-import { scopedByField, filterObjects, filterObjectUsers } from './stackRules.ts'
+import { query, stream } from './defineMethod.ts'
+import { scopedByField, filterObjects, filterObjectUsers } from './stackAccessRules.ts'
 
 const onConfig = onConnection.extend({ config: z.string().min(1) })
 

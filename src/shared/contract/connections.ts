@@ -13,8 +13,8 @@ import {
   rejectMultilineSudoPassword,
   SUDO_HOP,
 } from '../model/connection.ts'
-import { command, query, stream, type Needs } from './define.ts'
-import { scopedByHandler, stackIndependent } from './stackRules.ts'
+import { command, query, stream, type Needs } from './defineMethod.ts'
+import { scopedByHandler, stackIndependent } from './stackAccessRules.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const connectionAccess: Needs<typeof byId> = { needs: ({ id }) => ({ clusters: [id] }) }

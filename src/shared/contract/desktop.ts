@@ -1,6 +1,6 @@
 // Methods that are available only in the desktop app. Each method applies to the window that calls it.
 import { z } from 'zod'
-import { command, query, stream, type Contract } from './define.ts'
+import { command, query, stream, type Contract } from './defineMethod.ts'
 
 const desktopEvent = z.discriminatedUnion('kind', [
   z.object({

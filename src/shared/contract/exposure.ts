@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { exposureReview } from '../model/exposure.ts'
 import { onConnection } from './cluster.ts'
-import { command, query } from './define.ts'
+import { command, query } from './defineMethod.ts'
 
 const onFinding = onConnection.extend({ finding: z.string().min(1).max(200) })
 

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { canSeeCluster } from '../access/access.ts'
 import { portForward } from '../model/portForward.ts'
 import { onConnection } from './cluster.ts'
-import { command, query, stream } from './define.ts'
-import { scopedById, scopedByField } from './stackRules.ts'
+import { command, query, stream } from './defineMethod.ts'
+import { scopedById, scopedByField } from './stackAccessRules.ts'
 import { serviceOfTask } from '../access/stackScope.ts'
 
 const port = z.number().int().min(1).max(65_535)

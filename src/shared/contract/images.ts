@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { imageInventory, newerTag } from '../model/image.ts'
 import { onConnection } from './cluster.ts'
-import { stream } from './define.ts'
+import { stream } from './defineMethod.ts'
 
 export const imagesContract = {
   /**

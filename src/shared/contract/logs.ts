@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { logItem } from '../model/logLine.ts'
 import { onConnection } from './cluster.ts'
-import { stream } from './define.ts'
+import { stream } from './defineMethod.ts'
 import { toStackResources, type StackResources } from '../access/stackScope.ts'
 
 const logTarget = z.discriminatedUnion('kind', [

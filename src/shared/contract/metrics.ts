@@ -8,7 +8,7 @@ import {
   type ClusterMetrics,
 } from '../model/metrics.ts'
 import { onConnection } from './cluster.ts'
-import { query, stream } from './define.ts'
+import { query, stream } from './defineMethod.ts'
 import { toStackResources, type TokenStackScope } from '../access/stackScope.ts'
 
 /** Keeps only the metrics of the token's stacks. Node metrics are removed because they include other stacks. */

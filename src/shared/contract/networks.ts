@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import { network as networkSchema, networkDetails } from '../model/network.ts'
 import { onConnection } from './cluster.ts'
-import { query } from './define.ts'
-import { scopedByField } from './stackRules.ts'
+import { query } from './defineMethod.ts'
+import { scopedByField } from './stackAccessRules.ts'
 import { toStackResources, serviceOfTask } from '../access/stackScope.ts'
 
 export const networksContract = {

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { nodeUpdates } from '../model/nodeUpdates.ts'
 import { onConnection } from './cluster.ts'
-import { command, query } from './define.ts'
+import { command, query } from './defineMethod.ts'
 
 export const nodeUpdatesContract = {
   /** Lists pending updates without downloading new package lists on the nodes. Results are cached. */

@@ -6,9 +6,9 @@ import { task } from '../model/task.ts'
 import { onConnection } from './cluster.ts'
 import { endpoint, sshHop } from '../model/connection.ts'
 import { everyMinutes, networkState } from '../model/networkTest.ts'
-import { nodeDisk, nodeLink, nodeMachine } from '../model/nodeLink.ts'
-import { command, query, stream } from './define.ts'
-import { stackIndependent } from './stackRules.ts'
+import { nodeDisk, nodeLink, nodeMachine } from '../model/nodeConnection.ts'
+import { command, query, stream } from './defineMethod.ts'
+import { stackIndependent } from './stackAccessRules.ts'
 
 const node = onConnection.extend({ node: z.string().min(1) })
 /**

@@ -1,8 +1,8 @@
 // The users and scripts that can access Swarmdeck's web server. Each has its own token.
 import { z } from 'zod'
 import { ownedRule, person, personDraft } from '../model/person.ts'
-import { command, query } from './define.ts'
-import { stackIndependent } from './stackRules.ts'
+import { command, query } from './defineMethod.ts'
+import { stackIndependent } from './stackAccessRules.ts'
 
 export const peopleContract = {
   /** Sorted by name. Callers see only themselves unless they are an admin of all clusters. */

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { previewReport, previewShares, pullRequest } from '../model/appPreview.ts'
 import { publicAddress, webhook } from '../model/webhook.ts'
 import { onConnection } from './cluster.ts'
-import { command, query } from './define.ts'
+import { command, query } from './defineMethod.ts'
 
 const onApp = onConnection.extend({ app: z.string() })
 

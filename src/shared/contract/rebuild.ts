@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { rebuildScope } from '../actions/rebuild.ts'
 import { onConnection } from './cluster.ts'
-import { query } from './define.ts'
+import { query } from './defineMethod.ts'
 
 export const rebuildProposal = z.object({
   nodes: z.array(

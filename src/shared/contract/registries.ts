@@ -1,7 +1,7 @@
 // Registry credentials, both those saved in Swarmdeck and those of the local Docker CLI.
 import { z } from 'zod'
 import { registryLogin, registryServer } from '../model/registry.ts'
-import { command, query } from './define.ts'
+import { command, query } from './defineMethod.ts'
 
 const secret = z.string().min(1, 'Enter the password or token.').max(16_384)
 

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { service } from '../model/service.ts'
 import { task } from '../model/task.ts'
 import { onConnection } from './cluster.ts'
-import { query, stream } from './define.ts'
-import { scopedByField, filterByStack } from './stackRules.ts'
+import { query, stream } from './defineMethod.ts'
+import { scopedByField, filterByStack } from './stackAccessRules.ts'
 
 const byReference = onConnection.extend({ service: z.string().min(1) })
 

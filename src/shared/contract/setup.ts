@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { rejectMultilineSudoPassword, SUDO_HOP } from '../model/connection.ts'
 import { operation } from '../model/operation.ts'
 import { setup, setupChoices, setupSummary } from '../model/setup.ts'
-import { command, query, stream } from './define.ts'
-import { stackIndependent } from './stackRules.ts'
+import { command, query, stream } from './defineMethod.ts'
+import { stackIndependent } from './stackAccessRules.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 /** Setup requires an admin, because it can connect to any server with the OS user's SSH keys. */

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { monitoredSite, siteSettings } from '../model/site.ts'
 import { onConnection } from './cluster.ts'
-import { command, query } from './define.ts'
-import { filterByStack } from './stackRules.ts'
+import { command, query } from './defineMethod.ts'
+import { filterByStack } from './stackAccessRules.ts'
 
 export const sitesContract = {
   /** Returns the latest check result for each website, without waiting for a new check. */

@@ -20,8 +20,8 @@ import {
   type StackSource,
 } from '../model/stack.ts'
 import { onConnection } from './cluster.ts'
-import { command, query } from './define.ts'
-import { scopedByField, stackIndependent, filterByStack } from './stackRules.ts'
+import { command, query } from './defineMethod.ts'
+import { scopedByField, stackIndependent, filterByStack } from './stackAccessRules.ts'
 import { toStackResources } from '../access/stackScope.ts'
 
 export const stackSummary = z.object({

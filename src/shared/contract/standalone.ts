@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { stackName, stackSource } from '../model/stack.ts'
 import { onConnection } from './cluster.ts'
-import { command, query } from './define.ts'
+import { command, query } from './defineMethod.ts'
 
 /** One container of a project, as `docker compose ps --all` lists it. */
 export const projectContainer = z.object({

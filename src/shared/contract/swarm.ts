@@ -11,7 +11,7 @@ import {
   swarmDetails,
 } from '../model/swarm.ts'
 import { onConnection } from './cluster.ts'
-import { command, query, stream } from './define.ts'
+import { command, query, stream } from './defineMethod.ts'
 
 export const swarmContract = {
   /** Whether the connected engine is outside a swarm, locked, a worker or a manager. Works without a quorum. */

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { containerFolder, MAX_UPLOAD_FILES } from '../model/containerFile.ts'
 import { containerProcess } from '../model/process.ts'
 import { onConnection } from './cluster.ts'
-import { command, query, stream } from './define.ts'
-import { scopedByField, stackIndependent } from './stackRules.ts'
+import { command, query, stream } from './defineMethod.ts'
+import { scopedByField, stackIndependent } from './stackAccessRules.ts'
 
 /** `task` is a task ID. */
 const onTask = onConnection.extend({ task: z.string().min(1) })

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { stackName, stackSource } from '../model/stack.ts'
 import { catalog, catalogSource, stackFirstVisit, templateAnswers, templateEntry } from '../model/template.ts'
 import { onConnection } from './cluster.ts'
-import { command, query } from './define.ts'
-import { scopedByField, stackIndependent } from './stackRules.ts'
+import { command, query } from './defineMethod.ts'
+import { scopedByField, stackIndependent } from './stackAccessRules.ts'
 
 export const templatesContract = {
   list: query(z.void(), z.object({ templates: z.array(templateEntry), catalogues: z.array(catalog) }), {

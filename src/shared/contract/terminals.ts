@@ -10,8 +10,8 @@ import {
   type TerminalTarget,
 } from '../model/terminal.ts'
 import { onConnection } from './cluster.ts'
-import { command, stream, type Needs } from './define.ts'
-import { scopedById } from './stackRules.ts'
+import { command, stream, type Needs } from './defineMethod.ts'
+import { scopedById } from './stackAccessRules.ts'
 import { toStackResources, serviceOfTask, type StackResources } from '../access/stackScope.ts'
 
 const byId = z.object({ id: z.string().min(1) })

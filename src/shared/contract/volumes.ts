@@ -1,11 +1,18 @@
 // Volumes on all reachable nodes, and the network shares behind them. Volumes are changed through actions.
 import { z } from 'zod'
 import { imageReference } from '../model/serviceSpec.ts'
-import { exportList, mountedShare, share, sharePassword, shareProfile, shareTest } from '../model/share.ts'
+import {
+  exportList,
+  mountedShare,
+  share,
+  sharePassword,
+  shareProfile,
+  shareTest,
+} from '../model/networkShare.ts'
 import { failedMount, volumeInventory, type VolumeInventory } from '../model/volume.ts'
 import { onConnection } from './cluster.ts'
-import { command, query, stream } from './define.ts'
-import { scopedByField } from './stackRules.ts'
+import { command, query, stream } from './defineMethod.ts'
+import { scopedByField } from './stackAccessRules.ts'
 import {
   isInStackScope,
   canUseResource,

@@ -4,7 +4,7 @@
 import { z } from 'zod'
 import { transferredRevision } from './alwaysOn.ts'
 import { dataKind } from './backup.ts'
-import { definitionGap } from './definitionManifest.ts'
+import { definitionGap } from './clusterDefinitionManifest.ts'
 import { registrySecret } from './registry.ts'
 
 const strings = z.record(z.string(), z.string())

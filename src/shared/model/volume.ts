@@ -2,7 +2,7 @@
 // same name on different nodes are therefore grouped together.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
-import { mountedShare } from './share.ts'
+import { mountedShare } from './networkShare.ts'
 
 /** A container that mounts the volume. */
 export const volumeUser = z.object({

@@ -1,6 +1,6 @@
 // The RPC client. Calls return promises, streams return async iterables, and both accept an AbortSignal. If the
 // transport closes, everything pending fails with `rpc.disconnected`, and the caller decides whether to retry.
-import type { Contract, Stream } from '../contract/define.ts'
+import type { Contract, Stream } from '../contract/defineMethod.ts'
 import type { Client } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
 import { buildTypedClient } from './dispatch.ts'

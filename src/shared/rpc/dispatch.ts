@@ -2,7 +2,7 @@
 // contract does not declare. IPC, WebSocket and REST calls all pass through this module, which is the only
 // place where calls are untyped.
 import { assertAccess } from '../access/access.ts'
-import type { Contract, Method, Stream } from '../contract/define.ts'
+import type { Contract, Method, Stream } from '../contract/defineMethod.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
 import { allStacksRequiredMessage } from '../access/stackScope.ts'

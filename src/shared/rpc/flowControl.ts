@@ -2,7 +2,7 @@
 // that it consumes. A stream's delivery mode decides what happens to new items when no credit is left.
 import { AppError } from '../errors.ts'
 import type { CoalescedSource } from '../contract/index.ts'
-import type { Delivery } from '../contract/define.ts'
+import type { Delivery } from '../contract/defineMethod.ts'
 
 /**
  * How many items can be sent before the reader has to acknowledge an item. For lossless streams, 32 is enough

@@ -1,6 +1,6 @@
 // A typed client that calls handlers in the same process. The REST API uses it. Calls go through the same
 // checks as remote calls, but are not encoded as frames.
-import type { Contract } from '../contract/define.ts'
+import type { Contract } from '../contract/defineMethod.ts'
 import type { Caller, Client, Handlers } from '../contract/index.ts'
 import {
   asAppError,

@@ -2,7 +2,7 @@
 import { setImmediate as tick } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { command, query, stream } from '../contract/define.ts'
+import { command, query, stream } from '../contract/defineMethod.ts'
 import type { Caller, HandlerContext, Handlers } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
 import { createClient } from './client.ts'

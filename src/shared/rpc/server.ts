@@ -1,5 +1,5 @@
 // Serves the calls on one transport. Canceling a call or closing the transport aborts the handlers' signals.
-import type { Contract } from '../contract/define.ts'
+import type { Contract } from '../contract/defineMethod.ts'
 import type { Caller, Handlers } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
 import { asAppError, callMethod, findMethod, openStream } from './dispatch.ts'

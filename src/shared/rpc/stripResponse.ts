@@ -1,7 +1,7 @@
 // Removes all fields that the contract does not declare, so that secrets and internal data cannot leak to a
 // client. This applies to every response, and to the items of streams in every delivery mode.
 import { z } from 'zod'
-import type { Method } from '../contract/define.ts'
+import type { Method } from '../contract/defineMethod.ts'
 import { AppError } from '../errors.ts'
 import { listOf } from '../util/json.ts'
 import { fastParse } from '../util/fastParse.ts'

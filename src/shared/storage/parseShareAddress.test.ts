@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { share } from '../model/share.ts'
+import { share } from '../model/networkShare.ts'
 import { parseShareAddress } from './parseShareAddress.ts'
 
 const nfs = { kind: 'nfs', server: 'nas.test', path: '/srv/nfs' }

@@ -21,7 +21,7 @@ import { storageActions } from '../../main/features/storage/actions.ts'
 import { moveActions } from '../../main/features/storage/move/moveFeature.ts'
 import { taskActions } from '../../main/features/tasks/actions.ts'
 import { createActionRegistry } from '../../main/features/operations/actionRegistry.ts'
-import { toolsWith } from './toolsFixture.ts'
+import { toolsWith } from './actionDepsFixture.ts'
 
 const table = bindTools(
   {

@@ -4,7 +4,7 @@ import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { type ActionPreview } from '../../shared/model/operation.ts'
 import { sampleState } from '../state/samples.ts'
 import type { AcceptedAction, StepStatus } from '../../main/core/actions/acceptedAction.ts'
-import { toolsWith, type AllTools } from '../actions/toolsFixture.ts'
+import { toolsWith, type AllTools } from '../actions/actionDepsFixture.ts'
 import { previewAction, runAction } from '../actions/runAction.ts'
 import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../engine/fakeSwarm.ts'
 

@@ -5,7 +5,7 @@ import { fakeHost } from '../docker/fakeHost.ts'
 import type { AcceptedAction, StepStatus } from '../../main/core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../main/core/actions/actionTools.ts'
 import { runAction } from '../actions/runAction.ts'
-import { toolsWith } from '../actions/toolsFixture.ts'
+import { toolsWith } from '../actions/actionDepsFixture.ts'
 import { fakeSwarm, type FakeSwarm } from '../engine/fakeSwarm.ts'
 import { rawNode } from '../engine/swarmObjects.ts'
 

@@ -1,5 +1,5 @@
 // Test factories for node connections and host details.
-import type { NodeLink, NodeMachine } from '../../shared/model/nodeLink.ts'
+import type { NodeLink, NodeMachine } from '../../shared/model/nodeConnection.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 

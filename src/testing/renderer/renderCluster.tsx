@@ -11,8 +11,8 @@ import { contract } from '../../shared/contract/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
 import { ApiProvider } from '../../renderer/api/ApiProvider.tsx'
-import { applyChanges, emptySnapshot } from '../../renderer/api/applyChanges.ts'
-import { ClusterContext } from '../../renderer/api/cluster.ts'
+import { applyClusterChanges, emptySnapshot } from '../../renderer/api/applyClusterChanges.ts'
+import { ClusterContext } from '../../renderer/api/clusterHooks.ts'
 import type { ClusterSnapshot, ClusterStore } from '../../renderer/api/clusterStore.ts'
 import { DesktopContext } from '../../renderer/api/desktop.ts'
 import { change, connection, health, node } from './apiFixtures.ts'
@@ -84,7 +84,7 @@ export function renderCluster(
   const calls: Call[] = []
   const operationQueue = queue<{ reset: boolean; operations: Operation[]; removed: string[] }>()
   const snapshot: ClusterSnapshot = {
-    ...applyChanges(emptySnapshot, [
+    ...applyClusterChanges(emptySnapshot, [
       change({
         reset: true,
         nodes: [...threeManagers, node({ id: 'n4', hostname: 'node4' })],

@@ -1,7 +1,7 @@
 // Calls the REST API as a script would, and checks that every response uses the success or error envelope.
 import { expect } from 'vitest'
 import { z } from 'zod'
-import type { WebHost } from '../../main/server/webHost.ts'
+import type { WebHost } from '../../main/server/webServer.ts'
 import { sendRequest } from './webHostFixture.ts'
 
 const sentence = z.string().regex(/\S+ \S+/)

@@ -1,7 +1,7 @@
 // Starts Swarmdeck's web server for tests and sends requests to it.
 import { z } from 'zod'
 import type { Handlers } from '../../shared/contract/index.ts'
-import { startWebHost, type WebHost, type WebHostOptions } from '../../main/server/webHost.ts'
+import { startWebHost, type WebHost, type WebHostOptions } from '../../main/server/webServer.ts'
 
 export const token = 'a-test-token-0123456789'
 

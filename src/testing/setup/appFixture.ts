@@ -6,9 +6,9 @@ import { onTestFinished } from 'vitest'
 import type { Operation, OperationStep } from '../../shared/model/operation.ts'
 import type { Setup, SetupChoices } from '../../shared/model/setup.ts'
 import { actionRegistry } from '../actions/runAction.ts'
-import { toolsWith } from '../actions/toolsFixture.ts'
+import { toolsWith } from '../actions/actionDepsFixture.ts'
 import { localDeps } from '../docker/hostFixture.ts'
-import { fakeNodeLinks } from '../docker/fakeNodeLinks.ts'
+import { fakeNodeConnections } from '../docker/fakeNodeConnections.ts'
 import { Clusters } from '../../main/core/state/clusters.ts'
 import { FakeMachines } from '../engine/fakeMachines.ts'
 import type { FakeNode } from '../engine/machinesApi.ts'
@@ -43,7 +43,7 @@ export interface SetupApp {
 
 export interface FakeSetupApp extends SetupApp {
   readonly clusters: SetupDeps['clusters']
-  readonly links: ReturnType<typeof fakeNodeLinks>
+  readonly links: ReturnType<typeof fakeNodeConnections>
   crashAt(point: CrashPoint): void
   close(): Promise<void>
 }
@@ -128,7 +128,7 @@ async function openFakeApp(
 ): Promise<FakeSetupApp> {
   const store = await openStore({ dataDir: folder, secrets, log: () => {} })
   const realClusters = new Clusters(store, localDeps(folder))
-  const links = fakeNodeLinks(
+  const links = fakeNodeConnections(
     Object.fromEntries(
       [...machines.machines.values()].flatMap(({ name, nodeId }) =>
         nodeId === null ? [] : [[nodeId, machines.host(name)]],

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { AppError, type ErrorCode } from '../../shared/errors.ts'
 import type { EngineStatus } from '../../main/features/setup/probe/machine/engineStatus.ts'
 import { withEngine } from '../../main/features/setup/probe/machine/engineStatus.ts'
-import { parseMachine } from '../../main/features/setup/probe/machine/parseMachine.ts'
+import { parseInspectionOutput } from '../../main/features/setup/probe/machine/parseInspectionOutput.ts'
 import type { Inspection } from '../../main/features/setup/probe/findings/finding.ts'
 
 export type FixtureName =
@@ -69,7 +69,7 @@ export function loadInspection(
   engine: EngineStatus = failingEngine('docker.notFound'),
 ): Inspection {
   const file = join(import.meta.dirname, '../data/machines', `${name}.txt`)
-  const reading = withEngine(parseMachine(readFileSync(file, 'utf8')), engine)
+  const reading = withEngine(parseInspectionOutput(readFileSync(file, 'utf8')), engine)
   const facts = { ...reading.facts, clockOffsetMs: 2 }
   return { machineId: 'm1', address: `${facts.login}@10.0.0.1`, reading: { ...reading, facts }, engine }
 }

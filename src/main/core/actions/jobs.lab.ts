@@ -1,6 +1,6 @@
 // Tests jobs on a real swarm through the REST API. An operation that starts a job succeeds only if the job does.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { WebHost } from '../../server/webHost.ts'
+import type { WebHost } from '../../server/webServer.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'

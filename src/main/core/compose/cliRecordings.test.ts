@@ -12,7 +12,7 @@ import {
   golden,
   releases,
 } from '../../../testing/compose/corpus/goldens.ts'
-import { record } from '../../../testing/compose/corpus/recording.ts'
+import { record } from '../../../testing/compose/corpus/recordCliRequests.ts'
 import { normalizeForCli } from '../../../testing/compose/corpus/cliDifferences.ts'
 import { rejectedFiles } from '../../../testing/compose/corpus/rejectedFiles.ts'
 import { outcomeOf, textSource } from '../../../testing/compose/corpus/corpusSource.ts'

@@ -10,8 +10,8 @@ import type { EngineLink } from './engineTransport.ts'
 import { startHeartbeat } from './heartbeat.ts'
 import type { TransportDeps, AuthPrompt } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { attributeToOffline } from './offline.ts'
-import { openLink } from './openLink.ts'
+import { attributeToOffline } from './offlineError.ts'
+import { openEngineTransport } from './openEngineTransport.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 
 export type { TransportDeps } from '../endpoints/transportDeps.ts'
@@ -146,7 +146,7 @@ export class EngineConnection {
     this.#attemptStartedAt = Date.now()
     this.#attempts += 1
     try {
-      const link = await openLink(this.#endpoint, this.#secrets, this.#deps, {
+      const link = await openEngineTransport(this.#endpoint, this.#secrets, this.#deps, {
         signal: attempt.signal,
         onStep: (step) => attempt.signal.aborted || this.#reportStep(step),
         ask: (question) => this.#promptUser(question, attempt.signal),

@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionTest, Endpoint } from '../../../shared/model/connection.ts'
 import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { openLink } from './openLink.ts'
+import { openEngineTransport } from './openEngineTransport.ts'
 import { toAppError } from './toAppError.ts'
 
 const infoSchema = z.object({
@@ -21,7 +21,7 @@ const infoSchema = z.object({
 /**
  * Connects within 9 s, reads `GET /info` and disconnects without changing anything. The test also succeeds
  * for a worker, a locked manager or an engine outside a swarm. The `swarm` field reports that state.
- * @throws AppError the same errors as `openLink`. The test cannot prompt the user, so it throws
+ * @throws AppError the same errors as `openEngineTransport`. The test cannot prompt the user, so it throws
  * `ssh.secretNeeded` if the server sends a keyboard-interactive prompt.
  */
 export async function testConnection(
@@ -30,7 +30,7 @@ export async function testConnection(
   deps: TransportDeps,
   signal: AbortSignal,
 ): Promise<ConnectionTest> {
-  const link = await openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null })
+  const link = await openEngineTransport(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null })
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(5000)])
   // dockerode's info() takes no signal, so abort it by closing the connection.
   const abort = (): void => link.close(true)

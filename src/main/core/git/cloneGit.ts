@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
 import { isInsideFolder } from '../platform/paths.ts'
-import { completeClone } from './completeClone.ts'
+import { fetchSubmodulesAndLfs } from './fetchSubmodulesAndLfs.ts'
 import { validateGitAddress, redactUrl } from './gitAddress.ts'
 import { mergeGitIndexes, readGitIndex, resolveLinks, type GitIndex } from './gitIndex.ts'
-import { isPlainFolder, rejectPlainFolder, snapshotFolder } from './plainFolder.ts'
+import { isPlainFolder, rejectPlainFolder, snapshotFolder } from './nonGitFolder.ts'
 import { createGitRunner, runGit, type GitDeps, type Git, type RunOptions } from './runGit.ts'
 
 export interface GitLocation {
@@ -48,7 +48,7 @@ export async function withClone<T>(
   try {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(CLONE_TIMEOUT_MS)])
     const clone = join(folder, 'clone')
-    // Skip the Git LFS downloads during checkout, because `completeClone` fetches those files later.
+    // Skip the Git LFS downloads during checkout, because `fetchSubmodulesAndLfs` fetches those files later.
     const env: RunOptions['env'] = location.whole === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
     const run = {
       folder,
@@ -81,7 +81,7 @@ export async function withClone<T>(
     }
     const root = await realpath(clone)
     const inClone: Git = (args, options) => runGit(['-C', clone, ...args], { ...run, ...options })
-    const submodules = location.whole === true ? await completeClone(root, inputUrl, inClone) : []
+    const submodules = location.whole === true ? await fetchSubmodulesAndLfs(root, inputUrl, inClone) : []
     const merged = mergeGitIndexes([await readGitIndex(root, inClone), ...submodules])
     const index = isPlain && process.platform === 'win32' ? { ...merged, executables: null } : merged
     const target = await resolveLinks(resolve(root, location.path), index)

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { AppError } from '../../../shared/errors.ts'
 import { MAX_COMMITS, type RepositoryCommit, type RepositoryRefs } from '../../../shared/model/app.ts'
 import { validateGitAddress, redactUrl } from './gitAddress.ts'
-import { isPlainFolder, rejectPlainFolder } from './plainFolder.ts'
+import { isPlainFolder, rejectPlainFolder } from './nonGitFolder.ts'
 import { createGitRunner, type GitDeps } from './runGit.ts'
 import { isPullRequestRef, validateRef, withHistory, type GitLocation } from './cloneGit.ts'
 

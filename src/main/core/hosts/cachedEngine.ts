@@ -3,18 +3,18 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { EngineLink } from '../docker/engineTransport.ts'
-import { SharedResource } from './sharedResource.ts'
+import { LazyResource } from './lazyResource.ts'
 
 const PING_TIMEOUT_MS = 4000
 const POLL_INTERVAL_MS = 1000
 
 export class CachedEngine {
-  readonly #connection: SharedResource<EngineLink>
+  readonly #connection: LazyResource<EngineLink>
   /** Connections that accept no new work but are still used by terminals, builds or pulls. */
   readonly #draining = new Set<EngineLink>()
 
   constructor(open: (signal: AbortSignal) => Promise<EngineLink>) {
-    this.#connection = new SharedResource(open, (link) => link.close())
+    this.#connection = new LazyResource(open, (link) => link.close())
   }
 
   get inUse(): boolean {

@@ -11,7 +11,7 @@ import { requestJson } from '../docker/readRequests.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { openLink } from '../docker/openLink.ts'
+import { openEngineTransport } from '../docker/openEngineTransport.ts'
 import { hostAddress } from './address.ts'
 import type { Host, HostTerminal, Shell } from './host.ts'
 import type { ShellCommand } from './shellCommand.ts'
@@ -45,7 +45,7 @@ export class EngineHost implements Host {
     this.#env = deps.env
     this.#isEngineNative = endpoint.kind === 'local' && deps.platform === 'linux' ? null : false
     this.#engine = new CachedEngine((signal) =>
-      openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null }),
+      openEngineTransport(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null }),
     )
     if (endpoint.kind === 'local' && deps.platform !== 'win32')
       this.#shell = createShell(

@@ -7,10 +7,10 @@ import { hopName } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { PromptUser, TransportDeps } from '../endpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { openSshLink } from '../docker/openLink.ts'
+import { openSshLink } from '../docker/openEngineTransport.ts'
 import { hostAddress } from './address.ts'
 import type { Host, HostTerminal, Shell } from './host.ts'
-import { SharedResource } from './sharedResource.ts'
+import { LazyResource } from './lazyResource.ts'
 import { createShell } from './createShell.ts'
 import { SshHostConnection } from './sshHostConnection.ts'
 import { SudoPassword, sudoPasswordOf, type RejectedPasswords } from './sudoPassword.ts'
@@ -21,7 +21,7 @@ const IDLE_TIMEOUT_MS = 15 * 60_000
 export class SshHost implements Host {
   readonly address: string
   readonly overSsh = true
-  readonly #connection: SharedResource<SshHostConnection>
+  readonly #connection: LazyResource<SshHostConnection>
   /** Includes draining connections, which accept no new work but are still in use. */
   readonly #allConnections = new Set<SshHostConnection>()
   readonly #shell: Shell
@@ -39,7 +39,7 @@ export class SshHost implements Host {
       new SshHost({ ...endpoint, auth }, { hops: [null, ...secrets.hops.slice(1)] }, deps, {
         rejectedPasswords: options.rejectedPasswords,
       })
-    this.#connection = new SharedResource(
+    this.#connection = new LazyResource(
       async (signal) => {
         const ssh = await openSshLink(endpoint, secrets, deps, {
           signal,

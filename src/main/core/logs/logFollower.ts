@@ -22,7 +22,7 @@ import {
   type LogTarget,
   type LogContext,
 } from './logContext.ts'
-import type { SeenLines } from './seenLines.ts'
+import type { LineDeduplicator } from './lineDeduplicator.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const TASK_POLL_INTERVAL_MS = 2_000
@@ -66,7 +66,7 @@ export class LogFollower {
    */
   readonly #getNodeEngine: EngineProvider | null
   readonly #target: LogTarget
-  readonly #seen: SeenLines
+  readonly #seen: LineDeduplicator
   readonly #buffer = new ReorderBuffer()
   readonly #pendingEvents: Exclude<LogEvent, readonly Line[]>[] = []
   readonly #from: number
@@ -93,7 +93,7 @@ export class LogFollower {
   constructor(
     getEngine: EngineProvider,
     target: LogTarget,
-    seen: SeenLines,
+    seen: LineDeduplicator,
     context: LogContext,
     from: number,
     getNodeEngine: EngineProvider | null = null,

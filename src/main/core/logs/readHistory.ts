@@ -8,7 +8,7 @@ import { MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lineReader.
 import { mergeByTime, type TimedSource } from './mergeByTime.ts'
 import { getLogSource, openLog } from './openLog.ts'
 import { isReachable, nodeName, findNodeEngine, type LogContext } from './logContext.ts'
-import type { SeenLines } from './seenLines.ts'
+import type { LineDeduplicator } from './lineDeduplicator.ts'
 
 /** One of: a sorted batch of lines, a message for the user, or tasks that have started or stopped. */
 export type LogEvent = readonly Line[] | string | { readonly tasks: readonly Task[] }
@@ -44,7 +44,7 @@ export async function* readHistory(
   engine: Engine,
   context: LogContext,
   request: HistoryRequest,
-  seen: SeenLines,
+  seen: LineDeduplicator,
   signal: AbortSignal,
 ): AsyncGenerator<LogEvent, void, undefined> {
   const { tail, since } = request
@@ -91,7 +91,7 @@ async function* readAndSort(
   tasks: readonly Task[],
   context: LogContext,
   request: HistoryRequest & { readonly tail: number },
-  seen: SeenLines,
+  seen: LineDeduplicator,
   signal: AbortSignal,
 ): AsyncGenerator<LogEvent, boolean, undefined> {
   let isTruncated = false
@@ -157,7 +157,7 @@ function toTimedSource(
   task: Task,
   context: LogContext,
   request: HistoryRequest,
-  seen: SeenLines,
+  seen: LineDeduplicator,
   notes: string[],
   signal: AbortSignal,
 ): TimedSource {
@@ -229,7 +229,7 @@ async function* readServiceLog(
   engine: Engine,
   serviceId: string,
   { tail, since }: HistoryRequest,
-  seen: SeenLines,
+  seen: LineDeduplicator,
   signal: AbortSignal,
 ): AsyncGenerator<LogEvent, void, undefined> {
   const request = {

@@ -4,7 +4,7 @@ import { LineReader, MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from '.
 import { ReorderBuffer, splitReady } from './reorderBuffer.ts'
 import { mergeByTime } from './mergeByTime.ts'
 import { simplifyManagerError } from './readHistory.ts'
-import { SeenLines } from './seenLines.ts'
+import { LineDeduplicator } from './lineDeduplicator.ts'
 import { parseSince } from './parseSince.ts'
 import { findLogDriverProblem } from './logDrivers.ts'
 
@@ -143,7 +143,7 @@ describe('a long line', () => {
 
 describe('SeenLines', () => {
   it('drops replayed lines, even if several share a timestamp', () => {
-    const seen = new SeenLines(null)
+    const seen = new LineDeduplicator(null)
     const first = [line(1), line(2), line(2)]
     expect(first.filter(seen.createFilter())).toHaveLength(3)
     const again = [line(1), line(2), line(2), line(2), line(3)]
@@ -153,13 +153,13 @@ describe('SeenLines', () => {
   })
 
   it('tracks each task and stream separately', () => {
-    const seen = new SeenLines(null)
+    const seen = new LineDeduplicator(null)
     const isNew = seen.createFilter()
     expect([line(5), line(4, 't2'), line(3, 't1', { stream: 'stderr' })].every(isNew)).toBe(true)
   })
 
   it('drops lines before the requested range', () => {
-    const seen = new SeenLines('2026-01-31T10:00:00.000Z')
+    const seen = new LineDeduplicator('2026-01-31T10:00:00.000Z')
     seen.setFloor('t1', at(10))
     const isNew = seen.createFilter()
     expect([line(9), line(10), line(9, 't2')].map(isNew)).toEqual([false, true, true])

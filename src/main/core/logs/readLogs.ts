@@ -5,10 +5,10 @@ import type { Engine } from '../docker/engine.ts'
 import { LogFollower, type EngineProvider } from './logFollower.ts'
 import { readHistory, type LogEvent } from './readHistory.ts'
 import { findTarget, isReachable, readLogContext, type LogContext } from './logContext.ts'
-import { SeenLines } from './seenLines.ts'
+import { LineDeduplicator } from './lineDeduplicator.ts'
 import { parseSince } from './parseSince.ts'
 import { getDefaultDriver, findLogDriverProblem, type LogDriverProblem } from './logDrivers.ts'
-import { readManagerTime } from '../state/read/managerTime.ts'
+import { readManagerTime } from '../state/read/readManagerClock.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 
 /**
@@ -79,7 +79,7 @@ export async function* readLogs(
           : await connectToNodes(readsFromNodes ? baseContext : null, getNodeEngine, signal),
       getTargetEngine,
     }
-    const seen = new SeenLines(since === null ? null : new Date(Number(since) * 1000).toISOString())
+    const seen = new LineDeduplicator(since === null ? null : new Date(Number(since) * 1000).toISOString())
     const request = { tail: query.tail, since }
     yield* toItems({ tasks: context.tasks })
     for await (const event of readHistory(engine, context, request, seen, signal)) yield* toItems(event)

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { LogItem } from '../../../shared/model/logLine.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { terminalLine } from '../../../shared/text/terminalLine.ts'
+import { renderTerminalLine } from '../../../shared/text/renderTerminalLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Host } from '../hosts/host.ts'
 import { MAX_LINE_BYTES, toSortKey, type Line } from './lineReader.ts'
@@ -198,7 +198,7 @@ async function searchTask(
     for await (const batch of (await openLog(engine, request, signal)).batches) {
       for (const line of batch) {
         if (found.length >= MAX_MATCHES) return null
-        const text = normalize(terminalLine(line.text).text)
+        const text = normalize(renderTerminalLine(line.text).text)
         if (terms.length === 0 || terms.some((word) => text.includes(word))) found.push(line)
       }
     }

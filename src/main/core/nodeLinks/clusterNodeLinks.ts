@@ -2,7 +2,7 @@
 // direct SSH or SSH through a manager.
 import { AppError } from '../../../shared/errors.ts'
 import { isLive, type Endpoint, type SshHop, type UnusableManager } from '../../../shared/model/connection.ts'
-import type { NodeLink, NodeLinkState } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink, NodeLinkState } from '../../../shared/model/nodeConnection.ts'
 import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -26,7 +26,7 @@ import type { LinkRow, NodeLinkTable } from './nodeLinkTable.ts'
 import { NodeRoutes, type CurrentRoute } from './nodeRoutes.ts'
 import type { RouteCandidate } from './routeCandidates.ts'
 import { NodeConnection } from './nodeConnection.ts'
-import { reachNode, type ReachNodeDeps } from './reachNode.ts'
+import { connectToNode, type ReachNodeDeps } from './connectToNode.ts'
 import { fillMissingSecrets, CustomRoutes } from './customRoutes.ts'
 import { simulatedHost } from './simulatedHost.ts'
 
@@ -370,7 +370,7 @@ export class ClusterNodeLinks {
       onStep: () => {},
       hasPrompted: node.hasPrompted,
     }
-    const reached = await node.runInteractive(() => reachNode(row.nodeId, routes, deps, signal))
+    const reached = await node.runInteractive(() => connectToNode(row.nodeId, routes, deps, signal))
     try {
       await this.#customRoutes.save(row, reached.candidate)
       await node.adopt(reached)

@@ -2,7 +2,7 @@
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeRoute } from '../../../shared/model/nodeLink.ts'
+import type { NodeRoute } from '../../../shared/model/nodeConnection.ts'
 import type { LinkRow, NodeLinkTable } from './nodeLinkTable.ts'
 
 /** How long a node that was added during setup may take to appear in the swarm's node list. */

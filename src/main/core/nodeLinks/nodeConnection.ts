@@ -2,13 +2,13 @@
 // and uses the first that works. If that route fails later, it tries them again.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import type { NodeLinkState } from '../../../shared/model/nodeLink.ts'
+import type { NodeLinkState } from '../../../shared/model/nodeConnection.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { PromptUser, AuthPrompt } from '../endpoints/transportDeps.ts'
 import type { Host } from '../hosts/host.ts'
-import { SharedResource } from '../hosts/sharedResource.ts'
+import { LazyResource } from '../hosts/lazyResource.ts'
 import { confirmNode, inspectNode, type NodeInspection } from './inspectNode.ts'
-import { reachNode, type ReachedNode } from './reachNode.ts'
+import { connectToNode, type ReachedNode } from './connectToNode.ts'
 import type { RouteCandidate } from './routeCandidates.ts'
 
 export interface NodeConnectionDeps {
@@ -29,7 +29,7 @@ const IDENTITY_CACHE_MS = 5_000
 export class NodeConnection {
   readonly #nodeId: string
   readonly #deps: NodeConnectionDeps
-  readonly #connection: SharedResource<ReachedNode>
+  readonly #connection: LazyResource<ReachedNode>
   #state: NodeLinkState = { state: 'untested' }
   #confirmedAt = 0
   /** Previous connections that are still in use. */
@@ -45,7 +45,7 @@ export class NodeConnection {
   constructor(nodeId: string, deps: NodeConnectionDeps) {
     this.#nodeId = nodeId
     this.#deps = deps
-    this.#connection = new SharedResource(
+    this.#connection = new LazyResource(
       (signal) => this.#connect(signal),
       ({ candidate, host }) => void deps.release(candidate, host),
     )
@@ -129,7 +129,7 @@ export class NodeConnection {
     const before = this.#state
     const deps = this.#deps
     try {
-      const reached = await reachNode(
+      const reached = await connectToNode(
         this.#nodeId,
         await deps.candidates(),
         {

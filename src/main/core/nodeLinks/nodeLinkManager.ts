@@ -1,7 +1,7 @@
 // Manages the node connections of all clusters.
 import { isDeepStrictEqual } from 'node:util'
 import { watchChanges } from '../jobs/watchChanges.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../endpoints/transportDeps.ts'

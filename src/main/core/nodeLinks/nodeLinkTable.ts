@@ -2,7 +2,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
-import { nodeRoute, type NodeRoute } from '../../../shared/model/nodeLink.ts'
+import { nodeRoute, type NodeRoute } from '../../../shared/model/nodeConnection.ts'
 import { withStoreErrors } from '../store/database.ts'
 import type { KnownNode } from './nodeLinks.ts'
 

@@ -2,7 +2,7 @@
 // A route is one method of connecting to a node, such as direct SSH or SSH through a manager.
 import type { Endpoint, LinkState, SshHop, UnusableManager } from '../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { Host } from '../hosts/host.ts'
 

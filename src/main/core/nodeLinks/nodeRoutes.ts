@@ -2,7 +2,7 @@
 // and describes them for the UI.
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { getOsUsername } from '../ssh/sshConfig.ts'
 import { resolveSshRoute } from '../ssh/sshRoute.ts'

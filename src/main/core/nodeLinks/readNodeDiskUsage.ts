@@ -1,7 +1,7 @@
 // Measures Docker's disk usage on a node. Log sizes come from the shell and everything else from the Docker
 // API.
 import { z } from 'zod'
-import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
+import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { requestJson } from '../docker/readRequests.ts'
 import { readDiskUsage } from '../docker/diskUsage.ts'

@@ -8,7 +8,7 @@ import {
   fakeEngine,
   type FakeEngine,
 } from '../../../testing/engine/fakeEngine.ts'
-import { fakeNodeLinks } from '../../../testing/docker/fakeNodeLinks.ts'
+import { fakeNodeConnections } from '../../../testing/docker/fakeNodeConnections.ts'
 import { parseCertificateDates } from './nodeCertificate.ts'
 import { readSystemDetails } from './readSystemDetails.ts'
 import { watchCertificates } from './watchCertificates.ts'
@@ -128,7 +128,7 @@ it('rejects an invalid certificate file', () => {
 describe('node certificates', () => {
   const tls = (root: string, issuer = root) => ({ TrustRoot: root, CertIssuerPublicKey: issuer })
   const node = (id: string, tlsInfo: object) => ({ ID: id, Description: { Hostname: id, TLSInfo: tlsInfo } })
-  const read = (links: ReturnType<typeof fakeNodeLinks>, signal: AbortSignal, intervals = {}) =>
+  const read = (links: ReturnType<typeof fakeNodeConnections>, signal: AbortSignal, intervals = {}) =>
     watchCertificates(
       'c1',
       { engine: async () => engine.engine, links, intervals: { signersMs: 50, ...intervals } },
@@ -140,7 +140,7 @@ describe('node certificates', () => {
     engine.stub('/swarm', { body: { TLSInfo: tls('a') } })
     const stop = new AbortController()
     const seen: NodeCertificate[][] = []
-    const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run: shellOf }) })
+    const links = fakeNodeConnections({ n1: fakeHost({ engine: engine.engine, run: shellOf }) })
     for await (const all of read(links, stop.signal)) {
       seen.push(all)
       if (all.every(({ until, error }) => until !== null || error !== null)) stop.abort()
@@ -165,7 +165,7 @@ describe('node certificates', () => {
     engine.stub('/swarm', { body: { TLSInfo: tls('old', 'new') } })
     let reads = 0
     const run = () => ((reads += 1) === 1 ? { stdout: pem } : { code: 1 })
-    const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run }) })
+    const links = fakeNodeConnections({ n1: fakeHost({ engine: engine.engine, run }) })
     const stop = new AbortController()
     const seen: NodeCertificate[] = []
     for await (const [certificate] of read(links, stop.signal)) {
@@ -182,7 +182,7 @@ describe('node certificates', () => {
     let reads = 0
     // Only the second read succeeds.
     const run = () => ((reads += 1) === 2 ? { stdout: pem } : { code: 1 })
-    const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run }) })
+    const links = fakeNodeConnections({ n1: fakeHost({ engine: engine.engine, run }) })
     const seen: string[] = []
     for await (const [certificate] of read(links, never, { failedMs: 50, readMs: 100 })) {
       seen.push(certificate?.error?.code ?? certificate?.until ?? 'not yet')
@@ -199,6 +199,6 @@ describe('node certificates', () => {
   })
   it('are unavailable if the manager cannot list the nodes', async () => {
     engine.stub('/nodes', errorResponse(503, 'The swarm does not have a leader.'))
-    await expect(read(fakeNodeLinks(), never).next()).rejects.toMatchObject({ code: 'swarm.noQuorum' })
+    await expect(read(fakeNodeConnections(), never).next()).rejects.toMatchObject({ code: 'swarm.noQuorum' })
   })
 })

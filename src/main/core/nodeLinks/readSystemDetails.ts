@@ -2,7 +2,7 @@
 // `notes`.
 import { z } from 'zod'
 import type { AppError } from '../../../shared/errors.ts'
-import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
+import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'

@@ -8,7 +8,7 @@ import {
   fakeEngine,
   type FakeEngine,
 } from '../../../testing/engine/fakeEngine.ts'
-import { FakeLink } from '../../../testing/state/fakeLink.ts'
+import { FakeConnection } from '../../../testing/state/fakeConnection.ts'
 import { summarizeCluster } from './health/clusterSummary.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
@@ -39,7 +39,7 @@ const event = (action: string, id: string): object => ({
 })
 
 let fake: FakeEngine
-let link: FakeLink
+let link: FakeConnection
 let feed: ClusterFeed
 let controller: AbortController
 
@@ -51,7 +51,7 @@ beforeEach(async () => {
       '/tasks': tasks.filter((t) => t.ServiceID === webId),
     }),
   )
-  link = new FakeLink(fake.engine)
+  link = new FakeConnection(fake.engine)
   feed = new ClusterFeed(link, () => {})
   controller = new AbortController()
 })

@@ -6,7 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ClusterChange, SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
-import type { MountedShare } from '../../../shared/model/share.ts'
+import type { MountedShare } from '../../../shared/model/networkShare.ts'
 import type { MonitoredSite } from '../../../shared/model/site.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -20,7 +20,7 @@ import {
   type ServiceBackups,
 } from './clusterState.ts'
 import { mayIndicateRestart, restartingError, RESTART_GRACE_MS } from './engineRestart.ts'
-import { changeSource } from './feed/changeSource.ts'
+import { streamClusterChanges } from './feed/streamClusterChanges.ts'
 import { diffStates, toResetChange } from './feed/clusterChanges.ts'
 import { syncClusterState, type SyncClusterStateDeps } from './feed/syncClusterState.ts'
 import type { ClusterPoller } from './feed/clusterPoller.ts'
@@ -230,7 +230,7 @@ export class ClusterFeed {
 
   /** Streams the full state and then its changes, until `signal` aborts. Pending changes are merged. */
   watch(signal: AbortSignal): CoalescedSource<ClusterChange> {
-    return changeSource(
+    return streamClusterChanges(
       () => toResetChange(this.state),
       (listener) => this.onDifference(listener),
       signal,

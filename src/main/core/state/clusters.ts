@@ -8,7 +8,7 @@ import type {
   Endpoint,
 } from '../../../shared/model/connection.ts'
 import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
-import type { MountedShare } from '../../../shared/model/share.ts'
+import type { MountedShare } from '../../../shared/model/networkShare.ts'
 import type { MonitoredSite } from '../../../shared/model/site.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Host } from '../hosts/host.ts'
@@ -21,7 +21,7 @@ import type { TransportDeps } from '../endpoints/transportDeps.ts'
 import { testConnection } from '../docker/testConnection.ts'
 import type { FallbackManager } from '../nodeLinks/nodeLinks.ts'
 import type { CurrentRoute } from '../nodeLinks/nodeRoutes.ts'
-import { OpenCluster, type Recorder } from './openCluster.ts'
+import { ClusterHandle, type Recorder } from './clusterHandle.ts'
 import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import type { SavedConnection } from '../store/savedConnections.ts'
 import type { Store } from '../store/store.ts'
@@ -76,7 +76,7 @@ export class Clusters {
   readonly #transportDeps: TransportDeps
   readonly #managers: () => ManagerFinder | null
   readonly #observers: ClusterObservers
-  readonly #open = new Map<string, OpenCluster>()
+  readonly #open = new Map<string, ClusterHandle>()
   readonly #saved: Store['connections']
   /** Connections that the user disconnected. They stay closed until the user connects them, even after a restart. */
   readonly #disconnected: Set<string>
@@ -410,12 +410,12 @@ export class Clusters {
     this.#queuedAt.delete(id)
   }
 
-  #getOrOpen(id: string): OpenCluster {
+  #getOrOpen(id: string): ClusterHandle {
     const existing = this.#open.get(id)
     if (existing !== undefined) return existing
     const saved = this.#list.get(id)
     const { name, endpoint } = saved
-    const open = new OpenCluster(
+    const open = new ClusterHandle(
       { name, endpoint, secrets: this.#list.secretsOf(saved) },
       {
         savedName: () => this.#managers()?.savedName(id) ?? null,

@@ -8,7 +8,7 @@ import { memoize } from '../../../shared/util/memoize.ts'
 import { isInStackScope, type TokenStackScope } from '../../../shared/access/stackScope.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
 import type { ClusterState } from './clusterState.ts'
-import { changeSource } from './feed/changeSource.ts'
+import { streamClusterChanges } from './feed/streamClusterChanges.ts'
 import { diffStates, toResetChange } from './feed/clusterChanges.ts'
 
 type StackScope = Pick<TokenStackScope, 'names'>
@@ -75,7 +75,7 @@ export function watchScoped(
     lastSent = scopeState(scope, feed.state)
     return diffStates(before, lastSent) ?? { reset, synced, asOf }
   }
-  return changeSource(
+  return streamClusterChanges(
     resetChange,
     (listener) => feed.onDifference((change) => listener(next(change))),
     signal,

@@ -23,7 +23,7 @@ const row = z.object({ owner: z.string(), hop: z.number(), sealed: z.instanceof(
  * secret per hop. A single secret is stored as hop 0.
  */
 export const owners = {
-  /** The credentials for a node that has custom connection settings (model/nodeLink.ts). */
+  /** The credentials for a node that has custom connection settings (model/nodeConnection.ts). */
   node: (connectionId: string, nodeId: string): string => `node:${connectionId}:${nodeId}`,
   /**
    * The credentials for one server during cluster setup. If `machineId` is null, the key is for the

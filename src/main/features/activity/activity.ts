@@ -6,9 +6,9 @@ import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { WakeableTimer } from '../../core/jobs/wakeableTimer.ts'
 import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
-import type { Recorder } from '../../core/state/openCluster.ts'
+import type { Recorder } from '../../core/state/clusterHandle.ts'
 import type { ActivityStore, ActivityFilter } from './activityStore.ts'
-import { recordCluster, type ContainerExit } from './recordCluster.ts'
+import { recordClusterActivity, type ContainerExit } from './recordClusterActivity.ts'
 
 export interface ActivityDeps {
   /** A demo cluster gets an in-memory store. */
@@ -49,7 +49,7 @@ export class Activity {
           if (events.length === 0) this.#caughtUp.add(connectionId)
           for (const listener of this.#listeners.get(connectionId) ?? []) listener(events)
         }
-        const stop = recordCluster({
+        const stop = recordClusterActivity({
           store,
           feed,
           engine,

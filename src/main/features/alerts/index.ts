@@ -1,10 +1,10 @@
 // Alert rules and notifications.
-import { appsOf } from '../../../shared/apps/appRecord.ts'
+import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import type { Core } from '../../core/core.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import type { Metrics } from '../metrics/index.ts'
 import type { AppStore } from '../../core/store/appStore.ts'
-import type { Lease } from '../../core/store/lease.ts'
+import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { createAlertStore } from './alertStore.ts'
 import { Alerts } from './alerts.ts'
 import { FAILURE_ALERT_DURATION_MS, findFailures, RULE_USER, type Failure } from './failedOperations.ts'

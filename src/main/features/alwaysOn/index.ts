@@ -9,22 +9,22 @@ import type { SelfChecks } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import { openInBrowser } from '../../core/platform/openInBrowser.ts'
 import type { Registries } from '../registries/index.ts'
-import type { Lease } from '../../core/store/lease.ts'
+import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { alwaysOnActions, Moves } from './actions.ts'
 import { withDeadline } from './remoteHost.ts'
-import { Handovers, type HandoverDeps } from './handover.ts'
+import { Handovers, type HandoverDeps } from './ruleHandover.ts'
 import { Heartbeats } from './heartbeat.ts'
 import { HostConnection, readStatus } from './hostConnection.ts'
 import type { MoveDeps } from './moveCluster.ts'
 import { planMove } from './movePlan.ts'
-import { Relay } from './relay.ts'
-import { receiveHandlers } from './receiveHandlers.ts'
+import { RpcRelay } from './rpcRelay.ts'
+import { clusterImportHandlers } from './clusterImportHandlers.ts'
 import { DowntimeWatch, HostWatch } from './outageWatchers.ts'
 import type { AlwaysOnTools } from './tools.ts'
 
-export type { RuleTransfer } from './handover.ts'
+export type { RuleTransfer } from './ruleHandover.ts'
 
 const POLL_INTERVAL_MS = 5_000
 const PLAN_TIMEOUT_MS = 60_000
@@ -46,7 +46,7 @@ export function createAlwaysOnFeature(
   const { deps, store, openHost, wake, work } = core
   // systemd sets SYSTEMD_EXEC_PID to the id of a service's main process.
   const isService = deps.host === 'browser' && deps.env['SYSTEMD_EXEC_PID'] === String(process.pid)
-  const relay = new Relay()
+  const relay = new RpcRelay()
   const hostConnection = new HostConnection(core)
   const heartbeat = new Heartbeats(core)
   const hostWatch = new HostWatch(hostConnection)
@@ -75,7 +75,7 @@ export function createAlwaysOnFeature(
   }
 
   const handlers: Handlers['alwaysOn'] = {
-    ...receiveHandlers({ ...core, stacks, adoptCredentials, rules, heartbeat, localClient }),
+    ...clusterImportHandlers({ ...core, stacks, adoptCredentials, rules, heartbeat, localClient }),
     get: async () => {
       const configured = hostConnection.chosen()
       if (configured === null) return null

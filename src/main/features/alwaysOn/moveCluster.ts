@@ -8,7 +8,7 @@ import { pluralize } from '../../core/actions/previewText.ts'
 import type { StepsSummary, Outcome, Step } from '../../core/actions/steps.ts'
 import { forEachConcurrent as several } from '../../core/jobs/forEachConcurrent.ts'
 import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
-import type { Handovers } from './handover.ts'
+import type { Handovers } from './ruleHandover.ts'
 import { moveAlerts } from './moveAlerts.ts'
 import { moveStacks, checkRepositoryAccess } from './moveStacks.ts'
 import {

@@ -1,6 +1,6 @@
 // Copies stack revisions, Git credentials and registry credentials to the always-on host. The host needs
 // them to deploy stacks and apps, and to run rules that update images.
-import { appsOf } from '../../../shared/apps/appRecord.ts'
+import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'

@@ -1,12 +1,12 @@
 import { defineAction } from '../../core/actions/defineAction.ts'
 import * as canary from './canary.ts'
-import { changeApp, previewChange } from './changeApp.ts'
+import { changeAppSettings, previewChange } from './changeAppSettings.ts'
 import { deployApp } from './deployApp.ts'
 import { previewDeploy } from './previewDeploy.ts'
-import { changePreviews, previewChangePreviews } from './previews/changePreviews.ts'
+import { changePreviewSettings, previewChangePreviews } from './previews/changePreviewSettings.ts'
 import { createPreview, previewCreatePreview } from './previews/createPreview.ts'
 import { previewRemoval, removeApp } from './removeApp.ts'
-import { previewSwitch, switchApp } from './switchApp.ts'
+import { previewSwitch, switchAppVersion } from './switchAppVersion.ts'
 import { previewProxy, setUpProxy } from './setUpProxy.ts'
 import type { AppTools } from './appTools.ts'
 import { setUpRegistry } from './registry/setUpRegistry.ts'
@@ -18,7 +18,7 @@ const deploy = defineAction<'app.deploy', AppTools>({
 
 const switchVersion = defineAction<'app.switch', AppTools>({
   preview: (action, { engine, tools, signal }) => previewSwitch(action, engine, tools, signal),
-  run: (action, { engine, tools, signal }) => switchApp(engine, action, tools, signal),
+  run: (action, { engine, tools, signal }) => switchAppVersion(engine, action, tools, signal),
 })
 
 const startCanary = defineAction<'app.beside', AppTools>({
@@ -43,7 +43,7 @@ const remove = defineAction<'app.remove', AppTools>({
 
 const settings = defineAction<'app.settings', AppTools>({
   preview: (action, { engine, tools, signal }) => previewChange(engine, action, tools, signal),
-  run: (action, { engine, tools, signal }) => changeApp(engine, action, tools, signal),
+  run: (action, { engine, tools, signal }) => changeAppSettings(engine, action, tools, signal),
 })
 
 const proxy = defineAction<'app.proxy', AppTools>({
@@ -58,7 +58,7 @@ const preview = defineAction<'app.preview', AppTools>({
 
 const previews = defineAction<'app.previews', AppTools>({
   preview: (action, { engine, tools, signal }) => previewChangePreviews(engine, action, tools, signal),
-  run: (action, { engine, tools, signal }) => changePreviews(engine, action, tools, signal),
+  run: (action, { engine, tools, signal }) => changePreviewSettings(engine, action, tools, signal),
 })
 
 export const appActions = {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { readAppRecord, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord, type AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
 import {
   labelsOf,

@@ -7,7 +7,7 @@ import {
   readAppRecord,
   toAppRecordLabel,
   type AppRecord,
-} from '../../../shared/apps/appRecord.ts'
+} from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
 import { serviceDraft } from '../../../shared/model/serviceSpec.ts'

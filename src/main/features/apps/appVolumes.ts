@@ -1,6 +1,6 @@
 // Resolves an app's volumes and chooses the node that the app must run on to reach their data.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { findPinnedNode } from '../../../shared/databases/databaseRecord.ts'
+import { findPinnedNode } from '../../../shared/databases/databaseStateLabels.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -8,7 +8,7 @@ import { consequence } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { mountAt, mountedSpec, mountsOf, resolveVolume, type VolumeSpec } from '../storage/index.ts'
+import { mountAt, mountedSpec, mountsOf, resolveVolumeOptions, type VolumeSpec } from '../storage/index.ts'
 
 export interface ResolvedVolumes {
   readonly wanted: ReadonlyArray<{ readonly path: string; readonly volume: VolumeSpec }>
@@ -45,7 +45,7 @@ export async function findVolumes(
         options: {},
         labels: {},
       } as const
-      const { volumeSpec: volume, usage } = await resolveVolume(engine, state, mount, tools, signal)
+      const { volumeSpec: volume, usage } = await resolveVolumeOptions(engine, state, mount, tools, signal)
       const isShared = !LOCAL_VOLUME_KINDS.has(volumeKind(volume.driver, volume.options))
       return { path, volume, places: isShared ? null : usage.instances.map(({ node }) => node) }
     }),

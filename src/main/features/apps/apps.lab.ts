@@ -1,6 +1,6 @@
 // Deploys an app from Git to every lab node, updates it and rolls it back.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { weightKey } from '../../../shared/apps/appRecord.ts'
+import { weightKey } from '../../../shared/apps/appStateLabels.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'

@@ -9,7 +9,7 @@ import {
   toAppRecordLabel,
   weightKey,
   weightsFor,
-} from '../../../shared/apps/appRecord.ts'
+} from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { ServiceHealth } from '../../../shared/model/service.ts'

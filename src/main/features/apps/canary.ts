@@ -8,7 +8,7 @@ import {
   weightKey,
   weightsFor,
   type CanaryRecord,
-} from '../../../shared/apps/appRecord.ts'
+} from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
@@ -22,7 +22,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { changeService } from '../services/index.ts'
+import { updateServiceSpec } from '../services/index.ts'
 import { createResponse, labelsOf, withVersion } from './appSpec.ts'
 import { createCanarySpec, canaryName, assertSameRoute, promoteCanarySpec, withWeight } from './canarySpec.ts'
 import { countErrorLines } from './countErrorLines.ts'
@@ -124,7 +124,7 @@ export async function* runCanary(
   } else {
     const apply = ({ Spec: spec }: RawService): RawSpec =>
       withWeight({ ...spec, ...body }, app, Number(labelsOf(spec)[weightKey(app)] ?? 0))
-    await changeService(engine, id, { apply, registryAuth }, stopSignal)
+    await updateServiceSpec(engine, id, { apply, registryAuth }, stopSignal)
   }
   const service = { id, name: canaryName(app) }
   const next = { service, image: version.image, check, isNew: existing === null }
@@ -228,7 +228,7 @@ async function applySplit(
         : record.errorsBefore,
   }
   const updateCanary = () =>
-    changeService(
+    updateServiceSpec(
       engine,
       next.ID,
       {
@@ -240,7 +240,7 @@ async function applySplit(
       signal,
     )
   const updateLive = () =>
-    changeService(
+    updateServiceSpec(
       engine,
       live.ID,
       { apply: ({ Spec: spec }) => withWeight(spec, app, weights.present) },
@@ -311,7 +311,12 @@ export async function finishCanary(
     title: `Update ${app} to ${version.commit}`,
     async *run(stepTools, stopSignal) {
       const apply = ({ Spec: spec }: RawService): RawSpec => promoteCanarySpec(spec, next.Spec, app)
-      await changeService(await stepTools.engine(stopSignal), live.ID, { apply, registryAuth }, stopSignal)
+      await updateServiceSpec(
+        await stepTools.engine(stopSignal),
+        live.ID,
+        { apply, registryAuth },
+        stopSignal,
+      )
       const outcome = yield* watch(stepTools, stopSignal, watchServiceUpdate(live.ID, false))
       if (outcome === null) return { state: 'stopped' }
       if (outcome.state !== 'converged') throw new AppError('engine.failed', `${app}: ${outcome.detail}.`)

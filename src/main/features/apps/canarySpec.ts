@@ -1,7 +1,12 @@
 // Builds the canary's service spec. Traefik balances requests across the canary and the live version only if
 // their Traefik labels match. Only the weight and the port may differ. Any other difference makes Traefik
 // drop the whole route.
-import { toCanaryLabel, readAppRecord, weightKey, type CanaryRecord } from '../../../shared/apps/appRecord.ts'
+import {
+  toCanaryLabel,
+  readAppRecord,
+  weightKey,
+  type CanaryRecord,
+} from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { mountAt, mountsOf, withMounts, type RawMount } from '../storage/index.ts'

@@ -5,7 +5,7 @@ import {
   claimLabel,
   readAppRecord,
   type DeployClaim,
-} from '../../../shared/apps/appRecord.ts'
+} from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -16,7 +16,7 @@ import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { streamOutput } from '../../core/actions/streamOutput.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { isShutdown } from '../../core/jobs/runningWork.ts'
-import { changeService } from '../services/index.ts'
+import { updateServiceSpec } from '../services/index.ts'
 import { createResponse, labelsOf, withAssignedPorts, withRecord, type DeployApp } from './appSpec.ts'
 import { findService, requireTraefik3, runCanary } from './canary.ts'
 import { canaryName } from './canarySpec.ts'
@@ -24,7 +24,7 @@ import { pruneVersions, getRetainedVersions } from './pruneVersions.ts'
 import { watchAppRollout } from './watchAppRollout.ts'
 import { toHtpasswdEntry } from './resolveAppResources.ts'
 import { planDeploy, withStageHint } from './planDeploy.ts'
-import { proxyStep } from './proxyStep.ts'
+import { proxySetupStep } from './proxySetupStep.ts'
 import { shouldResumeDeploy, recordBuild } from './recordBuild.ts'
 import { runPreDeployJob } from './preDeployJob.ts'
 import { findCommitToSkip, withSkipped } from './skippedCommit.ts'
@@ -52,7 +52,7 @@ export async function deployApp(
   const passwordHash = await toHtpasswdEntry(action.address, (password) => hash(password, 10))
   const proxySetup =
     resources.needsProxySetup && action.proxy !== undefined
-      ? await proxyStep(engine, action.proxy, tools, signal)
+      ? await proxySetupStep(engine, action.proxy, tools, signal)
       : null
   const isCanary = existing !== undefined && (action.blueGreen ?? currentRecord?.blueGreen ?? false)
   if (isCanary) await requireTraefik3(engine, tools, signal)
@@ -102,7 +102,7 @@ export async function deployApp(
           port: before?.port ?? port,
         })
       }
-      await changeService(await stepTools.engine(stopSignal), app, { apply }, stopSignal)
+      await updateServiceSpec(await stepTools.engine(stopSignal), app, { apply }, stopSignal)
       return {
         state: 'done',
         detail: `Commit ${commit} is running, but not receiving requests yet${portProblemSuffix(portProblem)}`,
@@ -130,7 +130,7 @@ export async function deployApp(
       } else {
         const apply = (service: RawService): RawSpec =>
           buildSpec(port === currentRecord?.port ? service.Spec : withAssignedPorts(service))
-        await changeService(stepEngine, existing.id, { apply, registryAuth }, stopSignal)
+        await updateServiceSpec(stepEngine, existing.id, { apply, registryAuth }, stopSignal)
       }
       wasSpecSubmitted = true
       const startResult = yield* watchAppRollout(
@@ -306,5 +306,5 @@ function claimCommit(
     // commit can still be deployed if the branch is reset to it later.
     return withSkipped(claimed, manual?.skipped)
   }
-  return changeService(engine, service, { apply }, signal)
+  return updateServiceSpec(engine, service, { apply }, signal)
 }

@@ -1,7 +1,7 @@
 // Handlers that inspect repositories and list a cluster's apps, commits and builds.
 import { lookup } from 'node:dns/promises'
 import type { Handlers } from '../../../shared/contract/index.ts'
-import { appsOf } from '../../../shared/apps/appRecord.ts'
+import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { Sites } from './sites/index.ts'

@@ -2,7 +2,7 @@
 // minutes at 100%. If it fails or is removed manually, all traffic goes back to the live version. If several
 // Swarmdeck processes are running, only the process that runs background jobs does this.
 import type { Action } from '../../../shared/actions/index.ts'
-import { nextShare, SHARE_STEP_MS, weightKey } from '../../../shared/apps/appRecord.ts'
+import { nextShare, SHARE_STEP_MS, weightKey } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { Task } from '../../../shared/model/task.ts'

@@ -1,7 +1,7 @@
 // Resolves everything a deploy needs before the build starts. `previewDeploy` uses the same plan.
 import { readAppAddress } from '../../../shared/apps/appAddress.ts'
 import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
-import { readAppRecord, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord, type AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { findBuildArgs, findStages, defaultStage, withArgs } from '../../../shared/apps/parseDockerfile.ts'
 import { defaultDomain, defaultReplicas, volumesFor } from '../../../shared/apps/newAppDefaults.ts'
@@ -13,10 +13,10 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { checkPortConflicts } from '../services/index.ts'
 import { variablesOf, type AppResources, type DeployApp } from './appSpec.ts'
-import { chooseBuilder, type Builder } from './chooseBuilder.ts'
+import { chooseBuildNode, type Builder } from './chooseBuildNode.ts'
 import { resolveAppResources } from './resolveAppResources.ts'
 import { folderOf } from './inspectSource.ts'
-import { inheritedLabels } from './previews/inheritance.ts'
+import { inheritedLabels } from './previews/inheritedSettings.ts'
 import { detectAppData } from './detectors/appData.ts'
 import { getDefaultRegistry } from './registry/builtInRegistry.ts'
 import { imageName } from './distributeImage.ts'
@@ -99,7 +99,7 @@ function assertPortAvailable(
 
 /**
  * Throws `engine.conflict` if the name is taken by a service that is not an app. Also throws any error from
- * `chooseBuilder` or `resolveAppResources`.
+ * `chooseBuildNode` or `resolveAppResources`.
  */
 export async function planDeploy(
   engine: Engine,
@@ -146,7 +146,7 @@ export async function planDeploy(
     dockerfile,
     ...(existing === undefined ? { volumes, replicas, domain } : {}),
   }
-  const builder = chooseBuilder(state.nodes.values(), {
+  const builder = chooseBuildNode(state.nodes.values(), {
     buildOn: action.buildOn ?? currentRecord?.buildOn ?? '',
     builtOn: currentRecord?.builtOn ?? '',
     connected: state.info?.nodeId,

@@ -7,7 +7,7 @@ import { scaledTo } from '../storage/index.ts'
 import { withVersion } from './appSpec.ts'
 import { findBuiltVersion, findService } from './canary.ts'
 import { canaryName, promoteCanarySpec } from './canarySpec.ts'
-import { planSettingsChange, type ChangeApp } from './changeApp.ts'
+import { planSettingsChange, type ChangeApp } from './changeAppSettings.ts'
 
 export type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.settle' | 'app.settings'>
 

@@ -1,4 +1,4 @@
-import { readAppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { findRegistryStore, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'

@@ -1,6 +1,6 @@
 // Removes the images and node labels of app versions that are no longer in the version history.
 import { z } from 'zod'
-import { readCanaryRecord, readAppRecord } from '../../../shared/apps/appRecord.ts'
+import { readCanaryRecord, readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'

@@ -2,8 +2,8 @@
 // them. The volumes of previews are always removed.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { readPreviewMark, previewsOf } from '../../../shared/apps/appPreviews.ts'
-import { readCanaryRecord, readAppRecord } from '../../../shared/apps/appRecord.ts'
-import { databasesOf } from '../../../shared/databases/databaseRecord.ts'
+import { readCanaryRecord, readAppRecord } from '../../../shared/apps/appStateLabels.ts'
+import { databasesOf } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
@@ -16,7 +16,7 @@ import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { removeVolumesStep } from '../stacks/index.ts'
 import { pruneVersions, imageRepositoriesOf } from './pruneVersions.ts'
-import { createDismissStep, findPreviewVolumes } from './previews/previewRemoval.ts'
+import { createDismissStep, findPreviewVolumes } from './previews/previewEnvironmentCleanup.ts'
 import type { AppTools } from './appTools.ts'
 
 type RemoveApp = ActionOf<'app.remove'>

@@ -1,7 +1,7 @@
 // Makes the image of a restored app available on the nodes. The image comes from the app's registry or from
 // the backup, or it is rebuilt from the app's commit.
 import { deployApp } from '../../../shared/actions/apps.ts'
-import type { AppRecord } from '../../../shared/apps/appRecord.ts'
+import type { AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
@@ -11,7 +11,7 @@ import { pullImage } from '../../core/images/pullImage.ts'
 import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { variablesOf, versionLabelKey, withRecord, withVersion } from './appSpec.ts'
 import type { AppTools } from './appTools.ts'
-import { chooseBuilder } from './chooseBuilder.ts'
+import { chooseBuildNode } from './chooseBuildNode.ts'
 import { toBuildFields } from './deployLatestCommit.ts'
 import { distributeOverSsh, localImageName } from './distributeImage.ts'
 import { planDeploy } from './planDeploy.ts'
@@ -38,7 +38,7 @@ export async function* restoreAppImage(
     connected: info?.nodeId,
     metrics: tools.nodeMetrics(),
   }
-  const { node: builder } = chooseBuilder(nodes.values(), criteria)
+  const { node: builder } = chooseBuildNode(nodes.values(), criteria)
   const version = record.versions.find(({ image }) => image === imageOf(spec))
   // The user has set an image that Swarmdeck did not build, so there is nothing to restore.
   if (version === undefined) return spec

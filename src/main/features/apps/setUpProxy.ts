@@ -30,7 +30,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { createNetwork } from '../networks/index.ts'
-import { changeService, createService } from '../services/index.ts'
+import { updateServiceSpec, createService } from '../services/index.ts'
 import { inspectNodes } from '../stacks/index.ts'
 
 type SetUpProxy = ActionOf<'app.proxy'>
@@ -264,7 +264,7 @@ export async function setUpProxy(
   const { existing, hasNetwork } = context
   if (existing !== null) {
     const apply = ({ Spec: spec }: { readonly Spec: RawSpec }) => changedSpec(request, spec)
-    const { before, warnings } = await changeService(engine, existing.id, { apply }, signal)
+    const { before, warnings } = await updateServiceSpec(engine, existing.id, { apply }, signal)
     const labels = textMap.parse(before.Spec['Labels'])
     const previous = hasSameSettings(labels, request) ? null : readProxySettings(labels)
     return {

@@ -2,7 +2,7 @@
 // without a registry. The image comes from another node or from the registry embedded in Swarmdeck. If several
 // Swarmdeck processes share a data folder, only the one that runs background jobs copies images.
 import { z } from 'zod'
-import { appsOf } from '../../../shared/apps/appRecord.ts'
+import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { formatList } from '../../core/actions/previewText.ts'

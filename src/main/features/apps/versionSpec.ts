@@ -1,5 +1,5 @@
 // Applies a newly built version to an app's record and service spec.
-import { readAppRecord, withVersion, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord, withVersion, type AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { findBuildArgs } from '../../../shared/apps/parseDockerfile.ts'
 import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'

@@ -1,8 +1,8 @@
 // Covers new versions that fail to start because of a wrong port or a failing health check.
 import { afterEach, expect, it, vi } from 'vitest'
-import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'

@@ -1,6 +1,6 @@
 // Waits for a new app version to start. If it fails, diagnoses the cause from the app's listening ports and
 // last log lines.
-import type { AppRecord } from '../../../shared/apps/appRecord.ts'
+import type { AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'

@@ -1,7 +1,7 @@
 // Polls the repositories of apps and Git-backed stacks for new commits, and deploys apps that have auto-deploy
 // enabled. A webhook triggers an immediate check. If several Swarmdeck processes share a data folder, only the
 // one that runs background jobs polls.
-import { readDeployClaim, newCommitOf } from '../../../shared/apps/appRecord.ts'
+import { readDeployClaim, newCommitOf } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App, AppBuild, AppCommits, RepositoryCommit } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'

@@ -14,9 +14,9 @@ import { checkAlerts } from './alertTrigger.ts'
 import { MAX_RUNS_PER_RULE, type StoredRule } from './ruleStore.ts'
 import { followedStacks, type FollowedStack } from './commitTrigger.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
-import { scaledService, setFollowLabels, syncLabelRules } from './labelRules.ts'
-import { LoadTrigger } from './loadTrigger.ts'
-import { lastTimes } from './readSchedule.ts'
+import { scaledService, setFollowLabels, syncLabelRules } from './autoscalerLabelRules.ts'
+import { AutoscalingTrigger } from './autoscalingTrigger.ts'
+import { lastTimes } from './scheduleRunTimes.ts'
 import { disableOrphanedRules, expiryWarning } from './ruleOwners.ts'
 import { Rules } from './rules.ts'
 import { Runner } from './ruleRunner.ts'
@@ -49,14 +49,14 @@ export class Automation {
   readonly rules: Rules
   readonly #deps: AutomationDeps
   readonly #runner: Runner
-  readonly #load: LoadTrigger
+  readonly #load: AutoscalingTrigger
   #labelsReadAt = 0
 
   constructor(deps: AutomationDeps) {
     this.#deps = deps
     this.rules = new Rules(deps)
     this.#runner = new Runner(deps)
-    this.#load = new LoadTrigger(deps, this.#runner)
+    this.#load = new AutoscalingTrigger(deps, this.#runner)
   }
 
   /** @returns a function that stops the checks */

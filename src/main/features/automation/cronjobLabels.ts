@@ -12,7 +12,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { readSchedule } from './readSchedule.ts'
+import { readSchedule } from './scheduleRunTimes.ts'
 
 type LabeledService = Pick<Service, 'name' | 'labels' | 'mode' | 'restart'>
 

@@ -14,7 +14,7 @@ import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { Automation } from './automation.ts'
 import type { RuleStore } from './ruleStore.ts'
 import { findService } from './findService.ts'
-import { nextTimes, readSchedule } from './readSchedule.ts'
+import { nextTimes, readSchedule } from './scheduleRunTimes.ts'
 import { changesBehavior } from './rules.ts'
 
 const MAX_LISTED_RUNS = 500

@@ -17,7 +17,7 @@ import type { StoredRule } from './ruleStore.ts'
 import type { AutomationDeps } from './deps.ts'
 import { withImageState } from './imageRuleState.ts'
 import { invalidSchedule } from './parseSchedule.ts'
-import { getNextTime } from './readSchedule.ts'
+import { getNextTime } from './scheduleRunTimes.ts'
 
 export class Rules {
   readonly #deps: AutomationDeps

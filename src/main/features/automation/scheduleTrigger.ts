@@ -2,7 +2,7 @@
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import type { RuleStore, StoredRule, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
-import { getNextTime } from './readSchedule.ts'
+import { getNextTime } from './scheduleRunTimes.ts'
 import type { Runner } from './ruleRunner.ts'
 
 type Schedule = Extract<AutomationRule['when'], { kind: 'schedule' }>

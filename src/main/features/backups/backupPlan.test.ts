@@ -4,7 +4,12 @@ import type { DataSource } from '../../../shared/model/backup.ts'
 import { taskOf } from '../../../testing/services/swarmFixtures.ts'
 import { nameOf, planBackup, type BackupPlan } from './backupPlan.ts'
 import { describeOmissions } from './createBackups.ts'
-import { inventory, NFS_OPTIONS, service, volume } from '../../../testing/backups/dataFixture.ts'
+import {
+  inventory,
+  NFS_OPTIONS,
+  service,
+  volume,
+} from '../../../testing/backups/servicesAndVolumesFixture.ts'
 import { describePlan } from './previewBackup.ts'
 
 const allData = { sources: [], meanwhile: 'run' as const }

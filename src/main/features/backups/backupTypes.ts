@@ -62,7 +62,7 @@ export interface ScopedBackups extends BackupAccess {
   /**
    * Compresses and stores the data, then verifies the stored size. The data is also encrypted if the
    * destination requires it. No files are left behind if `data` throws, `signal` aborts or the connection
-   * breaks. This method does not delete old backups, so call `finishBackup` afterward.
+   * breaks. This method does not delete old backups, so call `testAndPruneBackups` afterward.
    *
    * Throws `backup.destinationFull`, `backup.destinationRefused` or `ssh.*`. Errors from `data` are passed on.
    */

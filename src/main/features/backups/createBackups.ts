@@ -19,7 +19,7 @@ import type { StoredBackup, NewBackup } from './backupTypes.ts'
 import { createDefinitionSteps, planDefinition } from './definitions/captureDefinition.ts'
 import { dumpDatabase } from './dumpDatabase.ts'
 import { describeMount } from './findClusterData.ts'
-import { finishBackup } from './finishBackup.ts'
+import { testAndPruneBackups } from './testAndPruneBackups.ts'
 import { dataIdOf } from './backupIdentity.ts'
 import { compressedExec, findCompressor, type NodeCompressor } from './nodeCompression.ts'
 import { readPlan } from './readDataInventory.ts'
@@ -77,7 +77,7 @@ export async function createBackups(
       if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
       const backup = yield* backUp(item, { ...shared, steps }, signal)
       bytes += backup.bytes
-      const notes = yield* finishBackup(backup, action, { tools, steps }, signal)
+      const notes = yield* testAndPruneBackups(backup, action, { tools, steps }, signal)
       written.add(backup.path)
       const size = `${formatPreciseBytes(backup.bytes)}, ${formatPreciseBytes(backup.storedBytes)} compressed`
       const log = abandoned === undefined ? [] : [abandoned.message]

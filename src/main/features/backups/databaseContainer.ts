@@ -14,7 +14,7 @@ import { execInContainer } from '../../core/docker/containerExec.ts'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { COPY_FILES_HINT, databaseError } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
-import { REDIS_FILES_SCRIPT } from './databaseTools.ts'
+import { REDIS_FILES_SCRIPT } from './databaseDumpScripts.ts'
 
 export interface DatabaseContainer {
   readonly container: string

@@ -5,7 +5,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { execInContainer, execStream, type ExecResult } from '../../core/docker/containerExec.ts'
 import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, LOCK_HINT } from './databaseErrors.ts'
-import { databaseTools, TAIL_BYTES } from './databaseTools.ts'
+import { databaseTools, TAIL_BYTES } from './databaseDumpScripts.ts'
 
 const STOP_TIMEOUT_MS = 15_000
 

@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { taskOf } from '../../../testing/services/swarmFixtures.ts'
-import { inventory, NFS_OPTIONS, service, volume } from '../../../testing/backups/dataFixture.ts'
+import {
+  inventory,
+  NFS_OPTIONS,
+  service,
+  volume,
+} from '../../../testing/backups/servicesAndVolumesFixture.ts'
 import { findData, findUnsupported } from './findClusterData.ts'
 import { createScratchName } from './scratchContainers.ts'
 

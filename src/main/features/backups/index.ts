@@ -14,7 +14,7 @@ import { openCatalog, type BackupsFeatureDeps } from './catalog.ts'
 
 export { databaseError } from './databaseErrors.ts'
 export { backupLabel, databaseStorage, type DatabaseKind } from './databaseImages.ts'
-export { databaseTools } from './databaseTools.ts'
+export { databaseTools } from './databaseDumpScripts.ts'
 export { dumpDatabase } from './dumpDatabase.ts'
 export { loadDatabase, type NewServer } from './loadDatabase.ts'
 export { checkDiskSpace, getFreeDiskBytes } from './diskSpace.ts'

@@ -2,7 +2,7 @@
 // must not contain user data.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/model/backup.ts'
-import type { DefinitionManifest } from '../../../shared/model/definitionManifest.ts'
+import type { DefinitionManifest } from '../../../shared/model/clusterDefinitionManifest.ts'
 import { isContentPath } from './definitions/definitionPaths.ts'
 import { cryptStream } from './encryption.ts'
 import type { BackupStorage } from './storage/storage.ts'

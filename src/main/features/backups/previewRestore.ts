@@ -17,7 +17,7 @@ import {
   type RestorePlan,
 } from './restorePlan.ts'
 import { checkDiskSpace } from './diskSpace.ts'
-import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
+import { SHARE_BEFORE_PREFIX } from './replaceShareContents.ts'
 import type { BackupTools } from './backupTools.ts'
 
 /** Throws the same errors as `planRestore`. */

@@ -45,14 +45,19 @@ import {
   type Staging,
 } from './restoreStaging.ts'
 import { isScratch, cleanUpScratch } from './scratchContainers.ts'
-import { checkShareEmpty, runShareScript, SHARE_BEFORE_PREFIX, shareStagingFolder } from './swapShare.ts'
+import {
+  checkShareEmpty,
+  runShareScript,
+  SHARE_BEFORE_PREFIX,
+  shareStagingFolder,
+} from './replaceShareContents.ts'
 import {
   describeFileFailure,
   findImageWithShell,
   runVolumeScript,
   type ScriptJob,
   type ScriptResult,
-} from './swapVolumes.ts'
+} from './replaceVolumeContents.ts'
 import { verifyServicesStep, verifyVolume } from './verifyRestore.ts'
 import type { BackupTools } from './backupTools.ts'
 

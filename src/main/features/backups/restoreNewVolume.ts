@@ -10,8 +10,8 @@ import {
   EXIT_SHARE_UNREADABLE,
   EXIT_SWAP_INCOMPLETE,
   SHARE_STAGING_PREFIX,
-} from './swapShare.ts'
-import { describeFileFailure } from './swapVolumes.ts'
+} from './replaceShareContents.ts'
+import { describeFileFailure } from './replaceVolumeContents.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
 /** Includes the time to pull an image. */

@@ -33,7 +33,7 @@ import type { StoredBackup } from './backupTypes.ts'
 import type { NewServer } from './loadDatabase.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 import { isScratch } from './scratchContainers.ts'
-import { notSwappableError } from './swapVolumes.ts'
+import { notSwappableError } from './replaceVolumeContents.ts'
 import { verifyRunningServer } from './verifyRestore.ts'
 import type { BackupTools } from './backupTools.ts'
 

@@ -9,13 +9,13 @@ import type { Host } from '../../core/hosts/host.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { createVolume, listVolumeContainers, removeVolume, inspectVolume } from '../storage/index.ts'
 import { isAbandoned, scratchLabel, scratchLabels } from './scratchContainers.ts'
-import { runShareScript, EXIT_SWAP_INCOMPLETE, shareStagingFolder } from './swapShare.ts'
+import { runShareScript, EXIT_SWAP_INCOMPLETE, shareStagingFolder } from './replaceShareContents.ts'
 import {
   EXIT_SWAP_NOT_STARTED,
   describeFileFailure,
   runVolumeScript,
   type ScriptResult,
-} from './swapVolumes.ts'
+} from './replaceVolumeContents.ts'
 
 /** The label of a staging volume. Its value is a `Staging` object as JSON. */
 export const stagingLabel = 'swarmdeck.restore-staging'

@@ -1,10 +1,10 @@
 import { describe, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { ScopedBackups, StoredBackup } from './backupTypes.ts'
 import { backupAt, LEGACY } from '../../../testing/backups/backupFixture.ts'
-import { finishBackup, isTestDue } from './finishBackup.ts'
+import { testAndPruneBackups, isTestDue } from './testAndPruneBackups.ts'
 import {
   getInheritedFields,
   DAY_MS,
@@ -141,7 +141,7 @@ test('a failed restore test fails the backup and prevents deletion of older back
     state: () => emptyClusterState({ state: 'idle' }),
   }
   const finish = (testEveryDays: number) =>
-    finishBackup(copy, { testEveryDays }, { tools, steps }, new AbortController().signal).next()
+    testAndPruneBackups(copy, { testEveryDays }, { tools, steps }, new AbortController().signal).next()
   await expect(finish(7)).rejects.toMatchObject({ code: 'link.lost' })
   expect(prune).not.toHaveBeenCalled()
   await finish(0)

@@ -16,7 +16,7 @@ import { inspectVolume } from '../storage/index.ts'
 import { compressOnNode, type NodeCompressor } from './nodeCompression.ts'
 import { compressStream, gunzipStream, batchChunks, inspectZstdStream } from './compression.ts'
 import { pauseContainer, unpauseContainer, scratchLabels, createScratchName } from './scratchContainers.ts'
-import { describeFileFailure } from './swapVolumes.ts'
+import { describeFileFailure } from './replaceVolumeContents.ts'
 
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
 const ARCHIVE_ROOT = 'volume'

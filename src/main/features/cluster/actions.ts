@@ -5,14 +5,14 @@ import { backupPreview } from './backupPreview.ts'
 import { backUp } from './backupSwarm.ts'
 import { defineSwarmAction } from './defineSwarmAction.ts'
 import { forceNew } from './forceNewCluster.ts'
-import { forceNewPreview } from './forceNewPreview.ts'
+import { forceNewClusterPreview } from './forceNewClusterPreview.ts'
 import { createSwarm } from './initAction.ts'
 import { runJoin } from './joinAction.ts'
 import { autolockPreview, caPreview, tokenPreview, unlockKeyPreview } from './securityPreviews.ts'
 import { runLeave } from './leaveAction.ts'
 import { leavePreview } from './leavePreview.ts'
 import { initPreview, joinPreview } from './membershipPreview.ts'
-import { renewAddress, renewPreview } from './renewAddress.ts'
+import { updateManagerAddress, renewPreview } from './updateManagerAddress.ts'
 import { restorePreview } from './restorePreview.ts'
 import { restore } from './restoreSwarm.ts'
 import { rotateCa } from './rotateCaAction.ts'
@@ -70,7 +70,7 @@ const ca = defineSwarmAction<'swarm.rotateCa'>({
 })
 
 const forceNewCluster = defineSwarmAction<'swarm.forceNew'>({
-  preview: (action, { engine, tools, signal }) => forceNewPreview(engine, action, tools, signal),
+  preview: (action, { engine, tools, signal }) => forceNewClusterPreview(engine, action, tools, signal),
   run: (action, { engine, tools, signal }) => forceNew(engine, action, tools, signal),
 })
 
@@ -88,7 +88,7 @@ const engineStart = defineSwarmAction<'swarm.startEngine'>({
 const address = defineSwarmAction<'swarm.renewAddress'>({
   preview: (action, { engine, tools, signal }) =>
     renewPreview(engine, () => tools.clusterState(signal), action, tools, signal),
-  run: (action, { engine, tools, signal }) => renewAddress(engine, action, tools, signal),
+  run: (action, { engine, tools, signal }) => updateManagerAddress(engine, action, tools, signal),
 })
 
 const restoreBackup = defineSwarmAction<'swarm.restore'>({

@@ -9,7 +9,7 @@ import type { StepsSummary, StepProgress, Outcome, Step } from '../../core/actio
 import type { Shell } from '../../core/hosts/host.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import { hostOf } from '../../core/state/savedAddresses.ts'
+import { hostOf } from '../../core/state/dockerStateAddresses.ts'
 import { isAvailableManager } from '../nodes/index.ts'
 import { assertCanBackUp, quorumWithout, type RemainingQuorum } from './backupQuorumCheck.ts'
 import {
@@ -20,10 +20,10 @@ import {
   waitForMembership,
 } from './restartChecks.ts'
 import { createOverlayRepair } from './overlayRepair.ts'
-import { RECONNECT_TIMEOUT_MS, OfflineJob } from './raftState/offlineJob.ts'
+import { RECONNECT_TIMEOUT_MS, DockerRestartJob } from './raftState/dockerRestartJob.ts'
 import type { EngineService } from './raftState/dockerServiceCommands.ts'
 import { assertFreeSpace, requireDockerService, type RaftNodeInfo } from './raftState/inspectNode.ts'
-import { changes } from './raftState/stateChanges.ts'
+import { changes } from './raftState/stateChangeScripts.ts'
 import { downloadArchive, reportProgress } from './raftState/archiveTransfer.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
@@ -53,7 +53,7 @@ export function backupSteps(
   const host = (signal: AbortSignal) => nodeHost(node.id, signal)
   const shell = async (signal: AbortSignal): Promise<Shell> => (await host(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
-  const job = new OfflineJob(name, shell)
+  const job = new DockerRestartJob(name, shell)
   let nodeInfo: (RaftNodeInfo & { readonly service: EngineService }) | null = null
   let wasStopped = false
   let hasRejoined = false

@@ -3,7 +3,7 @@ import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'
-import { forceNewSteps } from './forceNewSteps.ts'
+import { forceNewClusterSteps } from './forceNewClusterSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
@@ -15,7 +15,10 @@ export async function forceNew(
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const survivor = await readSurvivor(engine, action, tools, signal)
-  const { steps, closing, leftovers } = forceNewSteps({ survivor, advertise: action.advertiseAddr }, tools)
+  const { steps, closing, leftovers } = forceNewClusterSteps(
+    { survivor, advertise: action.advertiseAddr },
+    tools,
+  )
   return {
     target: { kind: 'cluster', id: survivor.standing.swarmId, name: tools.connection.name },
     follow: {

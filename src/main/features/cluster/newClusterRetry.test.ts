@@ -3,7 +3,7 @@ import { connect } from 'node:net'
 import { afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { createDockerClient } from '../../core/docker/dockerClient.ts'
 import { TransportAgent } from '../../core/docker/transportAgent.ts'
-import { startNewCluster } from './newCluster.ts'
+import { startNewCluster } from './forceNewClusterHelpers.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { RaftNodeInfo } from './raftState/inspectNode.ts'
-import { fakeRestartOutput } from '../../../testing/cluster/restartFixture.ts'
+import { fakeRestartOutput } from '../../../testing/cluster/dockerRestartFixture.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import type { Outcome } from '../../core/actions/steps.ts'
 import { createOverlayRepair } from './overlayRepair.ts'

@@ -2,7 +2,7 @@
 // up to `MAX_DOCKER_RESTARTS` times, until overlay networking works.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { OfflineJob } from './raftState/offlineJob.ts'
+import { DockerRestartJob } from './raftState/dockerRestartJob.ts'
 import type { RaftNodeInfo } from './raftState/inspectNode.ts'
 import { retryTransient } from './raftState/retryTransient.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
@@ -31,7 +31,7 @@ export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRep
   readonly pendingMessage: () => string | null
   readonly leftovers: () => string[]
 } {
-  const job = new OfflineJob(name, async (signal) => (await host(signal)).shell(signal))
+  const job = new DockerRestartJob(name, async (signal) => (await host(signal)).shell(signal))
   const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
   const step: Step = {
     title: `Check overlay networking on ${name}`,

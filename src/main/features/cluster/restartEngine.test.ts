@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
-import { fakeRestartOutput } from '../../../testing/cluster/restartFixture.ts'
+import { fakeRestartOutput } from '../../../testing/cluster/dockerRestartFixture.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { startEngine, startEnginePreview } from './startEngine.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 

@@ -2,8 +2,8 @@
 // job on the node, so it continues if the connection is lost. Standalone containers are restarted too.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { OfflineJob } from './raftState/offlineJob.ts'
-import { changes } from './raftState/stateChanges.ts'
+import { DockerRestartJob } from './raftState/dockerRestartJob.ts'
+import { changes } from './raftState/stateChangeScripts.ts'
 import { inspectRaftNode, requireDockerService, type RaftNodeInfo } from './raftState/inspectNode.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { consequence } from '../../core/actions/previewText.ts'
@@ -70,7 +70,7 @@ export function createRestartStep(
   machine: RaftNodeInfo,
   host: (signal: AbortSignal) => Promise<Host>,
 ): StartStep {
-  const job = new OfflineJob(name, async (signal) => (await host(signal)).shell(signal))
+  const job = new DockerRestartJob(name, async (signal) => (await host(signal)).shell(signal))
   const step: Step = {
     title: `Restart Docker on ${name}`,
     run: (_, signal) => restart(job, machine, signal),
@@ -80,7 +80,7 @@ export function createRestartStep(
 
 /** Throws `docker.notRunning` if Docker does not start. Errors from `requireDockerService` are passed on. */
 export async function* restart(
-  job: OfflineJob,
+  job: DockerRestartJob,
   machine: RaftNodeInfo,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {

@@ -4,19 +4,19 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import { readArchiveCertificate } from './backups/archiveCertificate.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { TRIAL_SECONDS } from './raftState/jobScript.ts'
+import { TRIAL_SECONDS } from './raftState/dockerRestartScript.ts'
 import {
   isExpired,
   inspectRaftNode,
   requireDockerService,
   type RaftNodeInfo,
 } from './raftState/inspectNode.ts'
-import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedAddresses.ts'
+import { chooseAdvertiseAddress, hostOf } from '../../core/state/dockerStateAddresses.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
 import { readDockerRootDir } from './restartChecks.ts'
-import { findRunningSwarm } from './runningSwarm.ts'
+import { findRunningSwarm } from './findBackupSourceSwarm.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { resolveBackupKey, type RestoreAction } from './restoreSwarm.ts'
 import type { ClusterTools } from './clusterTools.ts'

@@ -6,10 +6,10 @@ import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { StepProgress, StepsSummary, Step } from '../../core/actions/steps.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
-import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedAddresses.ts'
+import { chooseAdvertiseAddress, hostOf } from '../../core/state/dockerStateAddresses.ts'
 import { inspectWithRetry, stopOnAbort, waitForMembership } from './restartChecks.ts'
 import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from './journaledStepText.ts'
-import { findRunningSwarm } from './runningSwarm.ts'
+import { findRunningSwarm } from './findBackupSourceSwarm.ts'
 import {
   startNewCluster,
   describeOldAddressFix,
@@ -17,12 +17,12 @@ import {
   describeTestRestore,
   waitForLeadership,
   type NewClusterOptions,
-} from './newCluster.ts'
+} from './forceNewClusterHelpers.ts'
 import { waitForKeyEncryption } from './waitForKeyEncryption.ts'
-import { RECONNECT_TIMEOUT_MS, OfflineJob } from './raftState/offlineJob.ts'
+import { RECONNECT_TIMEOUT_MS, DockerRestartJob } from './raftState/dockerRestartJob.ts'
 import type { EngineService } from './raftState/dockerServiceCommands.ts'
 import { assertFreeSpace, requireDockerService, type RaftNodeInfo } from './raftState/inspectNode.ts'
-import { changes } from './raftState/stateChanges.ts'
+import { changes } from './raftState/stateChangeScripts.ts'
 import { uploadArchive } from './raftState/archiveTransfer.ts'
 import { adaptState, unpack, measureUnpackedBytes, type AdaptedState } from './raftState/unpackBackup.ts'
 import type { ClusterTools } from './clusterTools.ts'
@@ -68,7 +68,7 @@ export function restoreSteps(
   const { name } = membership
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await connectedHost(signal)).engine(signal)
-  const job = new OfflineJob(name, shell)
+  const job = new DockerRestartJob(name, shell)
   const previousStateFolder = `swarm.before-restore-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`
   let checkResult: CheckResult | null = null
   let adaptedState: AdaptedState | null = null

@@ -1,9 +1,9 @@
 import { add } from './addDatabase.ts'
 import { attach, detach } from './attachDatabase.ts'
-import { prune } from './pruneVolume.ts'
+import { prune } from './removeUnusedVersion.ts'
 import { upgrade } from './upgradeDatabase.ts'
 import { remove } from './removeDatabase.ts'
-import { switchVersion } from './switchVolume.ts'
+import { switchVersion } from './switchDatabaseVersion.ts'
 
 export const databaseActions = {
   'database.add': add,

@@ -14,7 +14,7 @@ import {
   passwordSecretName,
   defaultDatabaseName,
   type RetainedDatabase,
-} from '../../../shared/databases/databaseRecord.ts'
+} from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
@@ -30,7 +30,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { finishRequest } from '../../core/docker/finishRequest.ts'
 import { createNetwork } from '../networks/index.ts'
-import { labelObject, postObject, readObject } from '../secrets/index.ts'
+import { labelSecretOrConfig, postObject, readObject } from '../secrets/index.ts'
 import { createService } from '../services/index.ts'
 import {
   attachStep,
@@ -39,7 +39,7 @@ import {
   networkIdOf,
   assertVariablesUnused,
   ignoreNotFound,
-} from './appAccess.ts'
+} from './appDatabaseAccess.ts'
 import { readPassword } from './attachDatabase.ts'
 import { databaseDraft } from './databaseSpec.ts'
 import { acceptWithSteps, waitUntilRunning } from './databaseSteps.ts'
@@ -290,7 +290,7 @@ export const add = defineAction<'database.add'>({
         // When the earlier database was removed, the location of its data was recorded in labels on the secret.
         // The new service now records that location, so clear the labels.
         if (isRunning && retained !== null)
-          await labelObject(
+          await labelSecretOrConfig(
             engine,
             { kind: 'secret.labels', secret: passwordSecretName(name), labels: {} },
             signal,

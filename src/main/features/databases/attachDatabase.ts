@@ -1,13 +1,13 @@
 // Attaches an existing database to an app, or detaches it.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { passwordFile, type DatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
+import { passwordFile, type DatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { changeService } from '../services/index.ts'
+import { updateServiceSpec } from '../services/index.ts'
 import {
   attachStep,
   planAppDetach,
@@ -15,7 +15,7 @@ import {
   describeAccess,
   assertVariablesUnused,
   withoutAccess,
-} from './appAccess.ts'
+} from './appDatabaseAccess.ts'
 import { withDatabase } from './databaseSpec.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { findDatabase, runInContainer, findRunningContainer } from './findDatabase.ts'
@@ -76,7 +76,12 @@ export const attach = defineAction<'database.attach'>({
       async *run(tools, signal) {
         yield { detail: '' }
         const engine = await tools.engine(signal)
-        await changeService(engine, database.id, { apply: ({ Spec }) => withDatabase(Spec, record) }, signal)
+        await updateServiceSpec(
+          engine,
+          database.id,
+          { apply: ({ Spec }) => withDatabase(Spec, record) },
+          signal,
+        )
         return { state: 'done', detail: `Assigned to ${request.app}` }
       },
     }

@@ -1,5 +1,5 @@
 // Finds the services that can write to a database, and makes sure that none is running during a dump.
-import { sharesNetwork } from '../../../shared/databases/databaseRecord.ts'
+import { sharesNetwork } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'

@@ -8,7 +8,7 @@ import {
   passwordSecretName,
   type DatabaseRecord,
   type StoredData,
-} from '../../../shared/databases/databaseRecord.ts'
+} from '../../../shared/databases/databaseStateLabels.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
 import {

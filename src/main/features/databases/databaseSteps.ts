@@ -12,7 +12,7 @@ import {
   type Outcome,
   type Step,
 } from '../../core/actions/steps.ts'
-import { changeService, type SpecChange } from '../services/index.ts'
+import { updateServiceSpec, type SpecChange } from '../services/index.ts'
 
 interface ServiceRef {
   readonly id: string
@@ -42,7 +42,7 @@ export async function* updateAndWait(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {
   const sent = yield* retryRequest(tools, signal, (engine, attemptSignal) =>
-    changeService(engine, service.id, change, attemptSignal),
+    updateServiceSpec(engine, service.id, change, attemptSignal),
   )
   return sent === null ? { state: 'stopped' } : yield* waitUntilRunning(service, tools, signal)
 }

@@ -2,10 +2,10 @@
 // real databases, see databases.lab.ts.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { databaseLabel } from '../../../shared/databases/databaseRecord.ts'
+import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
-import { assertSafeRollback, limitUpdateStep } from '../services/databaseVersion.ts'
+import { assertSafeRollback, limitUpdateStep } from '../services/databaseVersionGuard.ts'
 import { withImage } from '../services/changeImage.ts'
 import { withData } from './databaseSpec.ts'
 

@@ -4,7 +4,7 @@ import {
   findPinnedNode,
   type DatabaseRecord,
   type StoredData,
-} from '../../../shared/databases/databaseRecord.ts'
+} from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'

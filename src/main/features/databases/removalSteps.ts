@@ -1,5 +1,5 @@
 // Steps that remove a database's resources. A resource that no longer exists is not an error.
-import { passwordSecretName } from '../../../shared/databases/databaseRecord.ts'
+import { passwordSecretName } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -11,7 +11,7 @@ import { retry } from '../../core/jobs/waitUntil.ts'
 import { removeNetwork } from '../networks/index.ts'
 import { deleteObject } from '../secrets/index.ts'
 import { assertNotMounted, removeVolume } from '../storage/index.ts'
-import { ignoreNotFound } from './appAccess.ts'
+import { ignoreNotFound } from './appDatabaseAccess.ts'
 import { engineOn } from './findDatabase.ts'
 
 /** Containers release a volume or network some time after their task has stopped. */

@@ -1,12 +1,12 @@
 // Removes a database. If the data is kept, the password secret is kept too and labeled with the data's location.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { engines } from '../../../shared/databases/databaseEngines.ts'
-import { toRetainedLabel, passwordSecretName } from '../../../shared/databases/databaseRecord.ts'
+import { toRetainedLabel, passwordSecretName } from '../../../shared/databases/databaseStateLabels.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { labelObject } from '../secrets/index.ts'
-import { planAppDetach, ignoreNotFound } from './appAccess.ts'
+import { labelSecretOrConfig } from '../secrets/index.ts'
+import { planAppDetach, ignoreNotFound } from './appDatabaseAccess.ts'
 import { clientsOf } from './databaseClients.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
@@ -74,7 +74,7 @@ export const remove = defineAction<'database.remove'>({
         if (data === null) return { state: 'skipped', detail: 'The location is unknown' }
         const labels = toRetainedLabel({ name, engine, data, others })
         const label = { kind: 'secret.labels', secret: passwordSecretName(name), labels } as const
-        await ignoreNotFound(labelObject(await tools.engine(signal), label, signal))
+        await ignoreNotFound(labelSecretOrConfig(await tools.engine(signal), label, signal))
         return { state: 'done', detail: `${data.volume} on ${data.node}` }
       },
     }

@@ -4,7 +4,7 @@
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { formatMajorVersion, majorOf, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
-import { passwordFile } from '../../../shared/databases/databaseRecord.ts'
+import { passwordFile } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'

@@ -5,7 +5,7 @@ import { findServiceExposures, toExposedService } from '../../../shared/services
 import { testApp } from '../../../testing/appFixture.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import { sampleNetwork, sampleNode, sampleService } from '../../../testing/shared/samples.ts'
-import { findNodeExposures, findUnencryptedOverlays } from './findings.ts'
+import { findNodeExposures, findUnencryptedOverlays } from './clusterFindings.ts'
 
 const socket = { Mounts: [{ Type: 'bind', Source: '/var/run/docker.sock', ReadOnly: true }] }
 const password = { Env: ['POSTGRES_PASSWORD=hunter2'] }

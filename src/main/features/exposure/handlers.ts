@@ -8,7 +8,7 @@ import { byName } from '../../../shared/text/naturalSort.ts'
 import { firstOf } from '../../../shared/util/streams.ts'
 import type { Core } from '../../core/core.ts'
 import { storedDocument } from '../../core/store/database.ts'
-import { findNodeExposures, findUnencryptedOverlays, toNodeRef, type Finding } from './findings.ts'
+import { findNodeExposures, findUnencryptedOverlays, toNodeRef, type Finding } from './clusterFindings.ts'
 import { NodeChecks } from './nodeChecks.ts'
 import { findInServices } from './serviceFindings.ts'
 

@@ -2,10 +2,14 @@
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { parseRemoteAccess, remoteAccessScript, type RemoteAccess } from '../../core/hosts/remoteAccess.ts'
+import {
+  parseRemoteAccess,
+  remoteAccessScript,
+  type RemoteAccess,
+} from '../../core/hosts/insecureAccessCheck.ts'
 import { ScriptLines } from '../../core/hosts/scriptLines.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
-import { readSwarmPorts, type SwarmPortStatus } from '../nodes/index.ts'
+import { findExposedSwarmPorts, type SwarmPortStatus } from '../nodes/index.ts'
 
 const NODE_TIMEOUT_MS = 30_000
 const MAX_CONCURRENT_NODES = 8
@@ -22,7 +26,7 @@ export interface NodeResult {
 async function readNode(host: Host, dataPathPort: number, signal: AbortSignal): Promise<NodeResult> {
   if (host.simulated !== undefined) {
     const problem = 'The demo simulates the firewall, but has no SSH servers or Docker listeners to check.'
-    return { ports: await readSwarmPorts(host, dataPathPort, signal), access: null, problem }
+    return { ports: await findExposedSwarmPorts(host, dataPathPort, signal), access: null, problem }
   }
   const shell = await host.shell(signal)
   const readAccess = async (asRoot: boolean) =>
@@ -31,7 +35,7 @@ async function readNode(host: Host, dataPathPort: number, signal: AbortSignal): 
     )
   try {
     const access = await readAccess(true)
-    const ports = await readSwarmPorts(host, dataPathPort, signal)
+    const ports = await findExposedSwarmPorts(host, dataPathPort, signal)
     if (ports === null) return { ports, access, problem: 'The firewall rules could not be read.' }
     const problem = access.acceptsPasswords === null ? 'The SSH configuration could not be read.' : null
     return { ports, access, problem }

@@ -8,7 +8,7 @@ import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
-import type { Finding } from './findings.ts'
+import type { Finding } from './clusterFindings.ts'
 
 const MAX_CONCURRENT_REQUESTS = 4
 /** A changed service is a new `Service` object, so this cache fetches the spec again only after a change. */

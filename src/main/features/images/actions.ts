@@ -1,7 +1,7 @@
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { buildImage } from './buildImage.ts'
 import { buildPreview } from './buildPreview.ts'
-import { freeSpace, previewFreeSpace } from './freeSpace.ts'
+import { freeDiskSpace, previewFreeSpace } from './freeDiskSpace.ts'
 import { previewPull, pullOnNodes } from './pullOnNodes.ts'
 import { previewRemoval, removeImages } from './removeImages.ts'
 import type { ImageTools } from './imageTools.ts'
@@ -16,7 +16,7 @@ const prune = defineAction<'image.prune'>({
   preview: async (action, { engine, tools, signal }) =>
     previewFreeSpace({ engine, state: await tools.clusterState(signal), tools }, action, signal),
   run: async (action, { engine, tools, signal }) =>
-    freeSpace({ engine, state: await tools.clusterState(signal), tools }, action),
+    freeDiskSpace({ engine, state: await tools.clusterState(signal), tools }, action),
 })
 
 const remove = defineAction<'image.remove'>({

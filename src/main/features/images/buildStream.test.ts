@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { contextFromFiles } from './buildContext.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { buildImage } from './buildImage.ts'
 import { runBuild, pushImage } from './buildStream.ts'
 import { findBaseImages } from './dockerfile.ts'

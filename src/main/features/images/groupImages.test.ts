@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { sampleTask } from '../../../testing/shared/samples.ts'
 import type { EngineContainer } from '../storage/nodeVolumes.ts'
 import { groupImages, type ImageUsageContext } from './groupImages.ts'
-import type { EngineImage, NodeContents } from './nodeDiskContents.ts'
+import type { EngineImage, NodeContents } from './nodeDiskUsage.ts'
 
 const digest = (letter: string): string => `sha256:${letter.repeat(64)}`
 const web1 = `shop/web:1@${digest('1')}`

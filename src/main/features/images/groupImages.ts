@@ -6,7 +6,7 @@ import { ImageIndex } from './imageIndex.ts'
 import { toFamiliarImage } from '../../core/docker/imageReference.ts'
 import type { ImageUse } from '../../core/store/imageUsageStore.ts'
 import type { EngineContainer } from '../storage/index.ts'
-import type { EngineImage, NodeContents } from './nodeDiskContents.ts'
+import type { EngineImage, NodeContents } from './nodeDiskUsage.ts'
 
 /** The images of a service's current spec and of its rollback spec. */
 export interface ServiceVersions {

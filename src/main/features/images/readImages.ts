@@ -1,6 +1,6 @@
 // Streams the images of all nodes, with an update after each node responds.
 import { z } from 'zod'
-import { readAppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import type { ImageInventory } from '../../../shared/model/image.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,7 +12,7 @@ import { queryNodes, type NodeQueryResults } from '../nodes/index.ts'
 import { volumeMounts } from '../storage/index.ts'
 import { groupImages, type ImageUsageContext, type ServiceVersions } from './groupImages.ts'
 import { latestUses, type ImageUse } from '../../core/store/imageUsageStore.ts'
-import { readNodeContents, type NodeContents } from './nodeDiskContents.ts'
+import { readNodeContents, type NodeContents } from './nodeDiskUsage.ts'
 
 export interface ReadImagesDeps {
   /** The Docker client of a manager node. */

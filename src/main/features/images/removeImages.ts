@@ -12,7 +12,7 @@ import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { cleanNodes, readAllImages, type CleanupDeps } from './cleanNodes.ts'
+import { pruneNodes, readAllImages, type CleanupDeps } from './pruneNodes.ts'
 
 type RemoveImagesAction = ActionOf<'image.remove'>
 
@@ -139,7 +139,7 @@ export async function removeImages(deps: CleanupDeps, action: RemoveImagesAction
   const nodes = [...deps.state.nodes.values()].filter(({ state }) => state === 'ready')
   return {
     target: { kind: 'image', id: null, name },
-    follow: cleanNodes(deps, nodes, (inventory) => planRemovals(inventory, action)),
+    follow: pruneNodes(deps, nodes, (inventory) => planRemovals(inventory, action)),
     warnings: [],
     undo: null,
     action,

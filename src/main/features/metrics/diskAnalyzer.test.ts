@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest'
-import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
+import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'

@@ -1,5 +1,5 @@
 // Finds what is using a nearly full disk and estimates when it will be full. Refreshed once an hour.
-import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
+import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 
 export interface DiskAnalyzerDeps {

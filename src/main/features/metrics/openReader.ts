@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Reading } from './counters.ts'
 import { demoReader } from './demoReader.ts'
-import { EngineReader } from './engineReader.ts'
+import { DockerStatsReader } from './dockerStatsReader.ts'
 import { openShellReader } from './shellReader.ts'
 
 /** A task that, according to the swarm, has a container on the node. */
@@ -30,7 +30,7 @@ export async function openReader(host: Host, signal: AbortSignal): Promise<Reade
   } catch (error) {
     const lacksShell = error instanceof AppError && NO_SHELL_CODES.has(error.code)
     if (!lacksShell || signal.aborted) throw error
-    return new EngineReader(await host.engine(signal), error)
+    return new DockerStatsReader(await host.engine(signal), error)
   }
 }
 

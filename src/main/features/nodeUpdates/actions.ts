@@ -5,7 +5,7 @@ import { runSteps, type Step, type StepsSummary } from '../../core/actions/steps
 import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { readSwarm } from '../cluster/index.ts'
-import type { RunState } from './nodeContext.ts'
+import type { RunState } from './nodeUpdateContext.ts'
 import { updateNode } from './updateNode.ts'
 import { selectNodes } from './updatePlan.ts'
 import { previewUpdate } from './updatePreview.ts'

@@ -20,7 +20,7 @@ import {
 } from '../nodes/index.ts'
 import { assertNoFloatingDatabaseTags, staleValueError } from '../services/index.ts'
 import { pinService, returnToNode } from '../storage/index.ts'
-import { logProgress, request, type NodeContext } from './nodeContext.ts'
+import { logProgress, request, type NodeContext } from './nodeUpdateContext.ts'
 import { poll, type Work } from './poll.ts'
 import {
   assertDrainable,

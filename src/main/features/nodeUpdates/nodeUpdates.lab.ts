@@ -8,7 +8,7 @@ import {
   removeFolder,
   startLabInstance,
   type LabInstance,
-} from '../../../testing/lab/labInstance.ts'
+} from '../../../testing/lab/isolatedLabApp.ts'
 
 const NODES = ['node1', 'node2', 'node3']
 const BOOT_ID_PATH = '/proc/sys/kernel/random/boot_id'

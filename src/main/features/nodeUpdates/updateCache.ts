@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
-import type { Server } from './sshServer.ts'
+import type { Server } from './sshPackageManager.ts'
 
 const MAX_CONCURRENT_NODES = 4
 const RESULT_TTL_MS = 30 * 60_000

@@ -1,15 +1,15 @@
 import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { BrokenRoute, NetworkState } from '../../../shared/model/networkTest.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 import { fakeNodeHost, runSteps, startFakeSwarm } from '../../../testing/nodes/nodeActionFixture.ts'
 import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { nodeUpdateActions } from './actions.ts'
-import { createDemoServer } from './demoServer.ts'
-import type { Server } from './sshServer.ts'
+import { createDemoServer } from './demoPackageManager.ts'
+import type { Server } from './sshPackageManager.ts'
 
 beforeAll(startFastClock)
 

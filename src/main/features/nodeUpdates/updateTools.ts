@@ -1,7 +1,7 @@
 import type { NetworkState } from '../../../shared/model/networkTest.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
-import type { Server } from './sshServer.ts'
+import type { Server } from './sshPackageManager.ts'
 import type { UpdateCache } from './updateCache.ts'
 
 export interface UpdateTools extends ActionTools {

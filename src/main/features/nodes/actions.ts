@@ -15,20 +15,20 @@ import { labelsPreview } from './labelsPreview.ts'
 import { getNodeCommands } from './nodeCommands.ts'
 import { openPort as openPortAction } from './network/openPortAction.ts'
 import { testOverlay as testOverlayAction } from './network/overlay/testOverlayAction.ts'
-import { readNode } from './rawNode.ts'
+import { readNode } from './nodeRequests.ts'
 import { checkReachabilityForLeave } from './reachability.ts'
 import { rebalance } from './rebalance.ts'
 import { rebalancePreview } from './rebalancePreview.ts'
 import { readRebalanceContext } from './rebalanceContext.ts'
 import { removeNode } from './removeNode.ts'
-import { removePreview } from './removePreview.ts'
+import { nodeRemovalPreview } from './nodeRemovalPreview.ts'
 import { type RoleAction, rolePreview } from './rolePreview.ts'
 import { findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 import { mergeLabels, setAvailability, setLabels } from './updateNode.ts'
 import { assertNoFloatingDatabaseTags } from '../services/index.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
-import { hasRestrictedPorts } from './network/firewall/removalSteps.ts'
-import { restrictPorts, unrestrictPorts } from './network/firewall/restrictionActions.ts'
+import { hasRestrictedPorts } from './network/firewall/nodeRemovalSteps.ts'
+import { restrictPorts, unrestrictPorts } from './network/firewall/portRestrictionActions.ts'
 
 async function readNodeContext(
   reference: string,
@@ -140,7 +140,7 @@ const remove = defineAction<'node.remove'>({
         : await checkReachabilityForLeave(tools, nodeContext.node, signal)
     const isRestricted = await hasRestrictedPorts(nodeContext.node, reachability, tools, signal)
     return runInSlices(
-      removePreview(action, { ...nodeContext, connected: connectedNodeId }, reachability, isRestricted),
+      nodeRemovalPreview(action, { ...nodeContext, connected: connectedNodeId }, reachability, isRestricted),
     )
   },
   run: async (action, context) => {

@@ -9,7 +9,7 @@ import type { AcceptedAction, StepTools } from '../../core/actions/acceptedActio
 import { staleValueError } from '../services/index.ts'
 import { getDockerMessage } from '../../core/docker/engineRequest.ts'
 import { getNodeCommands } from './nodeCommands.ts'
-import { changeNode, hostnameOf, type RawNode } from './rawNode.ts'
+import { changeNode, hostnameOf, type RawNode } from './nodeRequests.ts'
 import { retryRequest, type StepProgress } from '../../core/actions/steps.ts'
 import { simulateDemotion, guardQuorum } from './quorum.ts'
 import { assertRoleUnchanged, type RoleAction } from './rolePreview.ts'

@@ -10,7 +10,7 @@ import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import { liveTasks } from '../services/index.ts'
 import type { DrainContext } from './drainPlan.ts'
 import type { DrainAction } from './drainPreview.ts'
-import type { RemoveAction } from './removePlan.ts'
+import type { RemoveAction } from './nodeRemovalPlan.ts'
 
 /**
  * Throws `engine.notFound` if the node to drain does not exist. Nodes listed in `together` are ignored if

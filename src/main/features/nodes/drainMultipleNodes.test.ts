@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import { previewAction, runAction } from '../../../testing/actions/runAction.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { rawNode, rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 

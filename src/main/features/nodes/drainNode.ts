@@ -8,7 +8,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { staleValueError } from '../services/index.ts'
 import { getNodeReference } from './nodeCommands.ts'
 import { formatList } from '../../core/actions/previewText.ts'
-import { changeNode, hostnameOf } from './rawNode.ts'
+import { changeNode, hostnameOf } from './nodeRequests.ts'
 import {
   retryRequest,
   runSteps,
@@ -22,7 +22,7 @@ import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import { planDrain, type DrainPlan, type ScaleUp } from './drainPlan.ts'
 import { drainCommands, assertAvailabilityUnchanged, type DrainAction } from './drainPreview.ts'
 import { readDrainContext } from './drainContext.ts'
-import { waitForOtherNodesStep } from './waitForOtherNodes.ts'
+import { waitForOtherNodesStep } from './waitForNodesToPause.ts'
 import { createTemporaryScaleUp } from './temporaryScaleUp.ts'
 
 /**

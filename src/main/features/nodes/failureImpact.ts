@@ -1,6 +1,6 @@
 // Uses the drain plan to predict how a node failure affects each service and the quorum, and suggests fixes.
 import type { Action } from '../../../shared/actions/index.ts'
-import { imageLabelPrefix } from '../../../shared/apps/appRecord.ts'
+import { imageLabelPrefix } from '../../../shared/apps/appStateLabels.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { FailureCause } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'

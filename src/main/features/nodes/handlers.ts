@@ -1,7 +1,7 @@
 // API handlers for nodes. Node data is read from Docker on every request, not from a cache. Changes to the
 // way Swarmdeck connects to a node are written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { readNodeDiskUsage } from '../../core/nodeLinks/readNodeDiskUsage.ts'
 import { readSystemDetails } from '../../core/nodeLinks/readSystemDetails.ts'
@@ -10,7 +10,7 @@ import type { AuditLog } from '../../core/store/auditLog.ts'
 import { getNode, inspectNode, listNodes } from '../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../core/state/read/tasks.ts'
 import type { NetworkMonitor } from './network/networkMonitor.ts'
-import { predictNodeFailure } from './nodeFailure.ts'
+import { predictNodeFailure } from './predictNodeFailure.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
 
 export interface NodesDeps {

@@ -19,7 +19,7 @@ export {
 } from './drainPlan.ts'
 export { isSimulated } from './network/networkMonitor.ts'
 export { changeRoleWithRetry } from './changeRole.ts'
-export { removeTestServices, verifyLabel } from './network/overlay/testService.ts'
+export { removeTestServices, verifyLabel } from './network/overlay/overlayTestService.ts'
 export {
   isMtuProblem,
   probeOverlay,
@@ -39,19 +39,19 @@ export {
   runOnNodes,
   type GetNodeHost,
 } from './network/firewall/allowList.ts'
-export { applyRestriction } from './network/firewall/applyRestriction.ts'
-export { planRestriction } from './network/firewall/planRestriction.ts'
-export { readSwarmPorts, type SwarmPortStatus } from './network/firewall/readSwarmPorts.ts'
-export { removeRulesAfterLeave } from './network/firewall/removalSteps.ts'
+export { applyPortRestriction } from './network/firewall/applyPortRestriction.ts'
+export { planPortRestriction } from './network/firewall/planPortRestriction.ts'
+export { findExposedSwarmPorts, type SwarmPortStatus } from './network/firewall/findExposedSwarmPorts.ts'
+export { removeRulesAfterLeave } from './network/firewall/nodeRemovalSteps.ts'
 export {
   allowListPath,
   formatScriptCommand,
   getRestrictCommands,
-} from './network/firewall/restrictionScript.ts'
+} from './network/firewall/portRestrictionScript.ts'
 export { probeServers, type ProbeServer } from './network/probeServers.ts'
 export { findStaleAddress, findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 export { isAvailableManager, forcible, quorumOf } from './quorum.ts'
-export { changeNode, readNode } from './rawNode.ts'
+export { changeNode, readNode } from './nodeRequests.ts'
 export { checkReachability } from './reachability.ts'
 export { describeRoleEffects } from './roleEffects.ts'
 export { waitForManagers, waitForNewManagers } from './waitForManagers.ts'

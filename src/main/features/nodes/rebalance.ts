@@ -6,7 +6,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { changeService, assertNoFloatingDatabaseTags } from '../services/index.ts'
+import { updateServiceSpec, assertNoFloatingDatabaseTags } from '../services/index.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import {
@@ -110,7 +110,7 @@ function restartOnce(id: string): (engine: Engine, signal: AbortSignal) => Promi
     if (targetCounter !== null && (current.Spec.TaskTemplate.ForceUpdate ?? 0) >= targetCounter) return null
     const skipReason = getSkipReason(normalizeService(current))
     if (skipReason !== null) return skipReason
-    await changeService(
+    await updateServiceSpec(
       engine,
       id,
       {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { runToCompletion } from '../../../testing/runToCompletion.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { NodeReachability } from './reachability.ts'
-import { removePreview } from './removePreview.ts'
+import { nodeRemovalPreview } from './nodeRemovalPreview.ts'
 import {
   requirementsOf,
   byId,
@@ -35,7 +35,9 @@ const getPreview = (
   reachability: NodeReachability | null,
   force = false,
 ) =>
-  runToCompletion(removePreview({ kind: 'node.remove', node: context.node.id, force }, context, reachability))
+  runToCompletion(
+    nodeRemovalPreview({ kind: 'node.remove', node: context.node.id, force }, context, reachability),
+  )
 const previewLines = (...args: Parameters<typeof getPreview>) =>
   getPreview(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 

@@ -11,12 +11,12 @@ import { unpauseOnQuit, waitUntilEmptyStep, type NodeOperationStatus } from './d
 import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import { planDrain } from './drainPlan.ts'
 import { readDrainContext } from './drainContext.ts'
-import { waitForOtherNodesStep } from './waitForOtherNodes.ts'
+import { waitForOtherNodesStep } from './waitForNodesToPause.ts'
 import { checkReachabilityForLeave } from './reachability.ts'
-import { removeCommands } from './removePreview.ts'
-import { planRemoval, type RemoveAction } from './removePlan.ts'
-import { waitUntilDownStep, demoteStep, drainStep, leaveStep, removeStep } from './removeSteps.ts'
-import { hasRestrictedPorts, removeRulesStep, revokeNodeStep } from './network/firewall/removalSteps.ts'
+import { removeCommands } from './nodeRemovalPreview.ts'
+import { planRemoval, type RemoveAction } from './nodeRemovalPlan.ts'
+import { waitUntilDownStep, demoteStep, drainStep, leaveStep, removeStep } from './nodeRemovalSteps.ts'
+import { hasRestrictedPorts, removeRulesStep, revokeNodeStep } from './network/firewall/nodeRemovalSteps.ts'
 
 /**
  * Prepares the steps of the removal. Nothing changes until the caller runs them. Errors from `planRemoval`

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { isTransientError } from '../../core/actions/pollProgress.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import { changeService, staleValueError } from '../services/index.ts'
+import { updateServiceSpec, staleValueError } from '../services/index.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { readService, replicasOf } from '../../core/state/read/rawService.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
@@ -141,7 +141,7 @@ async function scaleIfUnchanged(
   try {
     const { Spec: currentSpec } = await readService(engine, id, signal)
     if (isRetry && replicasOf(currentSpec) === to) return true
-    await changeService(
+    await updateServiceSpec(
       engine,
       id,
       {

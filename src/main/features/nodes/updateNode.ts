@@ -7,7 +7,7 @@ import { staleValueError } from '../services/index.ts'
 import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { getNodeCommands } from './nodeCommands.ts'
-import { changeNode, hostnameOf, readNode, type RawNode } from './rawNode.ts'
+import { changeNode, hostnameOf, readNode, type RawNode } from './nodeRequests.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 
 export type AvailabilityAction = ActionOf<'node.availability'>

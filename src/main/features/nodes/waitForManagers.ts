@@ -2,7 +2,7 @@
 // leave the swarm without a quorum.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { readManagerTime } from '../../core/state/read/managerTime.ts'
+import { readManagerTime } from '../../core/state/read/readManagerClock.ts'
 import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'

@@ -6,7 +6,7 @@ import type { Operations } from './operations.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
-import type { DataGuard } from './dataGuard.ts'
+import type { DataGuard } from './dataLossGuard.ts'
 
 interface ActionHandlersDeps {
   readonly clusters: Clusters

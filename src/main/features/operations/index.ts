@@ -5,10 +5,10 @@ import type { Core } from '../../core/core.ts'
 import type { ActionTable } from '../../core/actions/defineAction.ts'
 import { lateBinding } from '../../core/lateBinding.ts'
 import { reportInterrupted } from './interruptedOperations.ts'
-import { dataGuard } from './dataGuard.ts'
+import { dataLossGuard } from './dataLossGuard.ts'
 import { actionsHandlers } from './handlers.ts'
 import { Operations } from './operations.ts'
-import { releasePins } from './releasePins.ts'
+import { removeTemporaryConstraints } from './removeTemporaryConstraints.ts'
 import { moveNeedsPin, createPinStore } from '../storage/index.ts'
 import { restoreReplicas } from './restoreReplicas.ts'
 import { createReplicaChangeStore } from './replicaChangeStore.ts'
@@ -40,14 +40,14 @@ export function createOperationsFeature(
     deps.isOneShot ? { ...journal, abandoned: () => [] } : journal
   const actions = createActionRegistry(actionTable)
   const lateOperations = lateBinding<Operations>('operations')
-  const pins = releasePins({
+  const pins = removeTemporaryConstraints({
     store: recoverable(locations),
     clusters,
     log,
     isHeld: (serviceId) => unfinished.recoveries().some(({ state }) => moveNeedsPin(state, serviceId)),
     isChanging: (id, service) => lateOperations.get().isChanging(id, service),
   })
-  const guard = dataGuard({
+  const guard = dataLossGuard({
     actions,
     store: locations,
     journal: pins.journal,

@@ -2,13 +2,13 @@
 // listed as stopped, with a description of their effect on the cluster, so that the user can resume or undo
 // them.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { readAppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { describeInterruptedRecovery } from './interruptedRecovery.ts'
+import { describeInterruptedRecovery } from './describeInterruptedRecovery.ts'
 import type { Operations } from './operations.ts'
 import type { UnfinishedOperation } from './operationJournal.ts'
 

@@ -18,7 +18,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
 import { createOperation } from './createOperation.ts'
 import { emptiesNode } from './interruptedOperations.ts'
-import type { DataGuard } from './dataGuard.ts'
+import type { DataGuard } from './dataLossGuard.ts'
 import { operationChanges, type OperationChange } from './operationChanges.ts'
 import { OperationList } from './operationList.ts'
 import {

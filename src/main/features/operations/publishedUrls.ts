@@ -1,8 +1,8 @@
 // Builds the last log line of a deploy, which lists the URLs at which the deployed services can be reached.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { portAddress } from '../../../shared/network/portAddress.ts'
-import { findRoutes } from '../../../shared/network/siteTargets.ts'
+import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
+import { findRoutes } from '../../../shared/network/siteCheckUrls.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
@@ -36,7 +36,7 @@ export function describePublishedUrls(
     const runsOn = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
     return ports.flatMap((port) => {
       if (isDatabasePort({ image, labels }, port.target)) return []
-      const address = portAddress(port, port.mode === 'host' ? nodes : meshNodes, runsOn)
+      const address = publishedPortUrl(port, port.mode === 'host' ? nodes : meshNodes, runsOn)
       return address === null
         ? []
         : `${address.url} (${deployed.length === 1 ? '' : `${name}, `}${address.node})`

@@ -1,12 +1,12 @@
 // Builds the preview that the user confirms before a cluster or stack is restored.
-import { isApp } from '../../../shared/apps/appRecord.ts'
+import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'
 import { labelsOf } from '../apps/index.ts'
 import type { DefinitionPlan } from './planClusterRestore.ts'
 import { describeList, describePlacement, formatTime, type RebuildPlan } from './rebuildPlan.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import { describeRestores } from './restoreVolumes.ts'
-import { isTemporary } from './filterDefinition.ts'
+import { isTemporary } from './filterClusterDefinition.ts'
 
 export function describePlan(
   plan: DefinitionPlan,

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { canonicalizeSpec, changeService } from '../services/index.ts'
+import { canonicalizeSpec, updateServiceSpec } from '../services/index.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
 
@@ -38,7 +38,7 @@ export const moveStep = (
       if (serialize(Spec) === serialize(before)) return after
       throw new AppError('engine.conflict', `${before.Name} was changed during the restore.`)
     }
-    await changeService(engine, id, { apply }, signal)
+    await updateServiceSpec(engine, id, { apply }, signal)
     const { warnings, onEnd } = await saveFile([before, after])
     onEnd?.('converged', `Moved ${before.Name} away from a lost node`)
     const { nodes, services } = steps.state()

@@ -1,5 +1,5 @@
 // Maps each node in a backup to a node of the current swarm, and rewrites references to the old nodes.
-import { isImageConstraint, readAppRecord, toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
+import { isImageConstraint, readAppRecord, toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'

@@ -2,7 +2,7 @@
 // resumes an interrupted restore.
 import type { RebuildScope } from '../../../shared/actions/rebuild.ts'
 import { isAutomatic, previewSettingsLabel, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
-import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '../../../shared/apps/appRecord.ts'
+import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '../../../shared/apps/appStateLabels.ts'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
 import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
@@ -15,7 +15,7 @@ import { labelsOf } from '../apps/index.ts'
 import type { StoredBackup } from '../backups/index.ts'
 import { mountsOf } from '../services/index.ts'
 import { readLiveSwarm, type LiveSwarm } from '../stacks/index.ts'
-import { checkServiceStep } from './checkServices.ts'
+import { checkServiceStep } from './verifyRestoredServices.ts'
 import { createServiceSteps } from './createServices.ts'
 import { describePlan } from './describePlan.ts'
 import { mapSpec, pinSpec, placementOf, type NodeMapping } from './nodeMapping.ts'
@@ -27,7 +27,7 @@ import { planObjects } from './restoreObjects.ts'
 import { planRules, restoreRevisions } from './restoreStacksAndRules.ts'
 import { listBackups, restoreVolumeStep } from './restoreVolumes.ts'
 import { resolveSecrets, type SecretValues } from './secretValues.ts'
-import { isTemporary, selectStack } from './filterDefinition.ts'
+import { isTemporary, selectStack } from './filterClusterDefinition.ts'
 
 interface Inventory {
   readonly destination: string

@@ -1,5 +1,5 @@
 // Plans the restore of a lost node. The swarm still has the service specs, so only the data is restored.
-import { isApp } from '../../../shared/apps/appRecord.ts'
+import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
@@ -14,7 +14,7 @@ import { imageOf, readService } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { findSizeDrops, type StoredBackup } from '../backups/index.ts'
 import { constraintsOf, movedSpec } from '../storage/index.ts'
-import { checkServiceStep } from './checkServices.ts'
+import { checkServiceStep } from './verifyRestoredServices.ts'
 import { moveStep, type VolumeReplacement } from './moveServices.ts'
 import { isNode, mapSpec, pinSpec } from './nodeMapping.ts'
 import {

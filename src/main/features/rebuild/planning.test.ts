@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { databaseLabel } from '../../../shared/databases/databaseRecord.ts'
+import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import { runToEnd } from '../../core/actions/steps.ts'

@@ -1,7 +1,7 @@
 // Restores the images that cannot be pulled from a registry.
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { readAppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SavedImage } from '../../../shared/model/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'

@@ -1,7 +1,7 @@
 // Recreates node labels, networks, configs and secrets, as well as the volumes that have driver options.
 // Objects that already exist are never overwritten.
 import { BlockList, isIPv6 } from 'node:net'
-import { imageLabelPrefix } from '../../../shared/apps/appRecord.ts'
+import { imageLabelPrefix } from '../../../shared/apps/appStateLabels.ts'
 import type { ClusterDefinition, SavedObject } from '../../../shared/model/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'

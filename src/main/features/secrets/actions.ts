@@ -4,11 +4,11 @@ import { summarizeSpec, getSpec } from '../services/index.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { getObject, listObjects } from '../../core/state/read/secretsAndConfigs.ts'
-import { createObject } from './createObject.ts'
-import { labelObject } from './labelObject.ts'
-import { createObjectPreview, labelObjectPreview, removeObjectsPreview } from './objectPreviews.ts'
-import { resolveObjects, removeObjects } from './removeObjects.ts'
-import { rotateObject } from './rotateObject.ts'
+import { createSecretOrConfig } from './createSecretOrConfig.ts'
+import { labelSecretOrConfig } from './labelSecretOrConfig.ts'
+import { createObjectPreview, labelObjectPreview, removeObjectsPreview } from './secretAndConfigPreviews.ts'
+import { resolveObjects, removeSecretsOrConfigs } from './removeSecretsOrConfigs.ts'
+import { rotateSecretOrConfig } from './rotateSecretOrConfig.ts'
 import { rotationCommands } from './rotationCommands.ts'
 import { planRotation } from './rotationPlan.ts'
 import { rotationPreview } from './rotationPreview.ts'
@@ -19,7 +19,7 @@ const create = defineAction<'secret.create' | 'config.create'>({
       action,
       await listObjects(engine, action.kind === 'secret.create' ? 'secret' : 'config', signal),
     ),
-  run: (action, { engine, signal }) => createObject(engine, action, signal),
+  run: (action, { engine, signal }) => createSecretOrConfig(engine, action, signal),
 })
 
 const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
@@ -32,7 +32,7 @@ const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
     const facts = new Map(raw.map((each) => [normalizeService(each).id, summarizeSpec(getSpec(each))]))
     return { ...rotationPreview(plan, { services, facts }), commands: rotationCommands(plan) }
   },
-  run: (action, { engine, signal }) => rotateObject(engine, action, signal),
+  run: (action, { engine, signal }) => rotateSecretOrConfig(engine, action, signal),
 })
 
 const label = defineAction<'secret.labels' | 'config.labels'>({
@@ -43,7 +43,7 @@ const label = defineAction<'secret.labels' | 'config.labels'>({
         : (['config', action.config] as const)
     return labelObjectPreview(await getObject(engine, kind, reference, signal), action.labels)
   },
-  run: (action, { engine, signal }) => labelObject(engine, action, signal),
+  run: (action, { engine, signal }) => labelSecretOrConfig(engine, action, signal),
 })
 
 const remove = defineAction<'secret.remove' | 'config.remove'>({
@@ -56,7 +56,7 @@ const remove = defineAction<'secret.remove' | 'config.remove'>({
       action.kind === 'secret.remove' ? { ...action, secrets: names } : { ...action, configs: names }
     return { ...removeObjectsPreview(kind, objects), commands: commandLine(actionWithNames) }
   },
-  run: (action, { engine, signal }) => removeObjects(engine, action, signal),
+  run: (action, { engine, signal }) => removeSecretsOrConfigs(engine, action, signal),
 })
 
 export const secretActions = {

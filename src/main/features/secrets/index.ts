@@ -3,9 +3,9 @@ import type { Core } from '../../core/core.ts'
 import { configsHandlers, secretsHandlers } from './handlers.ts'
 import { secretActions } from './actions.ts'
 
-export { labelObject } from './labelObject.ts'
-export { MAX_OBJECT_BYTES } from './objectValue.ts'
-export { deleteObject, postObject, nameTakenError, readObject } from './objectRequests.ts'
+export { labelSecretOrConfig } from './labelSecretOrConfig.ts'
+export { MAX_OBJECT_BYTES } from './secretOrConfigValue.ts'
+export { deleteObject, postObject, nameTakenError, readObject } from './secretAndConfigRequests.ts'
 export { planRotation } from './rotationPlan.ts'
 
 export function createSecretsFeature({ clusters }: Core) {

@@ -12,7 +12,7 @@ import {
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../testing/lab/labInstance.ts'
+} from '../../../testing/lab/isolatedLabApp.ts'
 
 const text = (value: string) => ({ from: 'text', text: value }) as const
 const version = (name: string) => ({ from: 'version', name }) as const

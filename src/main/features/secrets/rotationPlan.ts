@@ -2,8 +2,8 @@
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ObjectKind, ObjectUser, SwarmObject } from '../../../shared/model/swarmObject.ts'
-import { byVersion, nextVersionName } from '../../../shared/swarm/objectVersion.ts'
+import type { ObjectKind, ObjectUser, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import { byVersion, nextVersionName } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import { stackLabel } from '../../core/docker/fieldSchemas.ts'
 
 export type RotateAction = ActionOf<'secret.rotate' | 'config.rotate'>

@@ -1,6 +1,6 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { isJob, type Service } from '../../../shared/model/service.ts'
-import { pathInContainer } from '../../../shared/model/swarmObject.ts'
+import { pathInContainer } from '../../../shared/model/secretOrConfig.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { causesDowntime, formatPace, type SpecSummary } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'

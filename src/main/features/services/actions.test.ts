@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { fakeEngine, type FakeEngine, type FakeRequest } from '../../../testing/engine/fakeEngine.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 
 const digest = `sha256:${'b'.repeat(64)}`
 const signal = new AbortController().signal

@@ -2,7 +2,7 @@
 // fix.
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
-import type { ServiceContext } from './serviceContext.ts'
+import type { ServiceContext } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
 
 const SECOND_NS = 1e9

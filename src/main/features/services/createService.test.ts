@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { action, commandLine } from '../../../shared/actions/index.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 
 it('creates a service with secrets, logging and a user, matching the displayed Docker command', async () => {

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { checkFloatingDatabase } from './databaseVersion.ts'
+import { checkFloatingDatabase } from './databaseVersionGuard.ts'
 
 /**
  * Throws `input.invalid` if any of the services is a database with a floating tag.

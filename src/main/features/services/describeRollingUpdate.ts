@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { findStartFirstObstacles } from '../../../shared/swarm/placement.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
-import { liveTasks, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
+import { liveTasks, formatPublishedPorts, type ServiceContext } from './servicePreviewContext.ts'
 import type { ChangePolicy } from './specSummary.ts'
 
 export function describeRollingUpdate(context: ServiceContext, policy: ChangePolicy): Consequence[] {

@@ -11,7 +11,7 @@ import { consequence, pluralize, formatList } from '../../core/actions/previewTe
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { runCommand, type CommandOutcome } from '../terminals/index.ts'
-import { loadServiceContext, type ServiceContext } from './serviceContext.ts'
+import { loadServiceContext, type ServiceContext } from './servicePreviewContext.ts'
 
 const MAX_TASK_OUTPUT_BYTES = 64 * 1024
 /** The limit for the combined output of all tasks that the command runs in. */

@@ -11,8 +11,8 @@ import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import type { ImageRule } from '../../core/actions/actionTools.ts'
-import { checkMajorVersion } from './databaseVersion.ts'
-import { isLive } from './serviceContext.ts'
+import { checkMajorVersion } from './databaseVersionGuard.ts'
+import { isLive } from './servicePreviewContext.ts'
 
 type ImageAction = ActionOf<'service.image'>
 

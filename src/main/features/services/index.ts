@@ -21,7 +21,7 @@ export {
 } from './assessDataRisks.ts'
 export { dataAtRiskError } from './dataAtRiskError.ts'
 export { canonicalizeSpec, restartsTasks, type NetworkNames } from './canonicalizeSpec.ts'
-export { changeService, isOutOfSequence, staleValueError, type SpecChange } from './changeService.ts'
+export { updateServiceSpec, isOutOfSequence, staleValueError, type SpecChange } from './updateServiceSpec.ts'
 export { createService, draftToSpec, checkPortConflicts } from './createService.ts'
 export { locateData, readMountedTasks } from './dataLocation.ts'
 export {
@@ -34,7 +34,7 @@ export {
   startsTasks,
   writableVolumes,
 } from './dataRisk.ts'
-export { checkFloatingDatabase, checkMajorVersion } from './databaseVersion.ts'
+export { checkFloatingDatabase, checkMajorVersion } from './databaseVersionGuard.ts'
 export { applyEdits } from './editService.ts'
 export { digestsOf, findDrift, diffFields, type FieldDigests } from './fieldDiff.ts'
 export { findUnschedulable, findBlockedStartFirst, findEligibleNodes } from './placementChecks.ts'
@@ -51,7 +51,7 @@ export { causesDowntime, formatPace, describeRollingUpdate } from './describeRol
 export { specForRestart } from './restart.ts'
 export { rollbackService } from './rollBack.ts'
 export { estimateCapacity, type CapacityEstimate } from './estimateCapacity.ts'
-export { isLive, liveTasks, loadServiceContext, type ServiceContext } from './serviceContext.ts'
+export { isLive, liveTasks, loadServiceContext, type ServiceContext } from './servicePreviewContext.ts'
 export { MASKED_VALUE, serviceFields, type FieldValue, type Fields } from './serviceFields.ts'
 export { summarizeSpec, getSpec, type SpecSummary } from './specSummary.ts'
 export { loadSpecNames } from './referenceResolver.ts'

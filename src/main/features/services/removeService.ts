@@ -1,15 +1,20 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
-import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
+import {
+  liveTasks,
+  formatTaskLocation,
+  formatPublishedPorts,
+  type ServiceContext,
+} from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
-import { previewServiceAction } from './serviceContext.ts'
+import { previewServiceAction } from './servicePreviewContext.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { isStoppable } from '../backups/backUpVolume.ts'
 import { clientsToStop } from '../databases/databaseClients.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'

@@ -15,10 +15,10 @@ import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { changeService } from './changeService.ts'
-import { checkFloatingDatabase } from './databaseVersion.ts'
+import { updateServiceSpec } from './updateServiceSpec.ts'
+import { checkFloatingDatabase } from './databaseVersionGuard.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
-import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
+import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec } from './specSummary.ts'
 
@@ -44,7 +44,7 @@ export async function restartService(
     }
     return specForRestart(raw)
   }
-  const { before, warnings } = await changeService(engine, action.service, { apply }, signal)
+  const { before, warnings } = await updateServiceSpec(engine, action.service, { apply }, signal)
   const service = normalizeService(before)
   const { name } = service
   return {

@@ -1,19 +1,19 @@
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
+import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, text } from '../../core/docker/fieldSchemas.ts'
 import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
-import { changeService, losesPlacement } from './changeService.ts'
+import { updateServiceSpec, losesPlacement } from './updateServiceSpec.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { canonicalizeSpec, type NetworkNames } from './canonicalizeSpec.ts'
-import { assertSafeRollback } from './databaseVersion.ts'
+import { assertSafeRollback } from './databaseVersionGuard.ts'
 import { diffFields } from './fieldDiff.ts'
 import { serviceFields } from './serviceFields.ts'
-import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
+import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec, type ChangePolicy } from './specSummary.ts'
 import { readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -27,10 +27,10 @@ export async function rollbackService(
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   // Docker's built-in rollback can remove the spec's Placement field, which crashes managers (see
-  // changeService.ts). In that case, send the previous spec as a regular update instead.
+  // updateServiceSpec.ts). In that case, send the previous spec as a regular update instead.
   const { Spec: current, PreviousSpec: previousSpec } = await readService(engine, action.service, signal)
   const canUseNativeRollback = !previousSpec || !losesPlacement(current, previousSpec)
-  const { before, warnings } = await changeService(
+  const { before, warnings } = await updateServiceSpec(
     engine,
     action.service,
     {

@@ -2,11 +2,16 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import { staleValueError } from './changeService.ts'
+import { staleValueError } from './updateServiceSpec.ts'
 import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
 import { replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
-import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './serviceContext.ts'
+import {
+  liveTasks,
+  formatTaskLocation,
+  formatPublishedPorts,
+  type ServiceContext,
+} from './servicePreviewContext.ts'
 import { estimateCapacity } from './estimateCapacity.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'

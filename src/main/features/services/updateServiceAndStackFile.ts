@@ -5,9 +5,9 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { changeService } from './changeService.ts'
-import { checkFloatingDatabase, ensureSameMajor } from './databaseVersion.ts'
-import { previewServiceAction, type ServiceContext } from './serviceContext.ts'
+import { updateServiceSpec } from './updateServiceSpec.ts'
+import { checkFloatingDatabase, ensureSameMajor } from './databaseVersionGuard.ts'
+import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
@@ -58,7 +58,7 @@ export async function updateServiceAndStackFile(
       }
   }
   const updateFile = await context.tools.stackFile.prepareWrite(context, action, apply)
-  const { before, warnings } = await changeService(
+  const { before, warnings } = await updateServiceSpec(
     context.engine,
     action.service,
     {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { recommendPools } from './addressPools.ts'
-import { parseMachine } from './probe/machine/parseMachine.ts'
+import { parseInspectionOutput } from './probe/machine/parseInspectionOutput.ts'
 
 it.each([
   ['addr 2: eth0    inet 10.20.0.7/24 scope global eth0', []],
@@ -9,5 +9,5 @@ it.each([
   ['subnetRoute 10.0.0.0/8 via 10.9.0.1 dev eth1', ['172.28.0.0/16']],
   ['subnetRoute 0.0.0.0/1 via 10.8.0.1 dev tun0', []],
 ])('recommends a pool for a server with %s', (output, pools) => {
-  expect(recommendPools(parseMachine(output).facts.subnets ?? [], 24)).toEqual(pools)
+  expect(recommendPools(parseInspectionOutput(output).facts.subnets ?? [], 24)).toEqual(pools)
 })

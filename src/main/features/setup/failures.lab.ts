@@ -12,7 +12,7 @@ import {
   powerOn,
   removeFolder,
   type SetupInstance,
-} from '../../../testing/lab/setupApp.ts'
+} from '../../../testing/lab/swarmSetupApp.ts'
 import {
   caller,
   waitForRun,

@@ -12,7 +12,7 @@ import {
   removeFolder,
   startSetupInstance,
   type SetupInstance,
-} from '../../../testing/lab/setupApp.ts'
+} from '../../../testing/lab/swarmSetupApp.ts'
 import { runSetup, undoSetup } from '../../../testing/setup/appFixture.ts'
 import { formatScriptCommand } from '../nodes/index.ts'
 

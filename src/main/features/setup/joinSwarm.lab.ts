@@ -8,7 +8,7 @@ import {
   startSetupInstance,
   removeFolder,
   type SetupInstance,
-} from '../../../testing/lab/setupApp.ts'
+} from '../../../testing/lab/swarmSetupApp.ts'
 import { runSetup, findStep, undoSetup } from '../../../testing/setup/appFixture.ts'
 
 describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {

@@ -7,7 +7,7 @@ import {
   startSetupInstance,
   removeFolder,
   type SetupInstance,
-} from '../../../testing/lab/setupApp.ts'
+} from '../../../testing/lab/swarmSetupApp.ts'
 import { runSetup, findStep } from '../../../testing/setup/appFixture.ts'
 
 describe.skipIf(!canStartLab)('a new swarm, on the lab', { tags: 'core' }, () => {

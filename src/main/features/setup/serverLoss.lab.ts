@@ -14,7 +14,7 @@ import {
   powerOn,
   removeFolder,
   type SetupInstance,
-} from '../../../testing/lab/setupApp.ts'
+} from '../../../testing/lab/swarmSetupApp.ts'
 import { runSetup, undoSetup } from '../../../testing/setup/appFixture.ts'
 
 const thorough = process.env['SWARMDECK_LAB_THOROUGH'] !== undefined

@@ -8,8 +8,8 @@ import { deployNewest, deployNewestPreview } from './deployLatestCommit.ts'
 import { deployPreview, planConsequences } from './deployPreview.ts'
 import { deployStack } from './deployStack.ts'
 import { removeStack } from './removeStack.ts'
-import { removeStackPreview } from './removeStackPreview.ts'
-import { planRestore, restoreStack } from './restoreStack.ts'
+import { stackRemovalPreview } from './stackRemovalPreview.ts'
+import { planRestore, rollBackStack } from './rollBackStack.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
 const deploy = defineAction<'stack.deploy', StackActionTools>({
@@ -26,12 +26,12 @@ const newest = defineAction<'stack.deployNewest', StackActionTools>({
 const restore = defineAction<'stack.restore', StackActionTools>({
   preview: (action, { engine, tools, signal }) =>
     restorePreview(engine, () => tools.clusterState(signal), action, tools, signal),
-  run: (action, { engine, tools, signal }) => restoreStack(engine, action, tools, signal),
+  run: (action, { engine, tools, signal }) => rollBackStack(engine, action, tools, signal),
 })
 
 const remove = defineAction<'stack.remove'>({
   preview: (action, { engine, tools, signal }) =>
-    removeStackPreview(engine, () => tools.clusterState(signal), action, tools, signal),
+    stackRemovalPreview(engine, () => tools.clusterState(signal), action, tools, signal),
   run: (action, { engine, tools, signal }) => removeStack(engine, action, tools, signal),
 })
 

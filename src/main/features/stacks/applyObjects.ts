@@ -11,7 +11,7 @@ import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { isNameTaken } from './applyService.ts'
 import type { DesiredObject } from './pendingPlans.ts'
 import { getPath } from '../../../shared/util/json.ts'
-import { parseLiveObject } from './liveStack.ts'
+import { parseLiveObject } from './readLiveSwarm.ts'
 
 const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 

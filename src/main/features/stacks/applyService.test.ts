@@ -3,7 +3,7 @@ import { afterEach, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { applyService, isNameTaken } from './applyService.ts'
-import { parseLiveService } from './liveStack.ts'
+import { parseLiveService } from './readLiveSwarm.ts'
 
 const spec = (image: string, replicas = 1): Json => ({
   Name: 'shop_web',

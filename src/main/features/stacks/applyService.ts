@@ -1,7 +1,7 @@
 // Creates or updates one service during a stack deploy. The request is safe to retry if its response is lost.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { withObjectIds, type ObjectIds } from '../../core/compose/convert/fileObjects.ts'
+import { withObjectIds, type ObjectIds } from '../../core/compose/convert/secretsAndConfigs.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -18,8 +18,8 @@ import { formatList } from '../../core/actions/previewText.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import { getCredentialSource } from './serviceCredentials.ts'
-import { parseLiveService, type LiveService } from './liveStack.ts'
+import { getCredentialSource } from './serviceRegistryCredentials.ts'
+import { parseLiveService, type LiveService } from './readLiveSwarm.ts'
 
 export interface ApplyServiceOptions {
   readonly wanted: DesiredService

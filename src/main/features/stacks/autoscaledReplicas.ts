@@ -2,7 +2,7 @@
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
-import type { LiveService } from './liveStack.ts'
+import type { LiveService } from './readLiveSwarm.ts'
 
 /** Each entry is a service name or a service ID. */
 export type AutoscaledServices = ReadonlySet<string>

@@ -8,7 +8,7 @@ import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { deployPlan } from './deployStack.ts'
 import { getTrackedLocation, getLastGitRevision, planNewest, readNewestFiles } from './planLatestCommit.ts'
-import { checkUnattendedPlan, deployBlockedError } from './unattendedChecks.ts'
+import { checkUnattendedPlan, deployBlockedError } from './autoDeployChecks.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
 type DeployNewestAction = ActionOf<'stack.deployNewest'>

@@ -12,7 +12,7 @@ import {
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { runDeploySteps } from './deploySteps.ts'
 import type { PendingPlan, DesiredService } from './pendingPlans.ts'
-import { parseLiveService } from './liveStack.ts'
+import { parseLiveService } from './readLiveSwarm.ts'
 
 const spec = (name: string, port: number | null, replicas = 0): Json => ({
   Name: name,

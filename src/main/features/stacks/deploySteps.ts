@@ -16,16 +16,16 @@ import {
   type Outcome,
   type Step,
 } from '../../core/actions/steps.ts'
-import type { ObjectIds } from '../../core/compose/convert/fileObjects.ts'
+import type { ObjectIds } from '../../core/compose/convert/secretsAndConfigs.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { fillVolume } from '../storage/index.ts'
+import { createVolumeWithFiles } from '../storage/index.ts'
 import { applyObject, createNetwork, removeObject } from './applyObjects.ts'
 import { applyService } from './applyService.ts'
 import type { NetworkNames } from '../services/index.ts'
 import type { PendingPlan, DesiredObject, DesiredService } from './pendingPlans.ts'
-import { getCredentialSource } from './serviceCredentials.ts'
-import { type LiveService, networkNames, readLiveSwarm } from './liveStack.ts'
+import { getCredentialSource } from './serviceRegistryCredentials.ts'
+import { type LiveService, networkNames, readLiveSwarm } from './readLiveSwarm.ts'
 import { groupInPortOrder, retryUntilPortFree, findPortOwners } from './portHandover.ts'
 import type { DeployRecorder } from './recordDeploy.ts'
 
@@ -84,7 +84,7 @@ export function runDeploySteps(
   }
   const fillVolumeStep = ({ node, ...fill }: NonNullable<PendingPlan['fills']>[number]): Step =>
     requests.step(`Copy files into ${fill.volume.name} on ${node.hostname}`, async (_, requestSignal) => {
-      await fillVolume(
+      await createVolumeWithFiles(
         await (await nodeHost(node.id, requestSignal)).engine(requestSignal),
         fill,
         logins,

@@ -3,8 +3,8 @@ import type { FieldDigests } from '../services/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { NewObjectName, StackPlan, StackSource } from '../../../shared/model/stack.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
-import type { LiveObject, LiveService } from './liveStack.ts'
-import type { VolumeFill } from './volumeFiles.ts'
+import type { LiveObject, LiveService } from './readLiveSwarm.ts'
+import type { VolumeFill } from './planVolumeFiles.ts'
 
 export interface DesiredService {
   readonly key: string

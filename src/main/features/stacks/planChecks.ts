@@ -9,12 +9,12 @@ import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node
 import { type NamedService, findDnsNameConflicts } from '../../../shared/network/dnsNameConflicts.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
 import { findEligibleNodes, type PublishedPort } from '../services/index.ts'
-import { type LiveSwarm, networkNames } from './liveStack.ts'
+import { type LiveSwarm, networkNames } from './readLiveSwarm.ts'
 import { meshCause, meshRemedy, findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { getPath, listOf, numberOf, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
-import { getCredentialSource } from './serviceCredentials.ts'
+import { getCredentialSource } from './serviceRegistryCredentials.ts'
 import type { LiveRevisions } from './liveRevisions.ts'
 
 const createFinding = (

@@ -17,9 +17,9 @@ import { maskItems, findSecretValues } from './maskVariables.ts'
 import { assertNoLostVariables, type LostVariables } from './inheritedVariables.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import { makePlan } from './makePlan.ts'
+import { createDeployPlan } from './createDeployPlan.ts'
 import type { StoredRevision } from './revisionTable.ts'
-import { toStoredSource } from './secretFiles.ts'
+import { toStoredSource } from './stripSecretsFromFiles.ts'
 import { matchesFingerprint } from './secretFingerprints.ts'
 import { collectFingerprints, type StackTools } from './stackTools.ts'
 
@@ -74,7 +74,7 @@ export async function planSource(
   )
   const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
   const fingerprints = collectFingerprints(history, stacks.marks)
-  const pending = await makePlan(
+  const pending = await createDeployPlan(
     {
       engine,
       state,

@@ -9,7 +9,7 @@ import { stackRequests } from '../../core/compose/stackRequests.ts'
 import { loadStackRequests, compareRequests } from './compareRevisions.ts'
 import { findStackDrift } from './stackDrift.ts'
 import { maskItems, findSecretValues, maskText } from './maskVariables.ts'
-import { readLiveSwarm } from './liveStack.ts'
+import { readLiveSwarm } from './readLiveSwarm.ts'
 import {
   assertNoLostVariables,
   withInheritedVariables,

@@ -1,6 +1,6 @@
 // Reads the newest commit from a stack's repository and creates a deploy plan for it.
 import { AppError } from '../../../shared/errors.ts'
-import { renameFileObject } from '../../../shared/compose/renameFileObject.ts'
+import { renameSecretOrConfig } from '../../../shared/compose/renameSecretOrConfig.ts'
 import {
   lastReadFromGit,
   type GitLocation,
@@ -103,7 +103,7 @@ export async function renameChangedObjects(
     const { plan } = await planSource(context, planRequest, signal)
     stacks.plans.drop(plan.id)
     const names = plan.findings.flatMap(({ newName }) => newName ?? [])
-    return names.reduce((files, name) => renameFileObject(files, name) ?? files, source)
+    return names.reduce((files, name) => renameSecretOrConfig(files, name) ?? files, source)
   } catch (error) {
     // Ignore invalid files here, because planning the deploy reports the same errors later.
     if (error instanceof AppError && error.code === 'compose.invalid') return source

@@ -3,7 +3,7 @@ import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { findNodeSubnetConflict, validateSubnets } from '../../../shared/network/networkValidation.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
 import { getPath, listOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
-import type { LiveNetwork } from './liveStack.ts'
+import type { LiveNetwork } from './readLiveSwarm.ts'
 import type { Planned } from './planSecretsAndConfigs.ts'
 
 const noRestart = { restarts: false, tasks: 0 } as const

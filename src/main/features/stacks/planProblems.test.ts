@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
-import { findMissingExternals } from './makePlan.ts'
+import { findMissingExternals } from './createDeployPlan.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import {
   findImageProblems,
@@ -12,7 +12,7 @@ import {
   findLongNames,
   findSharedNames,
 } from './planChecks.ts'
-import { findOlderObjects } from './makePlan.ts'
+import { findOlderObjects } from './createDeployPlan.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
 import {
   getAssignedPorts,
@@ -20,7 +20,7 @@ import {
   publishedPorts,
   type PublishedPort,
 } from '../services/portConflicts.ts'
-import { parseLiveObject, type LiveNetwork, type LiveSwarm } from './liveStack.ts'
+import { parseLiveObject, type LiveNetwork, type LiveSwarm } from './readLiveSwarm.ts'
 import type { PortBinding } from './inspectNodes.ts'
 import { planNetworks } from './planNetworks.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'

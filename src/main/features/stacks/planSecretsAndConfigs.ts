@@ -1,14 +1,14 @@
 // Plans the changes to a stack's secrets and configs. Docker can update their labels, but not their content.
 import type { NewObjectName, PlanFinding, PlanItem } from '../../../shared/model/stack.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import { nextVersionName } from '../../../shared/swarm/objectVersion.ts'
+import { nextVersionName } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import { objectChange } from '../../core/compose/convert/updateSpec.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
 import { MAX_OBJECT_BYTES } from '../secrets/index.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { DesiredObject } from './pendingPlans.ts'
 import { recordOf, textOf } from '../../../shared/util/json.ts'
-import type { LiveObject, LiveSwarm } from './liveStack.ts'
+import type { LiveObject, LiveSwarm } from './readLiveSwarm.ts'
 import { MASKED_VALUE } from '../services/index.ts'
 
 export interface Planned<T> {

@@ -1,7 +1,7 @@
 // Plans the changes to a stack's services by comparing each desired spec with the current spec in Docker.
 import type { PlanItem, StackPlan } from '../../../shared/model/stack.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
-import { withObjectIds } from '../../core/compose/convert/fileObjects.ts'
+import { withObjectIds } from '../../core/compose/convert/secretsAndConfigs.ts'
 import { imageOf, shouldResolveImage, serviceRequest } from '../../core/compose/convert/updateSpec.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -18,8 +18,8 @@ import {
 import type { SpecChange } from '../../core/actions/actionTools.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { getPath, numberOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
-import { hasNewerCredentials, keepsCredentials } from './serviceCredentials.ts'
-import { type LiveService, networkNames, type LiveSwarm } from './liveStack.ts'
+import { hasNewerCredentials, keepsCredentials } from './serviceRegistryCredentials.ts'
+import { type LiveService, networkNames, type LiveSwarm } from './readLiveSwarm.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 import { getRedeployEffect } from './redeployEffect.ts'
 

@@ -1,6 +1,6 @@
 // Finds the objects to remove with a stack. Also finds which of them are still used by services outside
 // the stack.
-import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from './liveStack.ts'
+import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from './readLiveSwarm.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 
 export interface ObjectInUse {

@@ -3,7 +3,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { passwordFingerprint } from '../storage/passwordFingerprint.ts'
 import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import type { LiveService } from './liveStack.ts'
+import type { LiveService } from './readLiveSwarm.ts'
 import type { VolumesByNode } from '../../core/actions/actionTools.ts'
 import { planVolumes, type VolumePlanContext } from './planVolumes.ts'
 

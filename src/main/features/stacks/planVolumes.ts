@@ -10,7 +10,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import { findEligibleNodes } from '../services/index.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import type { LiveService } from './liveStack.ts'
+import type { LiveService } from './readLiveSwarm.ts'
 import type { FoundVolume, VolumesByNode } from '../../core/actions/actionTools.ts'
 import { findDesiredVolumes, type DesiredVolume } from './desiredVolumes.ts'
 

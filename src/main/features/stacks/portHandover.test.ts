@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import { parseLiveService } from './liveStack.ts'
+import { parseLiveService } from './readLiveSwarm.ts'
 import { findPortCycles, groupInPortOrder } from './portHandover.ts'
 
 const spec = (name: string, port: number): Json => ({

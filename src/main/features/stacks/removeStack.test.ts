@@ -3,9 +3,9 @@ import { afterEach, expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { removeStack, type RemoveStackAction } from './removeStack.ts'
-import { removeStackPreview } from './removeStackPreview.ts'
+import { stackRemovalPreview } from './stackRemovalPreview.ts'
 
 const { signal } = new AbortController()
 const action: RemoveStackAction = {
@@ -112,7 +112,7 @@ it('succeeds if nothing is in use', async () => {
 })
 
 const preview = async ({ engine }: FakeEngine, { volumes } = action) => {
-  const result = await removeStackPreview(engine, state, { ...action, volumes }, toolsWith({}), signal)
+  const result = await stackRemovalPreview(engine, state, { ...action, volumes }, toolsWith({}), signal)
   return { note: result.note, texts: result.consequences.map(({ text }) => text) }
 }
 

@@ -7,7 +7,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { readLiveSwarm } from './liveStack.ts'
+import { readLiveSwarm } from './readLiveSwarm.ts'
 import { planStackRemoval, type StackRemoval } from './planStackRemoval.ts'
 import {
   waitForTasksStep,
@@ -15,7 +15,7 @@ import {
   removeNetworksStep,
   removeVolumesStep,
   type RemovalReport,
-} from './removeSteps.ts'
+} from './stackRemovalSteps.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { formatList } from '../../core/actions/previewText.ts'

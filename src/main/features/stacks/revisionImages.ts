@@ -5,7 +5,7 @@ import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
 import type { ImageUse } from '../../core/store/imageUsageStore.ts'
 import { digestsOf, serviceFields, type FieldDigests } from '../services/index.ts'
-import type { LiveSwarm } from './liveStack.ts'
+import type { LiveSwarm } from './readLiveSwarm.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 const imagePath = ['TaskTemplate', 'ContainerSpec', 'Image'] as const

@@ -4,7 +4,7 @@ import type { ServiceDrift, StackSource } from '../../../shared/model/stack.ts'
 import { canonicalizeSpec, digestsOf, serviceFields, type Fields } from '../services/index.ts'
 import { loadStackRequests } from './compareRevisions.ts'
 import { maskFields, findSecretValues } from './maskVariables.ts'
-import { networkNames, type LiveSwarm } from './liveStack.ts'
+import { networkNames, type LiveSwarm } from './readLiveSwarm.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { LiveRevisions } from './liveRevisions.ts'
 

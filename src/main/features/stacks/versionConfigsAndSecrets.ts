@@ -1,19 +1,19 @@
 // Chooses a versioned name for each config and secret, because Swarm cannot change their content. If a
 // deployed version has the same content, its name is reused. Otherwise the next unused version is chosen.
 // Only the swarm is consulted, so the result is the same on a computer without a deploy history.
-import { renameFileObject } from '../../../shared/compose/renameFileObject.ts'
+import { renameSecretOrConfig } from '../../../shared/compose/renameSecretOrConfig.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
-import { byVersion, nextVersionName, versionOf } from '../../../shared/swarm/objectVersion.ts'
+import { byVersion, nextVersionName, versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import { engineName } from '../../core/compose/convert/convertContext.ts'
-import { usedObjects } from '../../core/compose/convert/fileObjects.ts'
+import { usedObjects } from '../../core/compose/convert/secretsAndConfigs.ts'
 import { loadInWorker } from '../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { isOutOfSequence } from '../services/index.ts'
-import { readLiveSwarm, type LiveObject, type LiveSwarm } from './liveStack.ts'
+import { readLiveSwarm, type LiveObject, type LiveSwarm } from './readLiveSwarm.ts'
 
 /**
  * Throws `connection.readOnly` if a secret must be compared over a read-only connection, because the
@@ -64,7 +64,7 @@ export async function versionConfigsAndSecrets(
         match?.name ?? nextVersionName(declaredName, [...all.map((each) => each.name), ...claimedNames])
       claimedNames.add(name)
       if (name !== declaredName)
-        source = renameFileObject(withNameSupport(source), { kind, key, name }) ?? source
+        source = renameSecretOrConfig(withNameSupport(source), { kind, key, name }) ?? source
     }
   }
   return { source, matchingIds }

@@ -8,7 +8,7 @@ import {
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../testing/lab/labInstance.ts'
+} from '../../../testing/lab/isolatedLabApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const source = (

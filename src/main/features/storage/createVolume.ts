@@ -7,7 +7,7 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { checkReachability } from '../nodes/index.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
-import { unmaskOptions } from './unmaskOptions.ts'
+import { unmaskSharePassword } from './unmaskSharePassword.ts'
 import { resolveNodes } from './volumeUsage.ts'
 import { runBatch } from '../../core/actions/runBatch.ts'
 import { createVolume, isSameVolume, inspectVolume } from './volumeApi.ts'
@@ -22,7 +22,7 @@ export async function createVolumes(
 ): Promise<AcceptedAction> {
   const { name, driver, labels } = action
   const nodes = resolveNodes(await tools.clusterState(signal), action.nodes)
-  const volumeSpec = { name, driver, labels, options: unmaskOptions(action, tools) }
+  const volumeSpec = { name, driver, labels, options: unmaskSharePassword(action, tools) }
   const nodeSteps = nodes.map(({ id, hostname }) => ({
     title: `Create ${name} on ${hostname}`,
     run: async (stepSignal: AbortSignal) => {
@@ -54,7 +54,7 @@ export async function previewCreate(
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { name, driver, labels } = action
   const nodes = resolveNodes(state, action.nodes)
-  const volumeSpec = { name, driver, labels, options: unmaskOptions(action, tools) }
+  const volumeSpec = { name, driver, labels, options: unmaskSharePassword(action, tools) }
   const nodeResults = await Promise.all(
     nodes.map(async ({ id, hostname }) => {
       const reachability = await checkReachability(tools, id, signal)

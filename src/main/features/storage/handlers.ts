@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Share, ShareTest } from '../../../shared/model/share.ts'
+import type { Share, ShareTest } from '../../../shared/model/networkShare.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, parseList, parseRecord } from '../../core/docker/fieldSchemas.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'

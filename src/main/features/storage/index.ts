@@ -7,12 +7,12 @@ import { createShareProfileStore } from './shareProfiles.ts'
 import { ShareHealthMonitor } from './shareHealthMonitor.ts'
 import { storageActions } from './actions.ts'
 
-export { fillVolume, type FillVolumeOptions } from './fillVolume.ts'
+export { createVolumeWithFiles, type FillVolumeOptions } from './createVolumeWithFiles.ts'
 export { withStackFiles } from './migrationPreview.ts'
 export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'
 export { createMoveFeature } from './move/moveFeature.ts'
-export { moveNeedsPin, MOVE_HELPER_PREFIX, type VolumeRelocation } from './move/moveRecord.ts'
-export { resolveVolume } from './resolveVolume.ts'
+export { moveNeedsPin, MOVE_HELPER_PREFIX, type VolumeRelocation } from './move/moveJournalEntry.ts'
+export { resolveVolumeOptions } from './resolveVolumeOptions.ts'
 export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './switchVolume.ts'
 export {
   checkPin,
@@ -21,10 +21,10 @@ export {
   removePin,
   removePinCommand,
   withConstraints,
-} from './nodePin.ts'
+} from './temporaryConstraints.ts'
 export { listNodeContainers, listNodeVolumes, type EngineContainer } from './nodeVolumes.ts'
 export { passwordFingerprint } from './passwordFingerprint.ts'
-export { createPinStore, type PinStore } from './pinStore.ts'
+export { createPinStore, type PinStore } from './serviceLocationStore.ts'
 export { readVolumes, type ReadVolumesDeps } from './readVolumes.ts'
 export { describeLeftoverVolume } from './leftoverVolume.ts'
 export { assertNotMounted } from './removeVolumes.ts'

@@ -16,7 +16,7 @@ import {
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { manager } from '../../../testing/services/swarmFixtures.ts'
 import { rawSpec, replicasOf } from '../../core/state/read/rawService.ts'
-import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { migrateVolume } from './migrateVolume.ts'
 import type { MigrateAction } from './migrationPlan.ts'
 import { previewMigration } from './migrationPreview.ts'

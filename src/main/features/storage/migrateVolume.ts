@@ -15,12 +15,12 @@ import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { forEachConcurrent as forEachLimited } from '../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import { copyData } from './copyData.ts'
+import { copyVolumeData } from './copyVolumeData.ts'
 import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
 import { movedSpec, moveServiceStep } from './switchVolume.ts'
 import { removeOldVolumeStep } from './removeOldVolume.ts'
 import { getVolumeLocation } from './volumeLocation.ts'
-import { checkShareTarget } from './checkShareTarget.ts'
+import { checkShareMount } from './checkShareMount.ts'
 import { pinServiceStep, restartServicesStep, stopServiceStep, type StoppedService } from './stopServices.ts'
 import { volumeExistsError, type NodeRef } from './checkVolumeName.ts'
 import { describeLeftoverVolume } from './leftoverVolume.ts'
@@ -137,14 +137,14 @@ function testTargetStep(
         return { state: 'skipped', detail: 'No node or image is available to test the share' }
       const target = { options: request.options, image, logins, createFolder }
       const test = async ({ id }: NodeRef) =>
-        checkShareTarget(await tools.nodeHost(id, signal), target, signal)
+        checkShareMount(await tools.nodeHost(id, signal), target, signal)
       try {
         // Test one node before the others, because the first test may have to create the folder on the share.
         const { created } = await test(first)
         await forEachLimited(others, MAX_PARALLEL_TESTS, async (node) => void (await test(node)))
         for (const { node } of copies) {
           const check = { from: volume, to: request, mode: 'check', image, logins } as const
-          yield* copyData(await tools.nodeHost(node.id, signal), check, signal)
+          yield* copyVolumeData(await tools.nodeHost(node.id, signal), check, signal)
         }
         return { state: 'done', detail: created ? 'Created the folder' : 'The share can be mounted' }
       } catch (error) {
@@ -232,7 +232,7 @@ function copySteps(
         if (!isNew) throw volumeExistsError(to.name, [node.hostname])
         createdOn.push(node)
         yield { detail: `Copying ${from} to ${to.name}` }
-        yield* copyData(host, { from, to, mode, image, logins: tools.logins }, signal)
+        yield* copyVolumeData(host, { from, to, mode, image, logins: tools.logins }, signal)
       } catch (error) {
         await removeCreated()
         if (signal.aborted) return { state: 'stopped' }

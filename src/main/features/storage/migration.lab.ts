@@ -10,7 +10,7 @@ import {
   planSavedFile,
   runToSuccess,
   serviceVerbs,
-} from '../../../testing/storage/migrationFixture.ts'
+} from '../../../testing/storage/volumeMigrationFixture.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 const NODES = [1, 2, 3]

@@ -13,7 +13,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { withStackLabel } from './mountVolume.ts'
 import type { VolumeMove } from './switchVolume.ts'
-import { unmaskOptions } from './unmaskOptions.ts'
+import { unmaskSharePassword } from './unmaskSharePassword.ts'
 import { compareLocations, getVolumeLocation } from './volumeLocation.ts'
 import { readVolumeUsage, type VolumeInstance, type VolumeUsage } from './volumeUsage.ts'
 import type { StoppedService } from './stopServices.ts'
@@ -74,7 +74,7 @@ export async function planMigration(
       },
     )
   const { name, driver, labels } = action
-  const requested: VolumeSpec = { name, driver, labels, options: unmaskOptions(action, tools) }
+  const requested: VolumeSpec = { name, driver, labels, options: unmaskSharePassword(action, tools) }
   if (action.copy === true && volumeKind(driver, requested.options) === 'tmpfs')
     throw new AppError(
       'input.invalid',

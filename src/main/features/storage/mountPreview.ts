@@ -11,7 +11,7 @@ import {
   summarizeSpec,
   type ServiceContext,
 } from '../services/index.ts'
-import { resolveVolume } from './resolveVolume.ts'
+import { resolveVolumeOptions } from './resolveVolumeOptions.ts'
 import { mountAt, mountedSpec, unmountedSpec, type MountAction, type UnmountAction } from './mountVolume.ts'
 import type { VolumeUsage } from './volumeUsage.ts'
 import { isSameVolume, type VolumeSpec } from './volumeApi.ts'
@@ -23,7 +23,7 @@ export async function previewMount(action: MountAction, context: ActionContext):
   const { name, target, readOnly } = action
   const [serviceContext, { volumeSpec, usage: volume }] = await Promise.all([
     loadServiceContext(engine, state, action.service, signal),
-    resolveVolume(engine, state, action, tools, signal),
+    resolveVolumeOptions(engine, state, action, tools, signal),
   ])
   const specs = [serviceContext.raw.Spec, mountedSpec(serviceContext.raw.Spec, action, volumeSpec)] as const
   const service = serviceContext.service.name

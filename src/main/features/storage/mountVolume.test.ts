@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { action, commandLine } from '../../../shared/actions/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { findMountOptions } from './resolveVolume.ts'
+import { findMountOptions } from './resolveVolumeOptions.ts'
 import { mountedSpec, mountsOf, unmountedSpec } from './mountVolume.ts'
 
 const nfs = { type: 'nfs', device: ':/srv', o: 'addr=10.0.0.5,rw' }

@@ -7,9 +7,9 @@ import { stackLabel } from '../../../shared/access/stackScope.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { labelMap, stackOf } from '../../core/docker/fieldSchemas.ts'
-import { changeService } from '../services/index.ts'
+import { updateServiceSpec } from '../services/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { resolveVolume } from './resolveVolume.ts'
+import { resolveVolumeOptions } from './resolveVolumeOptions.ts'
 import type { VolumeSpec } from './volumeApi.ts'
 
 export type MountAction = ActionOf<'volume.mount'>
@@ -102,7 +102,7 @@ export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
 /** Throws `input.invalid` if the target path already has a mount, or if a required password is not saved. */
 export async function mountVolume(action: MountAction, context: ActionContext): Promise<AcceptedAction> {
   const { engine, tools, signal } = context
-  const { volumeSpec: request } = await resolveVolume(
+  const { volumeSpec: request } = await resolveVolumeOptions(
     engine,
     await tools.clusterState(signal),
     action,
@@ -145,7 +145,7 @@ async function changeMounts(
 ) {
   const { engine, tools, signal } = context
   const saveFile = await tools.stackFile.prepareWrite(context, action, change)
-  const { before, warnings } = await changeService(
+  const { before, warnings } = await updateServiceSpec(
     engine,
     action.service,
     { apply: ({ Spec }) => change(Spec) },

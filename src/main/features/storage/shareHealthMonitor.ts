@@ -1,6 +1,6 @@
 // Checks mounted network shares in the background, so that a hung or full share is reported even if no
 // Swarmdeck page is open.
-import type { MountedShare } from '../../../shared/model/share.ts'
+import type { MountedShare } from '../../../shared/model/networkShare.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Log } from '../../core/deps.ts'

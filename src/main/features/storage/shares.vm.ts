@@ -1,6 +1,6 @@
 // Tests shares from three nodes against real NFS and Samba servers, including each reason for a failure.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { share as shareSchema, type ShareInput, type ShareTest } from '../../../shared/model/share.ts'
+import { share as shareSchema, type ShareInput, type ShareTest } from '../../../shared/model/networkShare.ts'
 import type { LabApp } from '../../../testing/lab/labApp.ts'
 import {
   addExport,

@@ -8,14 +8,14 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { ReplicaJournal, Pin, PinJournal } from '../../core/actions/actionTools.ts'
 import {
-  changeService,
+  updateServiceSpec,
   dataLeftBehindError,
   locateData,
   nodeNames,
   readMountedTasks,
   summarizeSpec,
 } from '../services/index.ts'
-import { addPin, checkPin, pinService, removePin, removePinCommand } from './nodePin.ts'
+import { addPin, checkPin, pinService, removePin, removePinCommand } from './temporaryConstraints.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 const POLL_INTERVAL_MS = 500
@@ -71,7 +71,7 @@ export async function* requestStop(
       const spec = dataNodes ? addPin(service, dataNodes, tools.state().nodes, pins) : service.Spec
       return scaledTo(spec, 0)
     }
-    await changeService(engine, id, { apply }, requestSignal)
+    await updateServiceSpec(engine, id, { apply }, requestSignal)
   }
   // Write the journal entry first, because the request may take effect even if its response is lost.
   journal.note({ id, name, from: replicas, to: 0 })
@@ -163,7 +163,7 @@ export function restartServicesStep(
           const start = async (engine: Engine, requestSignal: AbortSignal): Promise<void> => {
             const { Spec } = await readService(engine, id, requestSignal)
             if (replicasOf(Spec) !== 0) return
-            await changeService(
+            await updateServiceSpec(
               engine,
               id,
               { apply: (service) => scaledTo(service.Spec, replicas) },

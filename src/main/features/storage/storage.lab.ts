@@ -1,7 +1,7 @@
 // Volume actions on a real swarm, verified with the Docker CLI on each node.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { ShareTest } from '../../../shared/model/share.ts'
+import type { ShareTest } from '../../../shared/model/networkShare.ts'
 import type { Volume, VolumeInventory } from '../../../shared/model/volume.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'

@@ -11,7 +11,7 @@ import type { PollStatus } from '../../core/actions/progressPoller.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { changeService } from '../services/index.ts'
+import { updateServiceSpec } from '../services/index.ts'
 import { readServiceMounts } from './serviceMounts.ts'
 import type { VolumeSpec } from './volumeApi.ts'
 
@@ -181,7 +181,7 @@ async function switchVolume(
   move: VolumeMove,
   signal: AbortSignal,
 ): Promise<void> {
-  await changeService(
+  await updateServiceSpec(
     engine,
     id,
     {

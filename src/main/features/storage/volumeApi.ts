@@ -5,7 +5,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { parseList, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { finishRequest } from '../../core/docker/finishRequest.ts'
-import { copyLabel } from './copyData.ts'
+import { copyLabel } from './copyVolumeData.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 export interface VolumeSpec {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
-import type { ServiceContext } from '../services/serviceContext.ts'
+import type { ServiceContext } from '../services/servicePreviewContext.ts'
 import { byId, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'
 import { previewReplacement } from './replaceTask.ts'
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
-import type { WebHost } from '../webHost.ts'
+import type { WebHost } from '../webServer.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 const preview = { title: 'Drain node3?', intro: '', consequences: [], commands: [], confirm: 'Drain node3' }

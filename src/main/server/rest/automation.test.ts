@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import type { WebHost } from '../webHost.ts'
+import type { WebHost } from '../webServer.ts'
 
 let app: App
 let host: WebHost

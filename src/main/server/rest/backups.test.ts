@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import type { WebHost } from '../webHost.ts'
+import type { WebHost } from '../webServer.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'rest-backups-'))
 const path = '/api/backups/destinations'

@@ -7,7 +7,7 @@ import { commandResults, operation, type Operation } from '../../../shared/model
 import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
-import type { WebHost } from '../webHost.ts'
+import type { WebHost } from '../webServer.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 type Exec = Extract<ActionInput, { kind: 'service.exec' }>

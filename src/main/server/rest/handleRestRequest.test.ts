@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleConnection, sampleOperation, sampleService } from '../../../testing/shared/samples.ts'
-import type { WebHost } from '../webHost.ts'
+import type { WebHost } from '../webServer.ts'
 import { sendRequest, startTestHost, token } from '../../../testing/server/webHostFixture.ts'
 
 type Calls = { method: string; input: unknown; via: string; signal: AbortSignal }[]

@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
 import type { SetupChoices } from '../../../shared/model/setup.ts'
 import { emptyDocument } from '../../features/setup/setupDocument.ts'
-import type { WebHost } from '../webHost.ts'
+import type { WebHost } from '../webServer.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 const { choices: empty } = emptyDocument('lab', 'only')

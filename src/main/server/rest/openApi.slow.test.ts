@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { getPath, isRecord, recordOf, type Json } from '../../../shared/util/json.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import type { WebHost } from '../webHost.ts'
+import type { WebHost } from '../webServer.ts'
 import { routes } from './routes.ts'
 
 const TIMEOUT_MS = 120_000

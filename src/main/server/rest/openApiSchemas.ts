@@ -11,7 +11,7 @@ import { actionPreview, operation, operationStep } from '../../../shared/model/o
 import { service } from '../../../shared/model/service.ts'
 import { labels } from '../../../shared/model/serviceSpec.ts'
 import { stackPlan } from '../../../shared/model/stack.ts'
-import { swarmObject } from '../../../shared/model/swarmObject.ts'
+import { swarmObject } from '../../../shared/model/secretOrConfig.ts'
 import { task } from '../../../shared/model/task.ts'
 import { getPath, recordOf, type Json } from '../../../shared/util/json.ts'
 import { statusOf } from './response.ts'

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isRecord, type Json } from '../../../shared/util/json.ts'
-import { rejectUnknownFields } from './unknownField.ts'
+import { rejectUnknownFields } from './rejectUnknownFields.ts'
 
 export const MIB = 1024 * 1024
 

@@ -2,11 +2,11 @@
 // same name.
 import { z } from 'zod'
 import { action, type ActionKind } from '../../../shared/actions/index.ts'
-import type { Contract, Method, OutputOf } from '../../../shared/contract/define.ts'
+import type { Contract, Method, OutputOf } from '../../../shared/contract/defineMethod.ts'
 import { contract, type AppContract } from '../../../shared/contract/index.ts'
 import { getPath, isRecord, type Json } from '../../../shared/util/json.ts'
 import { firstOf } from '../../../shared/util/streams.ts'
-import { operationQuery, operationResult, runAction } from './operation.ts'
+import { operationQuery, operationResult, runAction } from './runActionAndWait.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from './request.ts'
 import { data } from './response.ts'
 import type { Handler, HandlerFactory } from './route.ts'

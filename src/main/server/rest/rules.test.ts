@@ -5,7 +5,7 @@ import { contract, type Client } from '../../../shared/contract/index.ts'
 import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
-import type { WebHost } from '../webHost.ts'
+import type { WebHost } from '../webServer.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 let app: TestApp

@@ -4,7 +4,7 @@ import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { addressOfNode, hasLab, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import { restClient, type RestClient } from '../../../testing/server/restClient.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
-import type { WebHost } from '../webHost.ts'
+import type { WebHost } from '../webServer.ts'
 
 const image = (name: string): string => `registry.lab:5000/${name}`
 const poll = <T>(read: () => T) => expect.poll(read, { timeout: 90_000, interval: 500 })

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useActionDialog } from './useActionDialog.tsx'
-import { getRequiredAccess, useBlocked } from './useBlocked.ts'
+import { getRequiredAccess, useDisabledReason } from './useDisabledReason.ts'
 
 export interface ActionButtonProps {
   readonly action: ActionInput | readonly ActionInput[]
@@ -28,7 +28,7 @@ export function ActionButton({
   isPrimary = false,
 }: ActionButtonProps) {
   const act = useActionDialog()
-  const blocked = useBlocked(getRequiredAccess([action].flat()))
+  const blocked = useDisabledReason(getRequiredAccess([action].flat()))
   return (
     <DisabledReason reason={blocked ?? disabledReason}>
       <Button

@@ -6,9 +6,9 @@ import { mayRepeat, type ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ActionPreview, Operation } from '../../../shared/model/operation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useLiveCluster } from '../../api/cluster.ts'
+import { useLiveCluster } from '../../api/clusterHooks.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { useSaveAsRule } from '../automation/useSaveAsRule.tsx'
@@ -16,10 +16,10 @@ import type { TriggerValues } from '../automation/useTrigger.ts'
 import { TriggerPicker } from '../automation/TriggerFields.tsx'
 import { provisionalTitle, targetOf, mergePreviews } from './actionLabels.ts'
 import { DataRiskNotice, omitDataRiskError, useDataConsent } from './DataRiskNotice.tsx'
-import { UnattendedNotice } from './UnattendedNotice.tsx'
-import { useDialogBlock } from './useBlocked.ts'
-import { StackFileChoice } from './StackFileChoice.tsx'
-import { withTypedName } from './withTypedName.ts'
+import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
+import { useDialogBlock } from './useDisabledReason.ts'
+import { UpdateStackFileCheckbox } from './UpdateStackFileCheckbox.tsx'
+import { withConfirmationName } from './withConfirmationName.ts'
 
 export interface ActionFormProps {
   readonly connectionId: string
@@ -148,7 +148,7 @@ export function ActionForm(props: ActionFormProps) {
         const submittedActions =
           preview?.stackFile === undefined ? actions : withStackFile(actions, changesFile)
         if (isLater) ruleSaver.save(preview?.confirm ?? props.confirm, props.ruleActions ?? submittedActions)
-        else run.run(submittedActions.map((each) => consent.apply(withTypedName(each, typedName))))
+        else run.run(submittedActions.map((each) => consent.apply(withConfirmationName(each, typedName))))
       }}
       intro={preview?.intro}
       changed={preview?.settings?.changed ?? []}
@@ -212,9 +212,9 @@ export function ActionForm(props: ActionFormProps) {
           }
         />
       )}
-      {isLater && <UnattendedNotice connectionId={connectionId} risks={preview?.unattended ?? []} />}
+      {isLater && <AutoUpdateRiskNotice connectionId={connectionId} risks={preview?.unattended ?? []} />}
       {preview?.stackFile && (
-        <StackFileChoice file={preview.stackFile} isWanted={changesFile} onChange={setChangesFile} />
+        <UpdateStackFileCheckbox file={preview.stackFile} isWanted={changesFile} onChange={setChangesFile} />
       )}
       {preview === null && error === null && isInputReady && <LoadingRows label="Loading preview" rows={2} />}
     </ConfirmForm>

@@ -2,7 +2,7 @@
 import { useCallback, useContext, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { ClusterContext } from '../../api/cluster.ts'
+import { ClusterContext } from '../../api/clusterHooks.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RebuildForm } from '../backups/rebuild/RebuildForm.tsx'
 import { ActivateDialog } from '../nodes/ActivateDialog.tsx'
@@ -16,7 +16,7 @@ import { RoleDialog } from '../nodes/RoleDialog.tsx'
 import { MoveDialog } from '../services/MoveDialog.tsx'
 import { ExecDialog } from '../terminals/ExecDialog.tsx'
 import { ActionForm } from './ActionForm.tsx'
-import { ImageDialog } from './ImageDialog.tsx'
+import { ChangeImageDialog } from './ChangeImageDialog.tsx'
 import { RemoveWithVolumesDialog } from './RemoveWithVolumesDialog.tsx'
 import { RollbackDialog } from './RollbackDialog.tsx'
 import { ScaleDialog } from './ScaleDialog.tsx'
@@ -72,7 +72,7 @@ export function ActionDialog({ connectionId, actions, onTitle, onClose }: Action
   }
   if (first.kind === 'service.image') {
     const others = rest.filter((each) => each.kind === 'service.image')
-    return <ImageDialog {...common} actions={[first, ...others]} />
+    return <ChangeImageDialog {...common} actions={[first, ...others]} />
   }
   if (first.kind === 'service.exec' && rest.length === 0) return <ExecDialog {...common} action={first} />
   if (first.kind === 'service.move' && rest.length === 0) return <MoveDialog {...common} action={first} />

@@ -2,7 +2,7 @@
 import { Button, SegmentedControl, TextInput } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useSearchParams } from 'react-router'
-import { useConnectionId } from '../../api/cluster.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ActivityList } from './ActivityList.tsx'
 import type { TimelineFilter } from './timeline.ts'

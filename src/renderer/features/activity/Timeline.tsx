@@ -1,6 +1,6 @@
 // Lists cluster events and Swarmdeck actions by day, newest first. Chart markers can link to an entry.
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react'
-import { useClusterSelect, type ClusterSnapshot } from '../../api/cluster.ts'
+import { useClusterSelect, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
 import { AuditRow } from './AuditRow.tsx'

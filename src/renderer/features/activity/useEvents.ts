@@ -3,7 +3,7 @@ import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
-import { errorData, followStream } from '../../api/followStream.ts'
+import { errorData, keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { frameBatch } from '../../api/frameBatch.ts'
 import { mergeEvents } from './timeline.ts'
 
@@ -41,7 +41,7 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
         if (!stop.signal.aborted) setState((previous) => ({ ...previous, error: errorData(error) }))
       },
     )
-    const unsubscribe = followStream({
+    const unsubscribe = keepStreamOpen({
       wire,
       open: (signal) => client.cluster.watchEvents(request, { signal }),
       onItem: batch.add,

@@ -5,11 +5,11 @@ import { IconBell } from '@tabler/icons-react'
 import { useState } from 'react'
 import { Link } from 'react-router'
 import { isOpenAndUnmuted } from '../../../shared/model/alert.ts'
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
-import { AlertLine, ResolvedAlert } from './AlertLine.tsx'
+import { AlertRow, ResolvedAlert } from './AlertRow.tsx'
 import { useAlerts } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 
@@ -59,7 +59,7 @@ export function AlertsBell() {
         {unmuted.length === 0 && <p className={classes.note}>No alerts need attention in this cluster.</p>}
         <ul className={classes.alerts}>
           {unmuted.slice(0, MAX_FIRING_SHOWN).map((alert) => (
-            <AlertLine key={alert.id} alert={alert} onOpen={close} />
+            <AlertRow key={alert.id} alert={alert} onOpen={close} />
           ))}
         </ul>
         {hiddenCount > 0 && <p className={classes.note}>{hiddenCount} more</p>}

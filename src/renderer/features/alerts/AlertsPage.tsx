@@ -3,8 +3,8 @@ import { Button } from '@mantine/core'
 import { IconBellOff, IconPlus } from '@tabler/icons-react'
 import { useState } from 'react'
 import { isOpenAndUnmuted, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
-import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
 import { DisabledFieldset } from '../../ui/DisabledFieldset.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -15,8 +15,8 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { PageHeader } from '../../ui/PageHeader.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
-import { AlertLine, ResolvedAlert } from './AlertLine.tsx'
+import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
+import { AlertRow, ResolvedAlert } from './AlertRow.tsx'
 import { ChannelsPanel } from './ChannelsPanel.tsx'
 import { MuteMenu } from './MuteMenu.tsx'
 import { RuleForm } from './RuleForm.tsx'
@@ -100,7 +100,7 @@ export function AlertsPage() {
         {firing.length > 0 && (
           <ul className={classes.alerts} aria-label="Firing alerts">
             {(isExpanded ? firing : firing.slice(0, MAX_FIRING_SHOWN)).map((alert) => (
-              <AlertLine key={alert.id} alert={alert} />
+              <AlertRow key={alert.id} alert={alert} />
             ))}
           </ul>
         )}

@@ -1,16 +1,16 @@
 // A full-page notice that is shown while the window cannot connect to the always-on host.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
-import { useLiveValue, useTransportStatus } from '../../api/cluster.ts'
+import { useLiveValue, useTransportStatus } from '../../api/clusterHooks.ts'
 import type { ActiveHost } from '../../api/activeHost.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
 import { notifyError } from '../connections/notifyError.ts'
 import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
-import { HostBar } from './HostBar.tsx'
+import { HostSwitcherBar } from './HostSwitcherBar.tsx'
 import { useSwitchHost } from './useSwitchHost.ts'
 import frame from '../frame/Frame.module.css'
 import classes from './AlwaysOn.module.css'
@@ -28,7 +28,7 @@ export function HostUnreachable({
   const isOtherVersion = error?.code === 'host.otherVersion'
   return (
     <div className={classes.unreachable}>
-      <HostBar />
+      <HostSwitcherBar />
       <DesktopEvents />
       <main className={frame.fullPage}>
         <h1 className={typography.visuallyHidden}>Swarmdeck on {name}</h1>

@@ -1,6 +1,6 @@
 // Switches the window between this computer and its always-on host.
 import { useNavigate } from 'react-router'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { rememberPage, switchHost, useActiveHost } from '../../api/activeHost.ts'
 
 /** Pass the host's name, or null for this computer. */

@@ -4,7 +4,7 @@ import { readAppAddress, basicAuthKey, type AppAddress } from '../../../shared/a
 import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { isTraefik } from '../../../shared/apps/proxyService.ts'
-import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { FactList } from '../../ui/FactList.tsx'
@@ -13,7 +13,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import classes from './Apps.module.css'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 import { SiteState } from './SiteState.tsx'
@@ -22,7 +22,7 @@ const emptyAddress: AppAddress = { domains: [], path: '', user: '', headers: {} 
 
 export function AddressPanel({ app, service }: { readonly app: App; readonly service: Service }) {
   const connectionId = useConnectionId()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const traefik = useClusterSelect(({ services }) => services.find(({ image }) => isTraefik(image))?.name)
   const address = readAppAddress(app.name, service.labels)
   const hasManualLabels = address === null && service.labels['traefik.enable'] === 'true'

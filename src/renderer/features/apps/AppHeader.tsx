@@ -4,20 +4,20 @@ import { IconDots, IconExternalLink, IconGitCommit } from '@tabler/icons-react'
 import { Link, NavLink } from 'react-router'
 import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import tabs from '../../ui/PageTabs.module.css'
 import { Pill } from '../../ui/Pill.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { AppMenuItems } from './AppMenu.tsx'
 import { openDeployCommit } from './DeployCommitDialog.tsx'
 
 export function AppHeader({ app, service }: { readonly app: App; readonly service: Service }) {
   const { id: connectionId, demo: isDemo } = useClusterSelect(({ connection }) => connection)
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const state = serviceStatus(service)
   return (
     <DetailHeader

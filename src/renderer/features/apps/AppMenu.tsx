@@ -14,10 +14,10 @@ import type { ReactNode } from 'react'
 import { Link } from 'react-router'
 import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { toRestartAction, toScaleAction } from '../services/serviceHelpers.ts'
 import { openDeployCommit } from './DeployCommitDialog.tsx'
@@ -32,7 +32,7 @@ export interface AppMenuItemsProps {
 export function AppMenuItems({ app, service }: AppMenuItemsProps) {
   const connectionId = useConnectionId()
   const act = useActionDialog()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const isDemo = useClusterSelect(({ connection }) => connection.demo)
   const deploy = useDeployCommit(app)
   const disabledReason = blocked ?? (isDemo ? 'The demo swarm cannot build images' : null)

@@ -2,10 +2,10 @@
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
 import { Link, useParams } from 'react-router'
-import { appsOf } from '../../../shared/apps/appRecord.ts'
+import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import type { App } from '../../../shared/model/app.ts'
-import { address } from '../../api/addresses.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { DetailPage } from '../../ui/DetailPage.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { serviceStatus } from '../../ui/status.ts'
@@ -16,16 +16,16 @@ import classes from './Apps.module.css'
 import { AddressPanel } from './AddressPanel.tsx'
 import { AppHeader } from './AppHeader.tsx'
 import { AutoDeployPanel } from './AutoDeployPanel.tsx'
-import { BuildPanel } from './BuildPanel.tsx'
+import { BuildLogPanel } from './BuildLogPanel.tsx'
 import { EnvironmentPanel } from './EnvironmentPanel.tsx'
 import { FirstDeploy } from './FirstDeploy.tsx'
 import { PreviewsPanel } from './previews/PreviewsPanel.tsx'
 import { WebhookPanel } from './previews/WebhookPanel.tsx'
 import { ReplicasPanel } from './ReplicasPanel.tsx'
-import { TrafficPanel } from './TrafficPanel.tsx'
+import { CanaryTrafficPanel } from './CanaryTrafficPanel.tsx'
 import { useAppBuilds, useLatestOperation } from './useApps.ts'
 import { VersionsPanel } from './VersionsPanel.tsx'
-import { FindingNotice } from '../actions/FindingNotice.tsx'
+import { HealthProblemNotice } from '../actions/HealthProblemNotice.tsx'
 
 export function AppPage() {
   const { app: name = '', tab } = useParams()
@@ -71,12 +71,12 @@ export function AppPage() {
   const isRouted = service.labels['traefik.enable'] === 'true'
   return (
     <DetailPage scrolls head={<AppHeader app={app} service={service} />}>
-      <FindingNotice kind="siteDown" id={service.id} />
+      <HealthProblemNotice kind="siteDown" id={service.id} />
       <div className={`${classes.columns} ${classes.overview}`}>
         <div className={classes.column}>
-          <TrafficPanel app={app} />
+          <CanaryTrafficPanel app={app} />
           <VersionsPanel app={app} service={service} state={state} isRouted={isRouted} />
-          <BuildPanel name={name} app={app} isHealthy={state.status === 'ok'} />
+          <BuildLogPanel name={name} app={app} isHealthy={state.status === 'ok'} />
           <DatabasesPanel app={app.name} />
           <PreviewsPanel app={app} service={service} />
         </div>

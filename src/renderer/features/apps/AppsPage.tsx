@@ -3,24 +3,24 @@ import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
-import { appsOf } from '../../../shared/apps/appRecord.ts'
-import { address } from '../../api/addresses.ts'
-import { useCluster, useOperations } from '../../api/cluster.ts'
-import { useThrottledMetrics } from '../../api/metrics.ts'
+import { appsOf } from '../../../shared/apps/appStateLabels.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster, useOperations } from '../../api/clusterHooks.ts'
+import { useThrottledMetrics } from '../../api/useMetrics.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { formatClock } from '../../ui/format.ts'
 import { ListPage } from '../../ui/ListPage.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { AppMenuItems } from './AppMenu.tsx'
 import { appColumns, appStatus, type AppRow } from './appColumns.tsx'
 import classes from './AppsPage.module.css'
-import { AddressesPanel } from './AddressesPanel.tsx'
+import { AddressListPanel } from './AddressListPanel.tsx'
 import { InfrastructurePanel } from './InfrastructurePanel.tsx'
 import { getCommitStatus, typeNames } from './appDisplay.ts'
-import { BuildsPanel } from './BuildsPanel.tsx'
+import { RecentBuildsPanel } from './RecentBuildsPanel.tsx'
 import { useAppBuilds, useAppCommits } from './useApps.ts'
 
 const idOf = ({ app }: AppRow): string => app.serviceId
@@ -69,7 +69,7 @@ export function AppsPage() {
   }, [apps, services, commits, builds, runningDeploys])
   const metrics = useThrottledMetrics()
   const columns = useMemo(() => appColumns(connection.id, metrics), [connection.id, metrics])
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const createButton = (
     <DisabledReason reason={blocked}>
       <Button
@@ -105,9 +105,9 @@ export function AppsPage() {
     >
       {!isEmpty && (
         <div className={classes.below}>
-          <BuildsPanel apps={apps} builds={builds} running={runningDeploys} />
+          <RecentBuildsPanel apps={apps} builds={builds} running={runningDeploys} />
           <div className={classes.side}>
-            <AddressesPanel apps={apps} />
+            <AddressListPanel apps={apps} />
             <InfrastructurePanel apps={apps} commits={commits} />
           </div>
         </div>

@@ -1,9 +1,9 @@
 // Shows an app's pending commits and its auto-deploy settings.
 import { Button, Switch, TextInput } from '@mantine/core'
-import { pendingCommits } from '../../../shared/apps/appRecord.ts'
+import { pendingCommits } from '../../../shared/apps/appStateLabels.ts'
 import type { App } from '../../../shared/model/app.ts'
-import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
@@ -14,7 +14,7 @@ import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import classes from './Apps.module.css'
 import { getCommitStatus, formatSource } from './appDisplay.ts'
 import { GitCredentialsForm } from './GitCredentialsForm.tsx'
@@ -35,7 +35,7 @@ interface AutoDeployPanelProps {
 }
 
 export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const connectionId = useConnectionId()
   const commits = useAppCommits().find((each) => each.app === app.name)
   const builds = useAppBuilds()

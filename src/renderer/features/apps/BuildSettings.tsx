@@ -3,18 +3,18 @@ import { Button, Input, Select, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import type { App } from '../../../shared/model/app.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { useCluster, useConnectionId } from '../../api/cluster.ts'
+import { useCluster, useConnectionId } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 
 export function BuildSettings({ app }: { readonly app: App }) {
   const connectionId = useConnectionId()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const { nodes } = useCluster()
   return (
     <DisabledReason reason={blocked}>

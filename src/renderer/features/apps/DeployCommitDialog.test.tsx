@@ -2,7 +2,7 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { Route, Routes, Navigate } from 'react-router'
 import { expect, it } from 'vitest'
-import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
 import {

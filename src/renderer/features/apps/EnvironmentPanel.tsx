@@ -8,8 +8,8 @@ import type { App } from '../../../shared/model/app.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useCluster } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { objectNamesQuery, serviceInspectQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -19,7 +19,7 @@ import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { serviceSpecRecord } from '../services/serviceSpecSchema.ts'
 import classes from './Apps.module.css'
 import { formatNames, NetworksField, getReachableNames } from './NetworksField.tsx'
@@ -65,7 +65,7 @@ function parseEnvironment(raw: unknown, networks: readonly Network[]): Environme
 export function EnvironmentPanel({ app }: { readonly app: App }) {
   const { connection, networks, services } = useCluster()
   const connectionId = connection.id
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const query = useQuery(serviceInspectQuery(useClient(), connectionId, app.serviceId))
   const environment = query.data === undefined ? null : parseEnvironment(query.data, networks)
   const count =

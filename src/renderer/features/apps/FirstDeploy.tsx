@@ -3,8 +3,8 @@ import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { AppBuild } from '../../../shared/model/app.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -14,7 +14,7 @@ import { OperationSteps } from '../operations/OperationSteps.tsx'
 import { operationStatus } from '../operations/operationStatus.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from './Apps.module.css'
-import { BuildPanel } from './BuildPanel.tsx'
+import { BuildLogPanel } from './BuildLogPanel.tsx'
 import { buildStateLabels } from './appDisplay.ts'
 import { toRebuildAction } from './previews/PreviewDetailsPanel.tsx'
 
@@ -62,7 +62,7 @@ export function FirstDeploy({ name, operation, build }: FirstDeployProps) {
       <div className={classes.columns}>
         <div className={classes.column}>
           {operation?.error && <ErrorNotice title={`${name} was not created.`} error={operation.error} />}
-          <BuildPanel name={name} app={null} />
+          <BuildLogPanel name={name} app={null} />
         </div>
         {operation !== undefined && operation.steps.length > 0 && (
           <div className={classes.column}>

@@ -12,9 +12,9 @@ import {
   relayService,
   findRegistryStore,
 } from '../../../shared/apps/swarmRegistry.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useCluster } from '../../api/cluster.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -25,11 +25,11 @@ import { serviceStatus, type Status } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { serviceSpecRecord } from '../services/serviceSpecSchema.ts'
 import { DataNodeField, type NodeChoice, useNodeChoices } from '../stacks/templates/DataNodeField.tsx'
 import classes from './AppsPage.module.css'
-import { openProxyDialog } from './ProxyDialog.tsx'
+import { openProxyDialog } from './ReverseProxyDialog.tsx'
 
 export interface InfrastructurePanelProps {
   readonly apps: readonly App[]
@@ -108,7 +108,7 @@ const Item = ({ status, name, detail, action }: ItemProps) => (
 
 function ProxyItem() {
   const { connection, services, nodes, tasksByService } = useCluster()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const traefik = services.find(({ image }) => isTraefik(image))
   const settings = traefik === undefined ? null : readProxySettings(traefik.labels)
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
@@ -181,7 +181,7 @@ function RegistryDialog({ connectionId, choices, control }: RegistryDialogProps)
 /** @param apps the apps that do not use an external registry */
 function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
   const { connection, services, nodes, tasksByService } = useCluster()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const choices = useNodeChoices('any')
   const registryService = findRegistryStore(services)
   if (registryService === undefined)

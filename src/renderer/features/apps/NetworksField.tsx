@@ -1,6 +1,6 @@
 // Selects an app's networks and shows which services it can reach on them.
 import { MultiSelect } from '@mantine/core'
-import { readCanaryRecord } from '../../../shared/apps/appRecord.ts'
+import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { formatList } from '../../ui/format.ts'

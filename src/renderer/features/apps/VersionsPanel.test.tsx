@@ -1,7 +1,7 @@
 import { screen, within } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
-import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { AppPage } from './AppPage.tsx'

@@ -5,7 +5,7 @@ import { IconDots } from '@tabler/icons-react'
 import type { App, AppVersion } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -14,7 +14,7 @@ import type { LabeledStatus } from '../../ui/status.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useSites } from '../sites/useSites.ts'
 import classes from './Apps.module.css'
 import { currentVersion } from './appDisplay.ts'
@@ -35,7 +35,7 @@ interface VersionsPanelProps {
 export function VersionsPanel({ app, service, state, isRouted }: VersionsPanelProps) {
   const current = currentVersion(app)
   const conflictReason = app.next === null ? null : 'Two versions are already running'
-  const disabledReason = useBlocked() ?? conflictReason
+  const disabledReason = useDisabledReason() ?? conflictReason
   const act = useActionDialog()
   const isSiteDown = useSites([service]).some((site) => site.state === 'down')
   const liveState: LabeledStatus = isSiteDown

@@ -1,5 +1,5 @@
 // Display text and statuses for apps, commits and builds.
-import { newCommitOf, pendingCommits } from '../../../shared/apps/appRecord.ts'
+import { newCommitOf, pendingCommits } from '../../../shared/apps/appStateLabels.ts'
 import {
   MAX_COMMITS,
   type App,

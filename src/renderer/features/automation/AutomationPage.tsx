@@ -3,24 +3,24 @@ import { Button, Menu, Switch } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
 import { Link, useSearchParams } from 'react-router'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterStore, useConnectionId } from '../../api/cluster.ts'
+import { useClusterStore, useConnectionId } from '../../api/clusterHooks.ts'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
-import { useRoleBlock } from '../actions/useBlocked.ts'
+import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { useAlertRules } from '../alerts/useAlerts.ts'
-import { CronjobProposals } from './CronjobProposals.tsx'
+import { SwarmCronjobSuggestions } from './SwarmCronjobSuggestions.tsx'
 import { openRuleEditor } from './RuleEditor.tsx'
 import { openNewRule } from './NewRuleDialog.tsx'
 import { SuggestedRules } from './SuggestedRules.tsx'
 import { RuleHostStatus } from './RuleHostStatus.tsx'
 import { ruleColumns, ruleFacets, type RuleRow } from './ruleColumns.tsx'
-import { RulePane } from './RulePane.tsx'
+import { RuleRunsPane } from './RuleRunsPane.tsx'
 import { reasonOf } from './ruleProblems.tsx'
 import { useStacksBlock } from '../people/useStackScope.ts'
 
@@ -130,7 +130,7 @@ export function AutomationPage() {
       reason={reasonOf}
 
       onOpen={({ id }) => showRuns(id)}
-      pane={RulePane}
+      pane={RuleRunsPane}
       menu={menu}
       paneBelow
       paneControl={{
@@ -142,7 +142,7 @@ export function AutomationPage() {
           <RuleHostStatus missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
             {followLabelsSwitch}
           </RuleHostStatus>
-          <CronjobProposals rules={rows} />
+          <SwarmCronjobSuggestions rules={rows} />
         </>
       }
       create={createButton}

@@ -1,13 +1,13 @@
 // The New rule dialog. The user first picks the action to automate. A service action or a backup is then
 // configured in that action's regular dialog. Any other action is configured in the rule editor.
 import { useState } from 'react'
-import type { ClusterSnapshot } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { ActionPicker } from './ActionPicker.tsx'
 import { Autofocus, RuleEditor, RULE_DIALOG_WIDTH_PX } from './RuleEditor.tsx'
-import type { RuleChoice } from './ruleChoices.ts'
+import type { RuleChoice } from './ruleActionOptions.ts'
 import { RuleNameContext } from './useSaveAsRule.tsx'
 import { InitialTriggerContext } from './useTrigger.ts'
 

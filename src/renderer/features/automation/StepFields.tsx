@@ -4,12 +4,12 @@ import { Button, Checkbox, Input, MultiSelect, Select, TextInput } from '@mantin
 import { allNodes } from '../../../shared/actions/images.ts'
 import { getActionLabels, type Action } from '../../../shared/actions/index.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
-import type { ClusterSnapshot } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
 import { PruneOptionsFields } from '../images/PruneOptionsFields.tsx'
-import { isScalable, nodeOptions, stacksOf } from './ruleChoices.ts'
+import { isScalable, nodeOptions, stacksOf } from './ruleActionOptions.ts'
 import {
   allowsManyTargets,
   normalizeNodes,

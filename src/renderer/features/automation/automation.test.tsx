@@ -5,7 +5,7 @@ import { useNavigate } from 'react-router'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { automationState } from '../../../shared/model/automation.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,

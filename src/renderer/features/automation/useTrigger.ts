@@ -5,7 +5,7 @@ import { createContext, useContext } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { loadTrigger, type AutomationRule, type ByLoad } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { scheduleQuery } from '../../api/queries.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 

@@ -8,14 +8,14 @@ import {
   type DataWithBackups,
   type BackupOverview,
 } from '../../../shared/model/backupOverview.ts'
-import { useConnectionId } from '../../api/cluster.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ListPage } from '../../ui/ListPage.tsx'
 import type { Facet, RowReason } from '../../ui/table/column.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { UnreachableNodesNotice } from '../nodes/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodes/nodeHelpers.ts'
 import { StorageTabs } from '../storage/StorageTabs.tsx'
@@ -28,7 +28,7 @@ import { RebuildButton } from './rebuild/RebuildButton.tsx'
 import { openRemoveBackups } from './RemoveBackupsDialog.tsx'
 import { openRestore } from './RestoreDialog.tsx'
 import { UnsupportedMounts } from './UnsupportedMounts.tsx'
-import { useBackUp } from './useBackUp.tsx'
+import { useBackUpDialog } from './useBackUpDialog.tsx'
 import { useBackups } from './useBackups.ts'
 import { useRestoreLink } from './useRestoreLink.tsx'
 import classes from './Backups.module.css'
@@ -63,8 +63,8 @@ const rowMenu = (onAcceptSize: RowItemsProps['onAcceptSize']) => ({
 export function BackupsPage() {
   const connectionId = useConnectionId()
   const { reading, error, again: refresh } = useBackups(connectionId)
-  const backUp = useBackUp()
-  const blocked = useBlocked()
+  const backUp = useBackUpDialog()
+  const blocked = useDisabledReason()
   const restore = useCallback((data: DataWithBackups) => openRestore(connectionId, data), [connectionId])
   useRestoreLink(connectionId, reading)
   const acceptSize = useCallback(
@@ -187,8 +187,8 @@ interface RowItemsProps {
 function RowItems({ data, onAcceptSize }: RowItemsProps) {
   const connectionId = useConnectionId()
   const act = useActionDialog()
-  const backUp = useBackUp()
-  const blocked = useBlocked()
+  const backUp = useBackUpDialog()
+  const blocked = useDisabledReason()
   const { name, state, copies } = data
   const isDisabled = blocked !== null || copies.length === 0
   const [newest] = copies

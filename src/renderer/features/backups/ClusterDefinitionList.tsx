@@ -2,8 +2,8 @@
 // definition of each cluster and stack, and shows whether it has everything that a restore needs.
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { DefinitionSummary } from '../../../shared/model/definitionManifest.ts'
-import { useClusterSelect } from '../../api/cluster.ts'
+import type { DefinitionSummary } from '../../../shared/model/clusterDefinitionManifest.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { useNodeScan } from '../../api/useNodeScan.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatPlural } from '../../ui/format.ts'

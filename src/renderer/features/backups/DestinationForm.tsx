@@ -19,9 +19,9 @@ import {
   type ConnectionForm,
 } from '../connections/connectionForm.ts'
 import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
-import { HopFields } from '../connections/HopFields.tsx'
+import { SshHostFields } from '../connections/SshHostFields.tsx'
 import { hostKeyOf } from '../connections/sshErrorDetails.ts'
-import { JumpFields } from '../connections/JumpFields.tsx'
+import { JumpHostFields } from '../connections/JumpHostFields.tsx'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import dialog from '../connections/Dialog.module.css'
 import classes from './Backups.module.css'
@@ -134,7 +134,7 @@ export function DestinationForm({
       {kind === 'ssh' && (
         <>
           <fieldset className={dialog.group}>
-            <HopFields
+            <SshHostFields
               hop={formValues.ssh.target}
               onChange={(target) => set({ ssh: { ...formValues.ssh, target } })}
               onJump={(jump, target) =>
@@ -146,7 +146,7 @@ export function DestinationForm({
             />
           </fieldset>
           {renderTextField('path', 'Remote folder', '/srv/backups')}
-          <JumpFields
+          <JumpHostFields
             jump={formValues.ssh.jump}
             onChange={(jump) => set({ ssh: { ...formValues.ssh, jump } })}
             errors={errors}

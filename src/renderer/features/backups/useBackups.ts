@@ -2,7 +2,7 @@
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { BackupOverview } from '../../../shared/model/backupOverview.ts'
-import { useConnections } from '../../api/cluster.ts'
+import { useConnections } from '../../api/clusterHooks.ts'
 import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 
 export function useBackups(connectionId: string): NodeScan<BackupOverview> {

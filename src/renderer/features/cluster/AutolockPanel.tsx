@@ -9,7 +9,7 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { provisionalTitle } from '../actions/actionLabels.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { UnlockKey } from './UnlockKey.tsx'
 import { UnlockKeyDialog } from './UnlockKeyDialog.tsx'
 import classes from './Cluster.module.css'
@@ -21,7 +21,7 @@ export interface AutolockPanelProps {
 
 export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
   const act = useActionDialog()
-  const blocked = useBlocked('admin')
+  const blocked = useDisabledReason('admin')
   const descriptionId = useId()
   const isEnabled = details?.autolock ?? false
   const confirmAndShowKey = (action: ActionInput) =>

@@ -6,8 +6,8 @@ import { useEffect, useMemo, useRef } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { backupsQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -20,8 +20,8 @@ import { formatBytes } from '../../ui/format.ts'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
-import { useNodeLinks } from '../nodes/useNodeLinks.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { useNodeConnections } from '../nodes/useNodeConnections.ts'
 import { RaftBackupList } from './RaftBackupList.tsx'
 import classes from './Cluster.module.css'
 import { RestoreDialog } from './RestoreDialog.tsx'
@@ -31,8 +31,8 @@ import { useSwarmOperations } from './useSwarmDetails.ts'
 export function BackupPanel({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
   const backups = useQuery(backupsQuery(client, connectionId))
-  const blocked = useBlocked()
-  const restoreBlockedReason = useBlocked('admin')
+  const blocked = useDisabledReason()
+  const restoreBlockedReason = useDisabledReason('admin')
   const isRunning = useSwarmOperations(connectionId).some(
     (each) => each.action.kind === 'swarm.backup' && each.state === 'running',
   )
@@ -187,7 +187,7 @@ function useManagerChoices(
   testsConnections = false,
 ): readonly BackupChoice[] {
   const client = useClient()
-  const { links } = useNodeLinks(connectionId)
+  const { links } = useNodeConnections(connectionId)
   const testedNodeIds = useRef(new Set<string>())
   useEffect(() => {
     if (!testsConnections || links === null) return
@@ -195,7 +195,7 @@ function useManagerChoices(
       if (manager === null || testedNodeIds.current.has(id) || links.get(id)?.state.state !== 'untested')
         continue
       testedNodeIds.current.add(id)
-      // The response can be ignored, because `useNodeLinks` reports the new state of the connection.
+      // The response can be ignored, because `useNodeConnections` reports the new state of the connection.
       client.nodes.testLink({ connectionId, node: id }).catch(() => {})
     }
   }, [client, connectionId, nodes, links, testsConnections])

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
-import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
+import { applyClusterChanges, emptySnapshot } from '../../api/applyClusterChanges.ts'
 import { change, connection, node } from '../../../testing/renderer/apiFixtures.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
@@ -26,7 +26,8 @@ const renderPanel = (list: readonly NodeCertificate[], overrides = {}, options =
     answers: { 'swarm.certificates': () => [list] },
     ...options,
   })
-const stateWith = (nodes: SwarmNode[]) => applyChanges(emptySnapshot, [change({ reset: true, nodes })]).shown
+const stateWith = (nodes: SwarmNode[]) =>
+  applyClusterChanges(emptySnapshot, [change({ reset: true, nodes })]).shown
 const bar = async (name: string) =>
   within((await screen.findAllByRole('listitem')).find((each) => each.textContent?.includes(name))!)
 

@@ -5,8 +5,8 @@ import { useState, useCallback } from 'react'
 import { Link } from 'react-router'
 import type { SwarmDetails } from '../../../shared/model/swarm.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -19,7 +19,7 @@ import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { formatExact, formatList, formatSeconds } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import classes from './Cluster.module.css'
 import {
   findCommonError,
@@ -42,7 +42,7 @@ const CLOCK_STEP_MS = 60_000
 export function CertificatesPanel({ connectionId, details }: CertificatesPanelProps) {
   const client = useClient()
   const act = useActionDialog()
-  const blocked = useBlocked('admin')
+  const blocked = useDisabledReason('admin')
   const now = Math.floor(useNow() / CLOCK_STEP_MS) * CLOCK_STEP_MS
   const { value, error } = useLatestStreamItem(
     useCallback(

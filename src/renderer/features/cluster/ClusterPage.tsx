@@ -6,8 +6,8 @@ import { Link } from 'react-router'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -20,7 +20,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { formatPlural, shortId } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { ExposurePanel } from '../exposure/ExposurePanel.tsx'
 import { SiteChecksPanel } from '../sites/SiteChecksPanel.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
@@ -108,7 +108,7 @@ function OldAddressNotice({
   readonly old: OldAddress
 }) {
   const act = useActionDialog()
-  const blocked = useBlocked('admin')
+  const blocked = useDisabledReason('admin')
   return (
     <AttentionNotice
       tone="warn"

@@ -5,14 +5,14 @@ import { IconEye, IconEyeOff, IconRotateClockwise2 } from '@tabler/icons-react'
 import { useEffect, useRef, useState } from 'react'
 import type { JoinRole, SwarmDetails } from '../../../shared/model/swarm.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/cluster.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import typography from '../../ui/typography.module.css'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
 import classes from './Cluster.module.css'
@@ -139,7 +139,7 @@ function JoinCommand({
 }: JoinCommandProps) {
   const client = useClient()
   const act = useActionDialog()
-  const blocked = useBlocked('admin')
+  const blocked = useDisabledReason('admin')
   const [revealedCommand, setRevealedCommand] = useState<string | null>(null)
   const [copied, setCopied] = useState(false)
   const unmount = useRef<AbortController | null>(null)

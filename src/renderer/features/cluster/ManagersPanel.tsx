@@ -5,9 +5,9 @@ import { Link } from 'react-router'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -16,7 +16,7 @@ import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import type { LabeledStatus } from '../../ui/status.ts'
 import { formatLatency } from '../connections/latency.ts'
-import { useNodeLinks } from '../nodes/useNodeLinks.ts'
+import { useNodeConnections } from '../nodes/useNodeConnections.ts'
 import { describeQuorum } from '../overview/describeQuorum.ts'
 import { stripCommonPrefix } from '../overview/shortHostnames.ts'
 import classes from './Cluster.module.css'
@@ -26,7 +26,7 @@ export function ManagersPanel() {
     ({ connection, nodes, info, link, health }) => ({ connection, nodes, info, link, health }),
     shallowEqual,
   )
-  const { links } = useNodeLinks(connection.id)
+  const { links } = useNodeConnections(connection.id)
   const nodeId = info?.nodeId ?? null
   const latencyMs = link.state === 'connected' ? link.latencyMs : null
   const rows = useMemo(

@@ -7,14 +7,14 @@ import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import { useClient, useApi } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { decodeBase64, saveFile } from '../../ui/saveFile.ts'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import classes from './Cluster.module.css'
 import { backupFileName, formatEngineVersion } from './raftBackupHelpers.ts'
@@ -48,7 +48,7 @@ interface SaveState {
 function BackupRow({ backup }: { readonly backup: Backup }) {
   const client = useClient()
   const { queryClient } = useApi()
-  const blocked = useBlocked('admin')
+  const blocked = useDisabledReason('admin')
   const [saving, setSaving] = useState<SaveState | null>(null)
   const { at, node, bytes, sha256, autolock } = backup
 

@@ -7,7 +7,7 @@ import { formatCount, formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { SettingsDialog } from './SettingsDialog.tsx'
 import classes from './Cluster.module.css'
 
@@ -17,7 +17,7 @@ export interface RaftPanelProps {
 }
 
 export function RaftPanel({ connectionId, details }: RaftPanelProps) {
-  const blocked = useBlocked('admin')
+  const blocked = useDisabledReason('admin')
   const edit = (from: SwarmDetails) =>
     openDialog('Change swarm settings', (control) => (
       <SettingsDialog connectionId={connectionId} from={from.settings} control={control} />

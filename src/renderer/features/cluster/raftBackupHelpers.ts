@@ -2,7 +2,7 @@
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 import { formatAge } from '../../ui/format.ts'

@@ -6,8 +6,8 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { SwarmDetails } from '../../../shared/model/swarm.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useOperations } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useOperations } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys, swarmDetailsQuery } from '../../api/queries.ts'
 
 export interface SwarmDetailsState {

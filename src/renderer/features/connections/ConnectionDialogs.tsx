@@ -6,15 +6,15 @@ import { useNavigate, useMatch } from 'react-router'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import type { LinkState, Connection, DiscoveredEndpoint } from '../../../shared/model/connection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { address } from '../../api/addresses.ts'
-import { useConnections } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnections } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validIf } from '../../ui/form/validation.ts'
-import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { ConfirmDialog } from '../../ui/ConfirmDialog.tsx'
-import { AddressDialog } from './AddressDialog.tsx'
+import { ConnectionFormDialog } from './ConnectionFormDialog.tsx'
 import { toConnectionForm, validateConnectionForm, withKeyAuth } from './connectionForm.ts'
 import { VerifyHostKeyDialog } from './VerifyHostKeyDialog.tsx'
 import { ConnectionDialogsContext, type ConnectionDialogActions } from './connectionDialogsContext.ts'
@@ -58,9 +58,9 @@ export function ConnectionDialogs({ children }: { readonly children: ReactNode }
   return (
     <ConnectionDialogsContext value={actions}>
       {children}
-      {open?.kind === 'add' && <AddressDialog discovered={open.place} onClose={close} />}
+      {open?.kind === 'add' && <ConnectionFormDialog discovered={open.place} onClose={close} />}
       {open?.kind === 'edit' && (
-        <AddressDialog connection={open.connection} discovered={open.place} onClose={close} />
+        <ConnectionFormDialog connection={open.connection} discovered={open.place} onClose={close} />
       )}
       {open?.kind === 'remove' && <RemoveDialog connection={open.connection} onClose={close} />}
       {(open?.kind === 'meet' || open?.kind === 'key' || open?.kind === 'secret') && (

@@ -2,8 +2,8 @@ import { PasswordInput, TextInput } from '@mantine/core'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { PathInput } from '../../ui/PathInput.tsx'
 import { expandTlsAddress, type ConnectionForm } from './connectionForm.ts'
-import { HopFields } from './HopFields.tsx'
-import { JumpFields } from './JumpFields.tsx'
+import { SshHostFields } from './SshHostFields.tsx'
+import { JumpHostFields } from './JumpHostFields.tsx'
 import dialog from './Dialog.module.css'
 
 export interface EndpointFieldsProps {
@@ -32,7 +32,7 @@ function SshFields({
   return (
     <>
       <fieldset className={dialog.group}>
-        <HopFields
+        <SshHostFields
           hop={form.target}
           onChange={(target) => onChange({ target })}
           onJump={(jump, target) => onChange({ target, jump: [...form.jump, ...jump] })}
@@ -55,7 +55,7 @@ function SshFields({
           />
         )}
       </fieldset>
-      <JumpFields
+      <JumpHostFields
         jump={form.jump}
         onChange={(jump) => onChange({ jump })}
         errors={errors}

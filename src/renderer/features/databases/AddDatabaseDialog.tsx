@@ -14,17 +14,17 @@ import {
   passwordSecretName,
   defaultDatabaseName,
   variableNames,
-} from '../../../shared/databases/databaseRecord.ts'
+} from '../../../shared/databases/databaseStateLabels.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
-import { ClusterContext, useCluster } from '../../api/cluster.ts'
+import { ClusterContext, useCluster } from '../../api/clusterHooks.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { useSecretsAndConfigs } from '../secrets/useSecretsAndConfigs.ts'
-import { useFreeDisk } from '../stacks/templates/useFreeDisk.ts'
-import { AccessFields, DatabaseForm, type Access } from './DatabaseForm.tsx'
+import { useFreeDiskSpace } from '../stacks/templates/useFreeDiskSpace.ts'
+import { AccessFields, DatabaseActionForm, type Access } from './DatabaseActionForm.tsx'
 import classes from './Databases.module.css'
 import { useEnvironmentVariables } from './useEnvironmentVariables.ts'
 
@@ -83,7 +83,7 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
       env.some((line) => line.startsWith(`${name}=`)),
     )
   const prefix = values.prefix ?? findFreeName(engines[engine].prefix, engine.toUpperCase(), '_', isTaken)
-  const freeBytesByNode = useFreeDisk()
+  const freeBytesByNode = useFreeDiskSpace()
   const candidates = sortNodesByFreeSpace(nodes, freeBytesByNode)
   // The default node is the one with the most free disk space. Lock in that choice once all nodes have
   // reported metrics, so that it does not change while the user fills in the form.
@@ -106,7 +106,7 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
     defaultNodeId ??
     candidates[0]?.id
   return (
-    <DatabaseForm
+    <DatabaseActionForm
       connectionId={connection.id}
       action={{ kind: 'database.add', app, engine, ...values, image, node, prefix }}
       confirm={`Add ${engines[engine].title}`}
@@ -149,6 +149,6 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
           <AccessFields value={{ ...values, prefix }} onChange={form.set} errors={errors} />
         </>
       )}
-    </DatabaseForm>
+    </DatabaseActionForm>
   )
 }

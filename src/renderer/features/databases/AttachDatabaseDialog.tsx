@@ -1,8 +1,8 @@
 // Attaches a database to an app, or changes the environment variables that the app uses to connect to it.
-import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
+import type { AppDatabase } from '../../../shared/databases/databaseStateLabels.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { AccessFields, DatabaseForm, type Access } from './DatabaseForm.tsx'
+import { AccessFields, DatabaseActionForm, type Access } from './DatabaseActionForm.tsx'
 
 export const openAttach = (connectionId: string, database: AppDatabase, app: string): void =>
   openDialog(
@@ -26,13 +26,13 @@ function AttachDialog({
 }: AttachDialogProps) {
   const form = useFormState<Access>({ initial: { prefix, passwordAs } })
   return (
-    <DatabaseForm
+    <DatabaseActionForm
       connectionId={connectionId}
       action={{ kind: 'database.attach', service: service.name, app, ...form.values }}
       confirm={`Attach ${service.name}`}
       control={control}
     >
       {(errors) => <AccessFields value={form.values} onChange={form.set} errors={errors} hasInitialFocus />}
-    </DatabaseForm>
+    </DatabaseActionForm>
   )
 }

@@ -6,16 +6,16 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/cluster.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { InitialTriggerContext } from '../automation/useTrigger.ts'
 import { formatSchedule } from '../automation/ruleLabels.ts'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
@@ -92,7 +92,7 @@ export function LastBackup({ backups: { data, rule, error } }: { readonly backup
 }
 
 export function BackupSuggestion({ name }: { readonly name: string }) {
-  const blocked = useBlocked('cluster')
+  const blocked = useDisabledReason('cluster')
   const connectionId = useConnectionId()
   const selection = { kind: 'sources', sources: [{ kind: 'database', service: name }] } as const
   const openScheduleDialog = (): void =>

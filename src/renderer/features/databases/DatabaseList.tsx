@@ -2,7 +2,7 @@
 import { ActionIcon, Anchor, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { Link } from 'react-router'
-import { isApp } from '../../../shared/apps/appRecord.ts'
+import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import { engines, formatMajorVersion, versionOf } from '../../../shared/databases/databaseEngines.ts'
 import {
   connectionVariables,
@@ -10,10 +10,10 @@ import {
   sharesNetwork,
   variableNames,
   type AppDatabase,
-} from '../../../shared/databases/databaseRecord.ts'
+} from '../../../shared/databases/databaseStateLabels.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
-import { useCluster, useConnectionId, useOperations, useTasksOfService } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster, useConnectionId, useOperations, useTasksOfService } from '../../api/clusterHooks.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { FactList } from '../../ui/FactList.tsx'
@@ -22,8 +22,8 @@ import { serviceStatus } from '../../ui/status.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
-import { useBackUp } from '../backups/useBackUp.tsx'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { useStacksBlock } from '../people/useStackScope.ts'
 import { toImageAction } from '../services/serviceHelpers.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
@@ -76,7 +76,7 @@ function Database({ database, backups }: DatabaseProps) {
   const act = useActionDialog()
   const operation = useRunningOperation(name)
   const blocked =
-    useBlocked('cluster') ?? (operation === undefined ? null : `${operation.title} is in progress`)
+    useDisabledReason('cluster') ?? (operation === undefined ? null : `${operation.title} is in progress`)
   const app = services.find((each) => each.name === database.app && isApp(each.labels))
   const isAttached = app !== undefined && sharesNetwork(app, service)
   const node = findPinnedNode(service, nodes)
@@ -175,7 +175,7 @@ function Database({ database, backups }: DatabaseProps) {
 /** Shows the database URL with a masked password. The copy button copies the unmasked URL. */
 function Connection({ database, app }: { readonly database: AppDatabase; readonly app: Service }) {
   const connectionId = useConnectionId()
-  const blocked = useBlocked('cluster')
+  const blocked = useDisabledReason('cluster')
   const env = useEnvironmentVariables(app.id)
   const { name } = database.service
   const key = `${database.prefix}_URL`
@@ -212,7 +212,7 @@ function DatabaseMenu({ database, isAttached, blocked }: DatabaseMenuProps) {
   const { name } = service
   const connectionId = useConnectionId()
   const act = useActionDialog()
-  const backUp = useBackUp()
+  const backUp = useBackUpDialog()
   const openTerminal = useOpenTerminal()
   const task = useTasksOfService(service.id).find(({ phase }) => phase === 'running')
   const disabled = blocked !== null

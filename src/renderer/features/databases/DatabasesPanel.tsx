@@ -1,18 +1,18 @@
 import { Button, Menu } from '@mantine/core'
 import { IconChevronDown } from '@tabler/icons-react'
-import { isApp } from '../../../shared/apps/appRecord.ts'
+import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import { databaseEngine, engines } from '../../../shared/databases/databaseEngines.ts'
 import {
   readDatabaseRecord,
   databasesOf,
   sharesNetwork,
   type AppDatabase,
-} from '../../../shared/databases/databaseRecord.ts'
+} from '../../../shared/databases/databaseStateLabels.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { useCluster, useClusterStore } from '../../api/cluster.ts'
+import { useCluster, useClusterStore } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openAddDatabase } from './AddDatabaseDialog.tsx'
 import { openAttach } from './AttachDatabaseDialog.tsx'
 import { DatabaseList } from './DatabaseList.tsx'
@@ -30,7 +30,7 @@ const findAttachableDatabases = (app: string, services: readonly Service[]): App
 export function DatabasesPanel({ app }: { readonly app: string }) {
   const store = useClusterStore()
   const { connection, services } = useCluster()
-  const blocked = useBlocked('cluster')
+  const blocked = useDisabledReason('cluster')
   const databases = databasesOf(app, services)
   const attachable = findAttachableDatabases(app, services)
   const button = (

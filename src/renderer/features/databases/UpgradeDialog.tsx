@@ -1,12 +1,12 @@
 // Upgrades a database to a new major version. It preselects the newest version that can import the current data.
 import { Autocomplete } from '@mantine/core'
 import { upgradeImages, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
-import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
+import type { AppDatabase } from '../../../shared/databases/databaseStateLabels.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { DatabaseForm } from './DatabaseForm.tsx'
+import { DatabaseActionForm } from './DatabaseActionForm.tsx'
 
 /** @param initialImage The image to prefill, if the user already entered one in another dialog. */
 export const openUpgrade = (connectionId: string, database: AppDatabase, initialImage?: string): void =>
@@ -42,7 +42,7 @@ function UpgradeDialog({
   const problem = findUpgradeProblem(engine, service.image, image.trim())
   const currentVersionText = `${service.name} runs ${withoutDigest(service.image)}.`
   return (
-    <DatabaseForm
+    <DatabaseActionForm
       connectionId={connectionId}
       action={{ kind: 'database.raise', service: service.name, image }}
       {...(problem !== null && { errors: { image: problem } })}
@@ -66,6 +66,6 @@ function UpgradeDialog({
           {...plainText}
         />
       )}
-    </DatabaseForm>
+    </DatabaseActionForm>
   )
 }

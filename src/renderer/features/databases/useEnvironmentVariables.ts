@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/cluster.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { serviceSpecRecord } from '../services/serviceSpecSchema.ts'
 

@@ -5,9 +5,9 @@ import { spotlight } from '@mantine/spotlight'
 import { useContext, useEffect, useEffectEvent } from 'react'
 import { useNavigate } from 'react-router'
 import type { DesktopEvent } from '../../../shared/contract/desktop.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useDesktop, type DesktopClient } from '../../api/desktop.ts'
-import { followStream } from '../../api/followStream.ts'
+import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
 import { useSwitchHost } from '../alwaysOn/useSwitchHost.ts'
 import { ConnectionDialogsContext } from '../connections/connectionDialogsContext.ts'
@@ -44,7 +44,7 @@ export function DesktopEvents() {
   useEffect(() => {
     if (desktop === null) return undefined
     const { client, wire } = desktop
-    return followStream({
+    return keepStreamOpen({
       wire,
       open: (signal) => client.events(undefined, { signal }),
       onItem: (event) => handle(event, client),

@@ -3,7 +3,7 @@
 import { Button, Group } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import type { ExposureReview } from '../../../shared/model/exposure.ts'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
@@ -12,9 +12,9 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { formatList } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useRoleBlock } from '../actions/useBlocked.ts'
+import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import failure from '../nodes/Failure.module.css'
-import { FailureItem } from '../nodes/FailureItem.tsx'
+import { FailureImpactItem } from '../nodes/FailureImpactItem.tsx'
 import { FindingList } from './FindingList.tsx'
 import { useExposure, type ExposureState } from './useExposure.ts'
 
@@ -45,7 +45,7 @@ export function ExposurePanel() {
       {review.isPending && <LoadingRows label="Reviewing the exposure" rows={2} />}
       {review.error !== null && (
         <ul className={failure.list}>
-          <FailureItem
+          <FailureImpactItem
             tone="warn"
             title="The review could not be updated."
             detail={review.error.message}
@@ -71,7 +71,7 @@ function Review({ data, exposure }: { readonly data: ExposureReview; readonly ex
       <FindingList label="Findings" findings={open.slice(0, limit)} exposure={exposure} />
       <ul className={failure.list}>
         {open.length + unchecked.length === 0 && exposure.review.error === null && (
-          <FailureItem
+          <FailureImpactItem
             tone="ok"
             title="No open findings."
             detail="All services and nodes were checked."
@@ -79,7 +79,7 @@ function Review({ data, exposure }: { readonly data: ExposureReview; readonly ex
           />
         )}
         {unchecked.slice(0, limit).map(([reason, nodes]) => (
-          <FailureItem
+          <FailureImpactItem
             key={reason}
             tone="idle"
             title={`Not fully checked: ${formatList(

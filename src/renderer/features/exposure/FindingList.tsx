@@ -1,11 +1,11 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { ExposureFinding } from '../../../shared/model/exposure.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { useRoleBlock } from '../actions/useBlocked.ts'
+import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import failure from '../nodes/Failure.module.css'
-import { FailureItem } from '../nodes/FailureItem.tsx'
+import { FailureImpactItem } from '../nodes/FailureImpactItem.tsx'
 import type { ExposureState } from './useExposure.ts'
 
 interface FindingListProps {
@@ -20,7 +20,7 @@ export function FindingList({ label, findings, exposure: { connectionId, change 
   return (
     <ul className={failure.list} aria-label={label}>
       {findings.map(({ id, title, reason, fix, action, service, serious, dismissed }) => (
-        <FailureItem
+        <FailureImpactItem
           key={id}
           tone={serious && !dismissed ? 'warn' : 'idle'}
           title={
@@ -47,7 +47,7 @@ export function FindingList({ label, findings, exposure: { connectionId, change 
               {dismissed ? 'Restore' : 'Dismiss'}
             </Button>
           </DisabledReason>
-        </FailureItem>
+        </FailureImpactItem>
       ))}
     </ul>
   )

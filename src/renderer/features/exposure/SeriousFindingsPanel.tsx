@@ -1,7 +1,7 @@
 // Lists serious security findings on the Overview page. The Cluster page lists all findings.
 import { Link } from 'react-router'
-import { address } from '../../api/addresses.ts'
-import { errorData } from '../../api/followStream.ts'
+import { address } from '../../api/pageUrls.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { FindingList } from './FindingList.tsx'

@@ -1,7 +1,7 @@
 // Warns that the page has lost its connection to the Swarmdeck backend.
 import { Button } from '@mantine/core'
 import { useApi } from '../../api/ApiProvider.tsx'
-import { useLiveValue, useTransportStatus } from '../../api/cluster.ts'
+import { useLiveValue, useTransportStatus } from '../../api/clusterHooks.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
 import { Countdown } from '../connections/Countdown.tsx'

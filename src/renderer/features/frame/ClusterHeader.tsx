@@ -1,7 +1,7 @@
 // Shows the current cluster's name, address and connection status.
 import { shallowEqual } from '@mantine/hooks'
 import { linkStatus } from '../../../shared/model/connectionStatus.ts'
-import { useClusterSelect, useTransportStatus } from '../../api/cluster.ts'
+import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
 import { describeFailover } from '../connections/describeFailover.ts'

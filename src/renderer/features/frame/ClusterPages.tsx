@@ -3,15 +3,15 @@
 import { Button } from '@mantine/core'
 import { useContext } from 'react'
 import { Link, Outlet, useLocation } from 'react-router'
-import { address } from '../../api/addresses.ts'
-import { ClusterContext, useConnections, useLiveValue, useTransportStatus } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { ClusterContext, useConnections, useLiveValue, useTransportStatus } from '../../api/clusterHooks.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { TableScope } from '../../ui/table/TableScope.ts'
+import { TableTitleSuffixContext } from '../../ui/table/TableTitleSuffixContext.ts'
 import { StackAccessDenied } from '../people/StackAccessDenied.tsx'
 import { canOpenPage } from '../people/useStackScope.ts'
-import { ClusterProblem } from './ClusterProblem.tsx'
+import { SwarmUnavailable } from './SwarmUnavailable.tsx'
 import { ConnectionBanner } from './ConnectionBanner.tsx'
 import { ClusterPlaceholder } from './ClusterPlaceholder.tsx'
 import { clusterPageTitle, usePageTitle } from './usePageTitle.ts'
@@ -46,7 +46,7 @@ function Pages({ store }: { readonly store: ClusterStore }) {
   // A `swarm.*` error, such as lost quorum, always replaces the page. Other errors may be temporary, so a page
   // that has already loaded stays visible with a warning that its data is stale.
   if (problem !== null && isConnected && (!synced || problem.code.startsWith('swarm.'))) {
-    return <ClusterProblem problem={problem} connection={connection} onRetry={() => store.restart()} />
+    return <SwarmUnavailable problem={problem} connection={connection} onRetry={() => store.restart()} />
   }
   const hasLists = synced || state.nodes.length > 0
   if (!hasLists) return <ClusterPlaceholder state={state} />
@@ -54,9 +54,9 @@ function Pages({ store }: { readonly store: ClusterStore }) {
     <>
       <ConnectionBanner state={state} />
       <div className={classes.page} data-stale={(synced && !live) || undefined}>
-        <TableScope value={connection.stacks === undefined ? null : scope}>
+        <TableTitleSuffixContext value={connection.stacks === undefined ? null : scope}>
           {synced || worksWithoutTasks ? <Outlet /> : <ClusterPlaceholder state={state} />}
-        </TableScope>
+        </TableTitleSuffixContext>
       </div>
     </>
   )

@@ -1,7 +1,7 @@
 // Shows connection progress or errors until the first cluster snapshot arrives.
 import type { ErrorCode } from '../../../shared/errors.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
-import type { ClusterSnapshot } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'

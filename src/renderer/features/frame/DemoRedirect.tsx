@@ -1,7 +1,7 @@
 // Redirects to the demo swarm once its ID is known. This is the start page when running with --demo.
 import { Navigate } from 'react-router'
-import { address } from '../../api/addresses.ts'
-import { useConnections } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnections } from '../../api/clusterHooks.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import classes from './Frame.module.css'
 

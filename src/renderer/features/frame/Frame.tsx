@@ -3,24 +3,24 @@ import { ModalsProvider } from '@mantine/modals'
 import { memo, useEffect, useRef } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import { ClusterContext, useLiveCluster, useTransportStatus } from '../../api/cluster.ts'
+import { ClusterContext, useLiveCluster, useTransportStatus } from '../../api/clusterHooks.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import typography from '../../ui/typography.module.css'
-import { HostBar } from '../alwaysOn/HostBar.tsx'
+import { HostSwitcherBar } from '../alwaysOn/HostSwitcherBar.tsx'
 import { HostUnreachable } from '../alwaysOn/HostUnreachable.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
 import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
 import { OperationsTray } from '../operations/OperationsTray.tsx'
 import { Palette } from '../palette/Palette.tsx'
-import { OpenPorts } from '../forwards/OpenPorts.tsx'
+import { ForwardedPorts } from '../forwards/ForwardedPorts.tsx'
 import { TerminalDock } from '../terminals/TerminalDock.tsx'
 import { ClusterHeader } from './ClusterHeader.tsx'
 import { DeletedPasswordsBanner } from './DeletedPasswordsBanner.tsx'
 import { rememberPosition } from './HistoryButtons.tsx'
 import { OfflineBanner } from './OfflineBanner.tsx'
-import { PlainHeader } from './PlainHeader.tsx'
+import { NonClusterHeader } from './NonClusterHeader.tsx'
 import { ClusterRail } from './ClusterRail.tsx'
 import { Sidebar } from './Sidebar.tsx'
 import { useGlobalShortcuts } from './useGlobalShortcuts.tsx'
@@ -54,7 +54,7 @@ const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLa
           <a href="#content" className={classes.skip} onClick={focusContent}>
             Skip to the content
           </a>
-          <HostBar />
+          <HostSwitcherBar />
           <ClusterRail current={connectionId} />
           {isSetup ? (
             // The setup wizard has its own header and footer.
@@ -67,7 +67,7 @@ const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLa
             <ClusterFrame key={connectionId} connectionId={connectionId} />
           )}
           <TerminalDock connectionId={connectionId} />
-          <OpenPorts />
+          <ForwardedPorts />
           <OperationsTray />
         </div>
         <Palette connectionId={connectionId} />
@@ -80,7 +80,7 @@ const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLa
 function PlainFrame() {
   return (
     <>
-      <PlainHeader />
+      <NonClusterHeader />
       <Content />
     </>
   )

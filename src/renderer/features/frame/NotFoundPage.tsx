@@ -1,6 +1,6 @@
 import { Button } from '@mantine/core'
 import { Link, useLocation, useMatch } from 'react-router'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import classes from './Frame.module.css'
 

@@ -1,6 +1,6 @@
 // If this computer is offline, shows a single banner instead of a connection error for each cluster.
 import { isOffline } from '../../../shared/model/connectionStatus.ts'
-import { useConnections, useTransportStatus } from '../../api/cluster.ts'
+import { useConnections, useTransportStatus } from '../../api/clusterHooks.ts'
 import { Banner } from './Banner.tsx'
 
 export function OfflineBanner() {

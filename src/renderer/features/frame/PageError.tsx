@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { useEffect, useState } from 'react'
 import { useRouteError } from 'react-router'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import typography from '../../ui/typography.module.css'
 import classes from './Frame.module.css'

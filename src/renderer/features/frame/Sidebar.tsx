@@ -19,8 +19,8 @@ import {
   type TablerIcon,
 } from '@tabler/icons-react'
 import { NavLink } from 'react-router'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatCount } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import {

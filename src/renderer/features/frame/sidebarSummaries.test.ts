@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
+import { applyClusterChanges, emptySnapshot } from '../../api/applyClusterChanges.ts'
 import { change, node, service } from '../../../testing/renderer/apiFixtures.ts'
 import { summarizeNodes, summarizeServices, summarizeStacks } from './sidebarSummaries.ts'
 
 const objects = (overrides: Parameters<typeof change>[0]) =>
-  applyChanges(emptySnapshot, [change({ reset: true, ...overrides })]).shown
+  applyClusterChanges(emptySnapshot, [change({ reset: true, ...overrides })]).shown
 
 test('shows only the count if everything is healthy', () => {
   expect(summarizeNodes(objects({ nodes: [node(), node({ id: 'n2' })] }))).toEqual({

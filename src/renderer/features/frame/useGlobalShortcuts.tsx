@@ -2,7 +2,7 @@
 // so they are added here.
 import { useHotkeys } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { ShortcutList } from './ShortcutList.tsx'
 

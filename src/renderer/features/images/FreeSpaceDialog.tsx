@@ -17,7 +17,7 @@ import type { ImageInventory } from '../../../shared/model/image.ts'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
-import { followStream } from '../../api/followStream.ts'
+import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { Dash } from '../../ui/Dash.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -28,7 +28,7 @@ import type { DialogControl } from '../../ui/openDialog.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
-import { useDialogBlock } from '../actions/useBlocked.ts'
+import { useDialogBlock } from '../actions/useDisabledReason.ts'
 import { useRunActions } from '../actions/ActionForm.tsx'
 import { useSaveAsRule } from '../automation/useSaveAsRule.tsx'
 import { TriggerPicker } from '../automation/TriggerFields.tsx'
@@ -169,7 +169,7 @@ function useDisks(connectionId: string): ReadonlyMap<string, Disk> {
   const [disks, setDisks] = useState<ReadonlyMap<string, Disk>>(new Map())
   useEffect(
     () =>
-      followStream({
+      keepStreamOpen({
         wire,
         open: (signal) => client.metrics.watch({ connectionId }, { signal }),
         onItem: ({ nodes }) => setDisks(new Map(nodes.flatMap(toDiskEntries))),

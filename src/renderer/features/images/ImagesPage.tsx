@@ -5,8 +5,8 @@ import { useCallback, useMemo } from 'react'
 import { planNodes, defaultPruneOptions } from '../../../shared/storage/prunePlan.ts'
 import type { Image, ImageInventory, NewerTag } from '../../../shared/model/image.ts'
 import type { NodeReadStatus } from '../../../shared/model/volume.ts'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -20,13 +20,13 @@ import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { UnreachableNodesNotice } from '../nodes/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodes/nodeHelpers.ts'
 import { FreeSpaceDialog } from './FreeSpaceDialog.tsx'
 import classes from './Images.module.css'
 import { PullDialog } from './PullDialog.tsx'
-import { NodeCells } from './NodeCells.tsx'
+import { ImagePresenceCells } from './ImagePresenceCells.tsx'
 import { imageStatus, isRebuilt, registryOf, formatRollbackUse, usersOf } from './imageLabels.ts'
 import { useImages, useNewerTags } from './useImages.ts'
 
@@ -55,7 +55,7 @@ export function ImagesPage() {
     () => (reading?.images ?? []).map((image): ImageRow => ({ ...image, newer: newer.get(image.name) })),
     [reading, newer],
   )
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const bulk = useCallback((images: readonly ImageRow[]) => <RemoveSelectedButton images={images} />, [])
   const isInitialLoad = reading === null || (!reading.ended && reading.images.length === 0)
   const pull = () =>
@@ -244,7 +244,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnOptions): Readonl
       priority: 1,
       sortBy: ({ on }) => new Set(on.map(({ nodeId }) => nodeId)).size,
       text: ({ on }) => on.map(({ hostname }) => hostname).join(' '),
-      cell: ({ on }) => <NodeCells nodes={nodes} on={new Set(on.map(({ nodeId }) => nodeId))} />,
+      cell: ({ on }) => <ImagePresenceCells nodes={nodes} on={new Set(on.map(({ nodeId }) => nodeId))} />,
     },
     {
       id: 'users',

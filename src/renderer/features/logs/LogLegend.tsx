@@ -3,7 +3,7 @@ import { Checkbox, Switch } from '@mantine/core'
 import { formatCount } from '../../ui/format.ts'
 import { hexagonPath } from '../../ui/hexagon.ts'
 import type { LegendItem } from './legendItems.ts'
-import type { LogColumn } from './lineFields.ts'
+import type { LogColumn } from './parseStructuredLine.ts'
 import classes from './LogLegend.module.css'
 
 export interface LogLegendProps {

@@ -13,8 +13,14 @@ import {
 } from 'react'
 import { formatCount } from '../../ui/format.ts'
 import { getClipboardText, indexOf, rowAt } from './copyLines.ts'
-import { ColumnHeaders, FieldCells, LineDetails, summaryOf, type LineDetailsProps } from './FieldLine.tsx'
-import { fieldsOf, type LogColumn } from './lineFields.ts'
+import {
+  ColumnHeaders,
+  FieldCells,
+  LineDetails,
+  summaryOf,
+  type LineDetailsProps,
+} from './StructuredLogLine.tsx'
+import { fieldsOf, type LogColumn } from './parseStructuredLine.ts'
 import { findDayStarts, formatFullDate, formatLineTime } from './logTime.ts'
 import { splitHits, getExportText, type LinePart, type LogRow } from './logView.ts'
 import type { Hits } from './searchHits.ts'

@@ -1,7 +1,7 @@
 // A bounded buffer of the latest log lines in time order, with counts by task, service and level.
 import type { LogLine } from '../../../shared/model/logLine.ts'
 import { isTraceFrame, logLevel, type LogLevel } from '../../../shared/text/logLevel.ts'
-import { terminalLine, type TerminalLine } from '../../../shared/text/terminalLine.ts'
+import { renderTerminalLine, type TerminalLine } from '../../../shared/text/renderTerminalLine.ts'
 
 export interface DisplayLine extends LogLine, Pick<TerminalLine, 'colours'> {
   /** A sequence number within the buffer. Used as the React key and to identify search matches. */
@@ -64,7 +64,7 @@ export class LogBuffer {
   }
 
   private insert(line: LogLine): void {
-    const { text, colours } = terminalLine(line.text)
+    const { text, colours } = renderTerminalLine(line.text)
     const displayLine: DisplayLine = {
       // Listing the fields is faster than a spread, which matters at 10,000 lines per second.
       seq: line.seq,

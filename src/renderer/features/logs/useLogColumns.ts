@@ -2,7 +2,7 @@ import { useLocalStorage } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
 import { z } from 'zod'
 import type { Service } from '../../../shared/model/service.ts'
-import { IncrementalColumns } from './lineFields.ts'
+import { IncrementalColumns } from './parseStructuredLine.ts'
 import type { DisplayLine } from './logBuffer.ts'
 import type { LogTarget } from './logSource.ts'
 

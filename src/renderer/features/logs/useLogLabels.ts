@@ -2,7 +2,7 @@
 import { useMemo } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { shortId } from '../../ui/format.ts'
 import { serviceItems, taskItems, withoutStack } from './legendItems.ts'
 import type { DisplayLine } from './logBuffer.ts'

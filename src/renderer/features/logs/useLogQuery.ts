@@ -4,7 +4,7 @@ import { useDebouncedCallback } from '@mantine/hooks'
 import { useState } from 'react'
 import { allLines, DEFAULT_RANGE, DEFAULT_COMBINED_RANGE, type LogRange } from './logRange.ts'
 import type { LogTarget } from './logSource.ts'
-import { getRequiredLiterals } from './requiredLiterals.ts'
+import { getRequiredLiterals } from './searchPrefilter.ts'
 import { findPatternError, type LogSearch } from './searchHits.ts'
 import type { LogPosition } from './useLogPosition.ts'
 

@@ -1,6 +1,6 @@
 // Formats metrics for tables, and explains missing values.
 import type { NodeMetrics, ServiceMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
-import type { LiveMetrics } from '../../api/metrics.ts'
+import type { LiveMetrics } from '../../api/useMetrics.ts'
 import { percentOf } from '../../api/metricsStore.ts'
 
 /** The default percentages at which a usage bar turns amber. Alert rules override them. */

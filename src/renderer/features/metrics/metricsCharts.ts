@@ -8,7 +8,7 @@ import type { ChartLine, TimeChartProps } from '../../ui/chart/TimeChart.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import type { Role } from '../../theme/colorRoles.ts'
 import { stripCommonPrefix } from '../overview/shortHostnames.ts'
-import { taskReason } from '../services/taskReason.ts'
+import { explainTaskState } from '../services/explainTaskState.ts'
 import { formatLoad, formatPercent } from './formatMetrics.ts'
 
 export interface ChartView extends Pick<
@@ -296,7 +296,7 @@ export function restartsView(
     .map((task) => ({
       at: Date.parse(task.since),
       name: task.name,
-      why: task.phase === 'failed' ? (taskReason(task) ?? 'failed') : 'replaced',
+      why: task.phase === 'failed' ? (explainTaskState(task) ?? 'failed') : 'replaced',
       isBad: task.phase === 'failed',
     }))
   const allExits = [...exits.list.map((exit) => ({ ...exit, isBad: true })), ...unrecordedExits]

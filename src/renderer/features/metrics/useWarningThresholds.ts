@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useNode } from '../../api/cluster.ts'
+import { useNode } from '../../api/clusterHooks.ts'
 import { alertRulesQuery } from '../../api/queries.ts'
 import { defaultWarnAt } from './formatMetrics.ts'
 

@@ -5,10 +5,10 @@ import { Link, useParams } from 'react-router'
 import { predefinedNetworks, type Network, type NetworkDetails } from '../../../shared/model/network.ts'
 import { findDnsNameConflicts, type DnsNameConflict } from '../../../shared/network/dnsNameConflicts.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useCluster } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { networkQuery } from '../../api/queries.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
@@ -119,7 +119,9 @@ function NetworkView({ connectionId, network, users, shared }: NetworkViewProps)
             onRetry={() => void details.refetch()}
           />
         )}
-        {details.isPending && <LoadingRows label={`Loading the details of ${name} from every node`} rows={6} />}
+        {details.isPending && (
+          <LoadingRows label={`Loading the details of ${name} from every node`} rows={6} />
+        )}
         {details.data !== undefined && (
           <Details connectionId={connectionId} network={details.data} shared={shared} />
         )}

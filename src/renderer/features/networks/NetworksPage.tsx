@@ -1,8 +1,8 @@
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMemo } from 'react'
-import { address } from '../../api/addresses.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -12,7 +12,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openCreateNetwork } from './CreateNetworkDialog.tsx'
 import { networkTraits, type NetworkRow, networkRows } from './networkRows.ts'
 
@@ -34,7 +34,7 @@ export function NetworksPage() {
   const { connection, networks, services } = useCluster()
   const rows = useMemo(() => networkRows(networks, services), [networks, services])
   const columns = useMemo(() => networkColumns(connection.id), [connection.id])
-  const blocked = useBlocked('cluster')
+  const blocked = useDisabledReason('cluster')
   const create = (
     <DisabledReason reason={blocked}>
       <Button

@@ -1,6 +1,6 @@
 import { Checkbox, Group, MultiSelect } from '@mantine/core'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { useClusterSnapshots } from '../../api/cluster.ts'
+import { useClusterSnapshots } from '../../api/clusterHooks.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import type { ActionFormProps } from '../actions/ActionForm.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'

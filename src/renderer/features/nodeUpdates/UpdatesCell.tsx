@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { UNSUPPORTED_REASON } from '../../../shared/model/nodeUpdates.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/cluster.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { nodeUpdatesQuery } from '../../api/queries.ts'
 import { Dash, UnknownValue } from '../../ui/Dash.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'

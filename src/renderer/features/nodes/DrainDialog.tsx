@@ -7,9 +7,9 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { MoveDialog } from '../services/MoveDialog.tsx'
-import { DrainMoves, useDrainMoves } from './DrainMoves.tsx'
+import { MoveDataBeforeDrain, useDrainMoves } from './MoveDataBeforeDrain.tsx'
 import { withBulkNodeIds } from './withBulkNodeIds.ts'
-import { PlacementTable } from './PlacementTable.tsx'
+import { DrainPlacementTable } from './DrainPlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
 type DrainAction = Extract<ActionInput, { readonly kind: 'node.drain' }>
@@ -69,7 +69,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
     >
       {({ preview }) => (
         <>
-          <PlacementTable placements={preview?.places ?? []} />
+          <DrainPlacementTable placements={preview?.places ?? []} />
           {preview !== null && (preview.places ?? []).length > 0 && (
             <Switch
               label="Start a second task first"
@@ -77,7 +77,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
               {...form.checkbox('scaleUpFirst')}
             />
           )}
-          {!isScheduled && <DrainMoves {...moves} onMove={setServiceToMove} />}
+          {!isScheduled && <MoveDataBeforeDrain {...moves} onMove={setServiceToMove} />}
         </>
       )}
     </ActionForm>

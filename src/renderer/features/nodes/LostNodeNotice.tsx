@@ -1,11 +1,11 @@
 // Offers to restore the data of a node that is down.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { isWaitingForNode } from '../../../shared/swarm/lostNode.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { formatList } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import classes from '../actions/FindingNotice.module.css'
+import classes from '../actions/HealthProblemNotice.module.css'
 
 export function LostNodeNotice({ node }: { readonly node: SwarmNode }) {
   const affected = useCluster().services.filter((service) => isWaitingForNode(service, node))

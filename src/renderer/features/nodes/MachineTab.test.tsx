@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError, type AppErrorExtras, type ErrorCode } from '../../../shared/errors.ts'
 import { defaultPruneOptions } from '../../../shared/storage/prunePlan.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import { connection, health, node } from '../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,

@@ -4,11 +4,11 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { pluginFacts } from './machineFacts.ts'
+import { pluginFacts } from './formatSystemInfo.ts'
 import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodeConnectionPanel } from './NodeConnectionPanel.tsx'
 import { SystemInfoPanel } from './SystemInfoPanel.tsx'
-import type { NodeLinks } from './useNodeLinks.ts'
+import type { NodeLinks } from './useNodeConnections.ts'
 import classes from './MachineTab.module.css'
 
 export interface MachineTabProps {

@@ -1,7 +1,7 @@
 // Shows a node's interactive SSH prompts, such as a one-time code, during a connection test.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AuthPromptFields } from '../connections/AuthPromptFields.tsx'
 import { notifyError } from '../connections/notifyError.ts'

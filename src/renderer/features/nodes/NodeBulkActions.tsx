@@ -9,7 +9,7 @@ import {
 } from '@tabler/icons-react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
-import { useClusterSelect } from '../../api/cluster.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import {
   toAvailabilityAction,

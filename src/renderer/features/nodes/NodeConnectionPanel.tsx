@@ -3,9 +3,9 @@
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect, useTransportStatus } from '../../api/cluster.ts'
+import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
@@ -17,8 +17,8 @@ import { hostKeyOf } from '../connections/sshErrorDetails.ts'
 import { formatLatency } from '../connections/latency.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { NodeAuthPrompt } from './NodeAuthPrompt.tsx'
-import { linkStatus, describeRootAccess, listRouteAttempts, describeRoute } from './nodeLinkFormat.ts'
-import { NodeRouteDialog } from './NodeRouteDialog.tsx'
+import { linkStatus, describeRootAccess, listRouteAttempts, describeRoute } from './formatNodeConnection.ts'
+import { NodeConnectionDialog } from './NodeConnectionDialog.tsx'
 import classes from './MachineTab.module.css'
 
 export interface NodeConnectionPanelProps {
@@ -112,7 +112,12 @@ export function NodeConnectionPanel({ connectionId, node, link }: NodeConnection
         )}
       </div>
       {open === 'way' && (
-        <NodeRouteDialog connectionId={connectionId} node={node} link={link} onClose={() => setOpen(null)} />
+        <NodeConnectionDialog
+          connectionId={connectionId}
+          node={node}
+          link={link}
+          onClose={() => setOpen(null)}
+        />
       )}
       {open === 'key' && hostKey !== null && (
         <VerifyHostKeyDialog

@@ -1,10 +1,10 @@
 // Shows Docker's disk usage on a node by category, such as images or volumes, and each category's largest item.
 import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeDisk, NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeDisk, NodeLink } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useMetrics } from '../../api/metrics.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useMetrics } from '../../api/useMetrics.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { nodeDiskQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../ui/format.ts'

@@ -4,12 +4,12 @@ import { Link } from 'react-router'
 import type { FailureFinding } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { nodeFailureQuery } from '../../api/queries.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { FailureItem } from './FailureItem.tsx'
+import { FailureImpactItem } from './FailureImpactItem.tsx'
 import classes from './Failure.module.css'
 
 interface Props {
@@ -46,7 +46,7 @@ export function NodeFailurePanel({ connectionId, node }: Props) {
       <p className={classes.intro}>If {node.hostname} failed now:</p>
       <ul className={classes.list} aria-label={`If ${node.hostname} failed now`}>
         {failure.data.findings.map((finding) => (
-          <FailureItem
+          <FailureImpactItem
             key={finding.text}
             tone={finding.tone}
             title={<Title finding={finding} connectionId={connectionId} />}

@@ -5,7 +5,7 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { labelErrors, labelsOf, sameLabels } from './labelPairs.ts'
 import { formatLabels } from './nodeHelpers.ts'
 import { useLabelEdit } from './useLabelEdit.ts'
@@ -13,7 +13,7 @@ import classes from './NodePage.module.css'
 
 export function NodeLabels({ node }: { readonly node: SwarmNode }) {
   const act = useActionDialog()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const { pairs, from, edited, change, discard } = useLabelEdit(node.labels)
   const errors = labelErrors(pairs)
   const editedLabels = labelsOf(pairs)

@@ -1,7 +1,7 @@
 // Shows current node metrics that have no chart: usage per core, load average, swap and Linux pressure stall
 // information (PSI).
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
-import { useMetrics } from '../../api/metrics.ts'
+import { useMetrics } from '../../api/useMetrics.ts'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { getUsageLevel } from '../../ui/UsageBar.tsx'

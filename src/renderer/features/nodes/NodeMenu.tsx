@@ -11,9 +11,9 @@ import {
 } from '@tabler/icons-react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { useClusterSelect } from '../../api/cluster.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import {
   toAvailabilityAction,
   toDrainAction,
@@ -48,7 +48,7 @@ export function NodeMenu(props: NodeMenuProps) {
 
 export function NodeMenuItems({ node, overflowOnly = false }: NodeMenuProps) {
   const act = useActionDialog()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const connectedNodeId = useClusterSelect(({ info }) => info?.nodeId ?? null)
   const managerCount = useClusterSelect(
     (state) => state.nodes.filter(({ role }) => role === 'manager').length,

@@ -4,19 +4,19 @@ import { useParams, useSearchParams } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { mayStillRun } from '../../../shared/model/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect, useConnectionId, useNode, useTasksOfNode } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId, useNode, useTasksOfNode } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { nodeInspectQuery, nodeTasksQuery } from '../../api/queries.ts'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import { Pill } from '../../ui/Pill.tsx'
-import { RawObject } from '../../ui/RawObject.tsx'
+import { RawJsonView } from '../../ui/RawJsonView.tsx'
 import { nodeStatus } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { usePageKeys } from '../../ui/usePageKeys.ts'
-import { FindingNotice } from '../actions/FindingNotice.tsx'
+import { usePageShortcuts } from '../../ui/usePageShortcuts.ts'
+import { HealthProblemNotice } from '../actions/HealthProblemNotice.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
@@ -25,18 +25,18 @@ import { findDepartedNodes, markDepartedTasksStopped } from '../services/taskOrd
 import { TaskTable } from '../services/TaskTable.tsx'
 import { StoppedTasksToggle } from '../services/StoppedTasksToggle.tsx'
 import { NodeTerminalButton } from '../terminals/TerminalButton.tsx'
-import { InterruptedNodeNotice } from './InterruptedNodeNotice.tsx'
+import { InterruptedOperationNotice } from './InterruptedOperationNotice.tsx'
 import { LostNodeNotice } from './LostNodeNotice.tsx'
 import { NodeButtons } from './NodeBulkActions.tsx'
 import { NodeFacts } from './NodeFacts.tsx'
 import { FailureWarningIcon, NodeFailurePanel } from './NodeFailurePanel.tsx'
-import { linkCommand, linkStatus } from './nodeLinkFormat.ts'
+import { linkCommand, linkStatus } from './formatNodeConnection.ts'
 import { NodeLabels } from './NodeLabels.tsx'
 import { NodeLiveMetrics } from './NodeLiveMetrics.tsx'
 import { NodeMenu } from './NodeMenu.tsx'
 import { MachineTab } from './MachineTab.tsx'
 import { formatRole, formatNoTasks } from './nodeHelpers.ts'
-import { useNodeLinks } from './useNodeLinks.ts'
+import { useNodeConnections } from './useNodeConnections.ts'
 import { useNodeShortcuts } from './useNodeShortcuts.ts'
 import classes from './NodePage.module.css'
 
@@ -53,7 +53,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   const liveTasks = useTasksOfNode(node.id)
   const [search, setSearch] = useSearchParams()
   const tab = search.get('tab') ?? 'tasks'
-  const nodeLinks = useNodeLinks(connectionId)
+  const nodeLinks = useNodeConnections(connectionId)
   const link = nodeLinks.links?.get(node.id) ?? null
   const connectionStatus = link === null ? null : linkStatus(link.state)
   const [showStopped, setShowStopped] = useState(false)
@@ -72,7 +72,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   const possiblyRunning = isDown ? (allTasks?.filter(mayStillRun) ?? null) : null
   const { status, word } = nodeStatus(node, runningCount)
   const handleShortcut = useNodeShortcuts()
-  usePageKeys(['l', 't'], (key) => handleShortcut(key, node))
+  usePageShortcuts(['l', 't'], (key) => handleShortcut(key, node))
   const inspectCommand = `docker node inspect ${node.id}`
   const logs = useMemo(() => ({ kind: 'node' as const, id: node.id }), [node.id])
   return (
@@ -93,8 +93,8 @@ function Detail({ node }: { readonly node: SwarmNode }) {
         />
       }
     >
-      <InterruptedNodeNotice connectionId={connectionId} node={node} />
-      <FindingNotice kind="nodeLeft" id={node.id} />
+      <InterruptedOperationNotice connectionId={connectionId} node={node} />
+      <HealthProblemNotice kind="nodeLeft" id={node.id} />
       {node.state === 'down' && <LostNodeNotice node={node} />}
       <NodeFacts node={node} tasks={liveTasks} />
       {status === 'bad' && node.message !== '' && <p className={classes.message}>{node.message}</p>}
@@ -181,7 +181,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             label: 'Spec',
             command: inspectCommand,
             content: (
-              <RawObject
+              <RawJsonView
                 label={`Spec of ${node.hostname}`}
                 value={spec.data}
                 error={spec.error === null ? null : errorData(spec.error)}

@@ -3,11 +3,11 @@ import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useCluster } from '../../api/cluster.ts'
-import { useMetrics } from '../../api/metrics.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
+import { useMetrics } from '../../api/useMetrics.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { nodeDiskQuery } from '../../api/queries.ts'
 import { formatBytes, formatCores } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -15,7 +15,7 @@ import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { nodeStatus } from '../../ui/status.ts'
 import type { PaneProps } from '../../ui/table/DataTable.tsx'
-import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
+import { DetailsPaneLayout } from '../../ui/table/DetailsPaneLayout.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useAlerts } from '../alerts/useAlerts.ts'
 import { formatLoad } from '../metrics/formatMetrics.ts'
@@ -29,7 +29,7 @@ export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ reado
   const { connection } = useCluster()
   const { id, hostname, nanoCpus, memoryBytes } = node
   return (
-    <PaneFrame
+    <DetailsPaneLayout
       label={`Metrics for ${hostname}`}
       status={nodeStatus(node)}
       name={hostname}
@@ -54,7 +54,7 @@ export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ reado
           <NodeAlerts node={node} />
         </aside>
       </div>
-    </PaneFrame>
+    </DetailsPaneLayout>
   )
 }
 

@@ -2,9 +2,9 @@ import { useCallback, useMemo, type ReactNode } from 'react'
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
-import { address } from '../../api/addresses.ts'
-import { useCluster } from '../../api/cluster.ts'
-import { useThrottledMetrics } from '../../api/metrics.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
+import { useThrottledMetrics } from '../../api/useMetrics.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
@@ -18,13 +18,13 @@ import { ConnectMissingNodesButton } from './connect/ConnectNodesButton.tsx'
 import { NodesTabs } from './network/NodesTabs.tsx'
 import { NodeBulkActions } from './NodeBulkActions.tsx'
 import { nodeColumns, nodeReason, nodeStatusOrder, statusOfRow, type NodeRow } from './nodeColumns.tsx'
-import { linkStatus } from './nodeLinkFormat.ts'
+import { linkStatus } from './formatNodeConnection.ts'
 import { formatAvailability, formatLabels, formatRole } from './nodeHelpers.ts'
 import { NodeMenuItems } from './NodeMenu.tsx'
 import { NodePane } from './NodePane.tsx'
 import { RebalanceButton } from './RebalanceButton.tsx'
 import { TestConnectionsButton } from './TestConnectionsButton.tsx'
-import { useNodeLinks } from './useNodeLinks.ts'
+import { useNodeConnections } from './useNodeConnections.ts'
 import { useNodeShortcuts } from './useNodeShortcuts.ts'
 
 const idOf = (row: NodeRow): string => row.node.id
@@ -75,7 +75,7 @@ const facets: readonly Facet<NodeRow>[] = [
 export function NodesPage() {
   const { connection, nodes, tasksByNode, health } = useCluster()
   const throttledMetrics = useThrottledMetrics()
-  const { links } = useNodeLinks(connection.id)
+  const { links } = useNodeConnections(connection.id)
   // Hide the Connection column if all node connections are healthy.
   const showConnectionColumn = [...(links?.values() ?? [])].some(
     (link) => linkStatus(link.state).status !== 'ok',

@@ -2,11 +2,11 @@ import { notifications } from '@mantine/notifications'
 import { IconScale } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
 import { unevenServices } from '../../../shared/swarm/unevenServices.ts'
-import { allTasks } from '../../api/applyChanges.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { allTasks } from '../../api/applyClusterChanges.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { ToolButton } from '../../ui/ToolButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 
 /**
  * With more services than this, the task distribution is checked only when the button is clicked. Checking
@@ -33,7 +33,7 @@ export function RebalanceButton() {
     if (names.length === 0) notifications.show({ message: balancedMessage })
     else act({ kind: 'cluster.rebalance', services: names.slice(0, MAX_SERVICES_PER_ACTION) })
   }
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   return (
     <ToolButton
       label="Rebalance"

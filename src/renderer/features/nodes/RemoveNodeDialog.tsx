@@ -5,7 +5,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { createForceSlots } from './ForceCheckbox.tsx'
 import { withBulkNodeIds } from './withBulkNodeIds.ts'
-import { PlacementTable } from './PlacementTable.tsx'
+import { DrainPlacementTable } from './DrainPlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
 type RemoveNodeAction = Extract<ActionInput, { readonly kind: 'node.remove' }>
@@ -42,7 +42,7 @@ export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDi
     >
       {({ preview, refusal }) => (
         <>
-          <PlacementTable placements={preview?.places ?? []} collapsed />
+          <DrainPlacementTable placements={preview?.places ?? []} collapsed />
           {forceSlots.inForm(refusal)}
         </>
       )}

@@ -1,9 +1,9 @@
 // System information that has to be read directly from the node.
 import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { nodeMachineQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
@@ -13,7 +13,7 @@ import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import { MachineSectionHeader } from './MachineSectionHeader.tsx'
-import { machineFacts, type MachineFact } from './machineFacts.ts'
+import { formatSystemInfo, type MachineFact } from './formatSystemInfo.ts'
 import classes from './MachineTab.module.css'
 
 export interface SystemInfoPanelProps {
@@ -52,7 +52,7 @@ export function SystemInfoPanel({ connectionId, node, link }: SystemInfoPanelPro
       )}
       {machine.data !== undefined ? (
         <>
-          <FactList facts={machineFacts(machine.data, now).map(toFact)} />
+          <FactList facts={formatSystemInfo(machine.data, now).map(toFact)} />
           {machine.data.notes.length > 0 && (
             <ul className={classes.notes} aria-label="Information that could not be read">
               {machine.data.notes.map((note) => (

@@ -2,13 +2,13 @@
 import { notifications } from '@mantine/notifications'
 import { IconPlugConnected } from '@tabler/icons-react'
 import { useState } from 'react'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useTransportStatus } from '../../api/cluster.ts'
+import { useTransportStatus } from '../../api/clusterHooks.ts'
 import { formatCount, formatList, formatPlural } from '../../ui/format.ts'
 import { ToolButton } from '../../ui/ToolButton.tsx'
 import { notifyError } from '../connections/notifyError.ts'
-import { useRoleBlock } from '../actions/useBlocked.ts'
+import { useRoleBlock } from '../actions/useDisabledReason.ts'
 
 export function TestConnectionsButton({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()

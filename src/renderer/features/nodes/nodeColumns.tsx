@@ -1,10 +1,10 @@
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
-import type { ThrottledMetrics } from '../../api/metrics.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
+import type { ThrottledMetrics } from '../../api/useMetrics.ts'
 import { Dash, UnknownValue } from '../../ui/Dash.tsx'
 import { formatBytes, formatCount } from '../../ui/format.ts'
 import { Honeycomb } from '../../ui/Honeycomb.tsx'
@@ -17,11 +17,11 @@ import { RowLink } from '../../ui/table/RowLink.tsx'
 import { countPhases } from '../../ui/taskPhases.ts'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { nodeMetricColumns } from '../metrics/metricColumns.tsx'
 import { UpdatesCell } from '../nodeUpdates/UpdatesCell.tsx'
 import { RestartCount } from '../services/RestartCount.tsx'
-import { linkOrder, linkStatus } from './nodeLinkFormat.ts'
+import { linkOrder, linkStatus } from './formatNodeConnection.ts'
 import { formatAvailability, formatLabels, formatRole } from './nodeHelpers.ts'
 import classes from './NodesPage.module.css'
 
@@ -272,7 +272,7 @@ export function nodeReason(row: NodeRow): RowReason | null {
 /** The suggested fix, shown as an inline link. */
 function ReasonAction({ label, action }: NonNullable<HealthReason['action']>) {
   const act = useActionDialog()
-  if (useBlocked() !== null) return null
+  if (useDisabledReason() !== null) return null
   return (
     <button type="button" className={classes.help} onClick={() => act(action)}>
       {label}…

@@ -2,14 +2,14 @@
 import { useCallback } from 'react'
 import { useNavigate } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 
 export function useNodeShortcuts(): (key: string, node: SwarmNode) => void {
   const connectionId = useConnectionId()
-  const isBlocked = useBlocked() !== null
+  const isBlocked = useDisabledReason() !== null
   const navigate = useNavigate()
   const openTerminal = useOpenTerminal()
   return useCallback(

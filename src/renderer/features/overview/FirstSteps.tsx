@@ -6,9 +6,9 @@ import { Link } from 'react-router'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { portAddress } from '../../../shared/network/portAddress.ts'
-import { address } from '../../api/addresses.ts'
-import { useOperations, type ClusterSnapshot } from '../../api/cluster.ts'
+import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useOperations, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { serviceStatus } from '../../ui/status.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
@@ -95,7 +95,7 @@ function SetupResult({ connectionId }: { readonly connectionId: string }) {
 
 function SampleStep({ service, state }: { readonly service: Service; readonly state: ClusterSnapshot }) {
   const [port] = service.ports
-  const endpoint = port === undefined ? null : portAddress(port, state.nodes)
+  const endpoint = port === undefined ? null : publishedPortUrl(port, state.nodes)
   const { status, word } = serviceStatus(service)
   return (
     <Step title={service.name} sentence={<StatusLabel status={status}>{word}</StatusLabel>}>

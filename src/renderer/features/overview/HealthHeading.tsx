@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'react'
 import { Link } from 'react-router'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
-import type { ClusterSnapshot } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatExact } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import typography from '../../ui/typography.module.css'

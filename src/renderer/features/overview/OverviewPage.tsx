@@ -1,8 +1,8 @@
 // The Overview page shows the cluster's health, current problems, recent failures, nodes and latest events.
 import { useMemo } from 'react'
 import { Link } from 'react-router'
-import { address } from '../../api/addresses.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'

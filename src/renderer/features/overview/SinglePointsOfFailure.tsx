@@ -4,17 +4,17 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'react-router'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { address } from '../../api/addresses.ts'
-import type { ClusterSnapshot } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { address } from '../../api/pageUrls.ts'
+import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { singlePointsQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
-import { FailureItem } from '../nodes/FailureItem.tsx'
+import { FailureImpactItem } from '../nodes/FailureImpactItem.tsx'
 import failure from '../nodes/Failure.module.css'
-import { toSinglePointRows, type SinglePointRow } from './singlePointRows.ts'
+import { toSinglePointRows, type SinglePointRow } from './singlePointOfFailureRows.ts'
 import classes from './Overview.module.css'
 
 const MAX_ROWS = 5
@@ -46,7 +46,7 @@ export function SinglePointsOfFailure({ state }: { readonly state: ClusterSnapsh
       {visible.length > 0 && (
         <ul className={failure.list}>
           {visible.map((row) => (
-            <FailureItem
+            <FailureImpactItem
               key={row.text}
               tone={row.tone}
               title={<Title row={row} connectionId={connection.id} />}

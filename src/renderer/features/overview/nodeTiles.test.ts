@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
+import { applyClusterChanges, emptySnapshot } from '../../api/applyClusterChanges.ts'
 import { change, node, task } from '../../../testing/renderer/apiFixtures.ts'
 import { nodeTiles } from './nodeTiles.ts'
 
 const leader = { leader: true, reachability: 'reachable' as const, address: '' }
 const objects = (overrides: Parameters<typeof change>[0]) =>
-  applyChanges(emptySnapshot, [change({ reset: true, ...overrides })]).shown
+  applyClusterChanges(emptySnapshot, [change({ reset: true, ...overrides })]).shown
 const names = (overrides: Parameters<typeof change>[0], max: number) =>
   nodeTiles(objects(overrides), max).tiles.map((tile) => tile.node.hostname)
 

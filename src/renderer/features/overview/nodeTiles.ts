@@ -2,7 +2,7 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { byName } from '../../../shared/text/naturalSort.ts'
-import type { ClusterObjects } from '../../api/applyChanges.ts'
+import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
 import { currentTasks } from '../../ui/taskPhases.ts'
 import { nodeStatus, type LabeledStatus } from '../../ui/status.ts'
 

@@ -2,7 +2,7 @@
 import { offers, type ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { actionsGroup, type PaletteEffect, type PaletteClusterState, type AddEntry } from './entryTypes.ts'
 import { matchVerb, type VerbMatch } from './matchVerb.ts'
 import { findMatches } from './search.ts'

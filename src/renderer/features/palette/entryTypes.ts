@@ -1,7 +1,7 @@
 // Types and group names shared by the modules that build command palette entries.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { TerminalTarget } from '../../../shared/model/terminal.ts'
-import type { ClusterSnapshot } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import type { Status } from '../../ui/status.ts'
 
 export type PaletteEffect =

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
-import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
+import { applyClusterChanges, emptySnapshot } from '../../api/applyClusterChanges.ts'
 import { change, connection, node, service } from '../../../testing/renderer/apiFixtures.ts'
 import type { PaletteClusterState } from './entryTypes.ts'
 import { findPaletteEntries } from './paletteEntries.ts'
 
 const createState = (id: string, readOnly = false): PaletteClusterState => ({
-  ...applyChanges(emptySnapshot, [
+  ...applyClusterChanges(emptySnapshot, [
     change({
       reset: true,
       services: [
@@ -146,7 +146,7 @@ describe('the palette', () => {
 
 describe('finds', () => {
   const busy: PaletteClusterState = {
-    ...applyChanges(emptySnapshot, [
+    ...applyClusterChanges(emptySnapshot, [
       change({
         reset: true,
         services: [

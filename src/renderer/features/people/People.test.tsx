@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { Person } from '../../../shared/model/person.ts'
 import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { NewToken } from './NewToken.tsx'
+import { CreateTokenForm } from './CreateTokenForm.tsx'
 import { PeoplePanel } from './PeoplePanel.tsx'
 
 const person = (overrides: Partial<Person>): Person => ({
@@ -39,7 +39,7 @@ it('offers to revoke other people’s tokens and flags unused ones', async () =>
 
 it('shows a new token in place of the form', async () => {
   const add = vi.fn(() => ({ person: person({}), token: 'secret-once' }))
-  renderCluster(<NewToken onClose={vi.fn()} />, { answers: { 'people.add': add } })
+  renderCluster(<CreateTokenForm onClose={vi.fn()} />, { answers: { 'people.add': add } })
   const user = userEvent.setup()
   expect(await accessibilityFindings()).toEqual([])
   await user.type(screen.getByLabelText('Name'), 'mia{Enter}')
@@ -52,7 +52,7 @@ it('clears the request error when the name is edited', async () => {
   const add = () => {
     throw new Error('The disk is full.')
   }
-  renderCluster(<NewToken onClose={vi.fn()} />, { answers: { 'people.add': add } })
+  renderCluster(<CreateTokenForm onClose={vi.fn()} />, { answers: { 'people.add': add } })
   await userEvent.type(screen.getByLabelText('Name'), 'mia{Enter}')
   expect(await screen.findByRole('alert')).toHaveTextContent('The disk is full.')
   await userEvent.type(screen.getByLabelText('Name'), '2')

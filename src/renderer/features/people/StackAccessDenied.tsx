@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { Connection } from '../../../shared/model/connection.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import classes from '../frame/Frame.module.css'
 

@@ -3,7 +3,7 @@
 import { matchPath } from 'react-router'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
-import { useConnections } from '../../api/cluster.ts'
+import { useConnections } from '../../api/clusterHooks.ts'
 
 /**
  * Returns the stacks that the token is limited to, or null if there is no limit. The same limit applies in

@@ -1,6 +1,6 @@
 import { Button, Collapse, Switch, TextInput } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
-import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
+import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'

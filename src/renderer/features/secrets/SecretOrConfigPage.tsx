@@ -3,10 +3,10 @@ import { Button } from '@mantine/core'
 import { IconRotate2, IconTrash } from '@tabler/icons-react'
 import { useMemo } from 'react'
 import { Link, useParams } from 'react-router'
-import { type SwarmObject, pathInContainer, type ObjectKind } from '../../../shared/model/swarmObject.ts'
+import { type SwarmObject, pathInContainer, type ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { address } from '../../api/addresses.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
@@ -23,7 +23,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { labelErrors, labelsOf, sameLabels } from '../nodes/labelPairs.ts'
 import { useLabelEdit } from '../nodes/useLabelEdit.ts'
 import { ConfigContent } from './ConfigContent.tsx'
@@ -71,7 +71,7 @@ function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
 
 function ObjectDetail({ connectionId, row }: { readonly connectionId: string; readonly row: ObjectRow }) {
   const { object, versions } = row
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const used = isUsed(object)
   const versionLabel = formatVersion(row)
   return (
@@ -174,7 +174,7 @@ function UsedBy({ connectionId, row: { object } }: SectionProps) {
 
 function ObjectLabels({ object }: { readonly object: SwarmObject }) {
   const act = useActionDialog()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const { pairs, from, edited, change, discard } = useLabelEdit(object.labels)
   const errors = labelErrors(pairs)
   const labels = labelsOf(pairs)
@@ -223,7 +223,7 @@ export interface ObjectVersionsProps {
 }
 
 export function ObjectVersions({ connectionId, row: { object, versions } }: ObjectVersionsProps) {
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const used = versions.filter(isUsed)
   return (
     <Panel title="Versions" count={versions.length} flush>

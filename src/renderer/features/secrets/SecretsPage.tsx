@@ -1,14 +1,14 @@
 import { Button } from '@mantine/core'
 import { IconPlus, IconTrash } from '@tabler/icons-react'
 import { useMemo } from 'react'
-import { useCluster } from '../../api/cluster.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { addressOf, objectColumns } from './secretAndConfigColumns.tsx'
 import {
   isUsed,
@@ -91,7 +91,7 @@ export function SecretsPage() {
 }
 
 function CreateButtons({ connectionId, only }: { readonly connectionId: string; readonly only?: 'secret' }) {
-  const blocked = useBlocked('cluster')
+  const blocked = useDisabledReason('cluster')
   const plus = <IconPlus size={14} stroke={1.8} aria-hidden />
   return (
     <>

@@ -11,7 +11,7 @@ import {
   TextInput,
 } from '@mantine/core'
 import { useState } from 'react'
-import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
+import type { ObjectKind, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import {

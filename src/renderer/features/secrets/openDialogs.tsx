@@ -1,6 +1,6 @@
 // Opens the dialogs that create or rotate a secret or config.
 import { NumberInput } from '@mantine/core'
-import type { SwarmObject, ObjectKind } from '../../../shared/model/swarmObject.ts'
+import type { SwarmObject, ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'

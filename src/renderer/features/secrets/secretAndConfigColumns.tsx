@@ -1,6 +1,6 @@
 import { IconFileText, IconKey } from '@tabler/icons-react'
-import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
-import { address } from '../../api/addresses.ts'
+import type { SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import { address } from '../../api/pageUrls.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'

@@ -1,11 +1,11 @@
 // A dialog that moves a service and its local volumes to another node.
 import { Group, Select, TextInput } from '@mantine/core'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '../../api/cluster.ts'
+import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '../../api/clusterHooks.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import type { ActionFormProps } from '../actions/ActionForm.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
-import { useFreeDisk } from '../stacks/templates/useFreeDisk.ts'
+import { useFreeDiskSpace } from '../stacks/templates/useFreeDiskSpace.ts'
 import { listMoveTargets } from './moveTargets.ts'
 
 interface MoveDialogProps extends Pick<
@@ -28,7 +28,7 @@ function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
   const service = serviceOf(state, action.service)
   const targets = listMoveTargets(state.nodes, {
     tasks: state.tasksByService.get(service?.id ?? '') ?? [],
-    freeDisk: useFreeDisk(),
+    freeDisk: useFreeDiskSpace(),
     draining,
   })
   const available = targets.filter(({ disabled }) => !disabled)

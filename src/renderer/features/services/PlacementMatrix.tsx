@@ -2,9 +2,9 @@
 // that rule is amber.
 import { IconCheck, IconX } from '@tabler/icons-react'
 import { Link } from 'react-router'
-import type { PlacementTable } from '../../../shared/swarm/placementTable.ts'
-import { address } from '../../api/addresses.ts'
-import { useCluster } from '../../api/cluster.ts'
+import type { PlacementTable } from '../../../shared/swarm/explainPlacement.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import classes from './ServiceDiagnosis.module.css'

@@ -2,10 +2,10 @@
 import { Anchor } from '@mantine/core'
 import { Fragment } from 'react'
 import type { PublishedPort, Service } from '../../../shared/model/service.ts'
-import { portAddress } from '../../../shared/network/portAddress.ts'
-import { useCluster } from '../../api/cluster.ts'
-import { useBlocked } from '../actions/useBlocked.ts'
-import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
+import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { openForwardPortDialog } from '../forwards/ForwardPortDialog.tsx'
 import { describePort } from './serviceHelpers.ts'
 import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
 
@@ -21,7 +21,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
   const { connection, nodes, tasksByService } = useCluster()
   const { endpoint } = connection
   // Offer SSH port forwarding for nodes behind a jump host, which the browser usually cannot reach.
-  const canForwardPort = useBlocked() === null && endpoint.kind === 'ssh' && endpoint.jump.length > 0
+  const canForwardPort = useDisabledReason() === null && endpoint.kind === 'ssh' && endpoint.jump.length > 0
   const ports = services.flatMap((service) => {
     const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')
     const runningNodeIds = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
@@ -29,7 +29,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
     const getAddress = (port: PublishedPort) =>
       connection.demo || isDatabasePort(service, port.target)
         ? null
-        : portAddress(port, nodes, runningNodeIds)
+        : publishedPortUrl(port, nodes, runningNodeIds)
     return service.ports.map((port) => ({ service, running, port, link: getAddress(port) }))
   })
   return (
@@ -55,7 +55,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
                     inherit
                     aria-label={`Open through SSH: port ${port.target} of ${service.name}`}
                     onClick={() =>
-                      openPortDialog({
+                      openForwardPortDialog({
                         connectionId: connection.id,
                         service,
                         tasks: running,

@@ -10,12 +10,12 @@ import {
 } from '@tabler/icons-react'
 import { Link } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
-import { useBackUp } from '../backups/useBackUp.tsx'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import {
   toImageAction,
   getRollbackDisabledReason,
@@ -33,9 +33,9 @@ export interface ServiceBulkActionsProps {
 
 export function ServiceBulkActions({ services }: ServiceBulkActionsProps) {
   const { connection } = useCluster()
-  const backUp = useBackUp()
+  const backUp = useBackUpDialog()
   const scopeReason = useStacksBlock()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const firstReason = (getReason: (service: Service) => string | null): string | null => {
     const ineligible = services.find((service) => getReason(service) !== null)
     return ineligible === undefined ? null : `${ineligible.name}: ${getReason(ineligible) ?? ''}`

@@ -6,10 +6,10 @@ import { Link } from 'react-router'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { placementTable, type PlacementRemedy } from '../../../shared/swarm/placementTable.ts'
-import { address } from '../../api/addresses.ts'
-import { allTasks } from '../../api/applyChanges.ts'
-import { useCluster, useConnectionId } from '../../api/cluster.ts'
+import { explainPlacement, type PlacementRemedy } from '../../../shared/swarm/explainPlacement.ts'
+import { address } from '../../api/pageUrls.ts'
+import { allTasks } from '../../api/applyClusterChanges.ts'
+import { useCluster, useConnectionId } from '../../api/clusterHooks.ts'
 import { serviceStatus } from '../../ui/status.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
@@ -41,7 +41,7 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
   const placement = useMemo(
     () =>
       isUnplaced && reason !== null
-        ? placementTable(service, state.nodes, allTasks(state.tasksByService), state.servicesById)
+        ? explainPlacement(service, state.nodes, allTasks(state.tasksByService), state.servicesById)
         : null,
     [isUnplaced, reason, service, state.nodes, state.tasksByService, state.servicesById],
   )
@@ -141,7 +141,7 @@ function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
 
 /**
  * Builds the suggested fixes for an unhealthy service: fix the cause, roll back, or scale to 0. Fixes for tasks
- * that cannot be scheduled come from `placementTable` instead.
+ * that cannot be scheduled come from `explainPlacement` instead.
  */
 function getSuggestedFixes(
   service: Service,

@@ -1,6 +1,6 @@
 import { Link } from 'react-router'
 import { isJob, type Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import { ImageName } from '../../ui/ImageName.tsx'

@@ -15,21 +15,21 @@ import {
 } from '@tabler/icons-react'
 import { useNavigate } from 'react-router'
 import { hasMovableData, type Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
-import { useTasksOfService } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useTasksOfService } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { usePageKeys } from '../../ui/usePageKeys.ts'
+import { usePageShortcuts } from '../../ui/usePageShortcuts.ts'
 import { openExport } from '../stacks/ExportDialog.tsx'
-import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
+import { openForwardPortDialog } from '../forwards/ForwardPortDialog.tsx'
 import { ServiceTerminalButton } from '../terminals/TerminalButton.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { getRequiredAccess, useBlocked } from '../actions/useBlocked.ts'
-import { useBackUp } from '../backups/useBackUp.tsx'
+import { getRequiredAccess, useDisabledReason } from '../actions/useDisabledReason.ts'
+import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import {
   toImageAction,
   getRollbackDisabledReason,
@@ -49,7 +49,7 @@ export interface ServiceHeaderProps {
 
 export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
   const handleKey = useServiceShortcuts()
-  usePageKeys(['l', 's', 't', 'r', 'e'], (key) => handleKey(key, service))
+  usePageShortcuts(['l', 's', 't', 'r', 'e'], (key) => handleKey(key, service))
   const { status, word } = serviceStatus(service)
   // The time at which the crash loop or the update started, if known.
   const since = service.crashLoop?.since ?? (status === 'busy' ? service.update.startedAt : null)
@@ -95,7 +95,7 @@ export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
 
 function EditButton({ to }: { readonly to: string }) {
   const navigate = useNavigate()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   return (
     <DisabledReason reason={blocked}>
       <Button
@@ -112,11 +112,11 @@ function EditButton({ to }: { readonly to: string }) {
 
 function MoreActions({ service, connectionId }: ServiceHeaderProps) {
   const act = useActionDialog()
-  const backUp = useBackUp()
+  const backUp = useBackUpDialog()
   const scopeReason = useStacksBlock()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const move = { kind: 'service.move', service: service.name, node: '' } as const
-  const cannotMove = useBlocked(getRequiredAccess([move]))
+  const cannotMove = useDisabledReason(getRequiredAccess([move]))
   const tasks = useTasksOfService(service.id).filter((task) => task.phase === 'running')
   return (
     <Menu position="bottom-end">
@@ -143,7 +143,7 @@ function MoreActions({ service, connectionId }: ServiceHeaderProps) {
         <Menu.Item
           disabled={blocked !== null || tasks.length === 0}
           leftSection={<IconPlugConnected size={15} stroke={1.6} aria-hidden />}
-          onClick={() => openPortDialog({ connectionId, service, tasks })}
+          onClick={() => openForwardPortDialog({ connectionId, service, tasks })}
         >
           Open a port…
         </Menu.Item>

@@ -1,10 +1,10 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { MountDialog } from '../storage/MountDialog.tsx'
 import { serviceSpecRecord } from './serviceSpecSchema.ts'
 import classes from './ServicePage.module.css'
@@ -19,8 +19,8 @@ export interface ServiceMountsProps {
 
 export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps) {
   const act = useActionDialog()
-  const blocked = useBlocked()
-  const cannotMount = useBlocked('cluster')
+  const blocked = useDisabledReason()
+  const cannotMount = useDisabledReason('cluster')
   const mounts = serviceSpecRecord.parse(raw).Spec?.TaskTemplate?.ContainerSpec?.Mounts ?? []
   const add = () =>
     openDialog(`Mount a volume in ${service}`, (control) => (

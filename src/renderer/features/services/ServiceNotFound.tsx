@@ -1,5 +1,5 @@
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { NotFound } from '../../ui/NotFound.tsx'
 
 export function ServiceNotFound({ reference }: { readonly reference: string }) {

@@ -2,21 +2,21 @@ import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { useParams, useSearchParams } from 'react-router'
-import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { serviceOf, useCluster } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { serviceOf, useCluster } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { shortId } from '../../ui/format.ts'
 import { LoadError } from '../../ui/Page.tsx'
-import { RawObject } from '../../ui/RawObject.tsx'
-import { FindingNotice } from '../actions/FindingNotice.tsx'
+import { RawJsonView } from '../../ui/RawJsonView.tsx'
+import { HealthProblemNotice } from '../actions/HealthProblemNotice.tsx'
 import { ActivityList } from '../activity/ActivityList.tsx'
 import { DatabaseOfService } from '../databases/DatabasesPanel.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
@@ -63,10 +63,12 @@ function Detail({ service, connectionId }: DetailProps) {
   return (
     <DetailPage head={<ServiceHeader service={service} connectionId={connectionId} />}>
       <ServiceFacts service={service} connectionId={connectionId} />
-      <FindingNotice kind="dataLeft" id={service.id} />
-      <FindingNotice kind="siteDown" id={service.id} />
-      <FindingNotice kind="siteCertificate" id={service.id} />
-      {service.ports.some(({ mode }) => mode === 'ingress') && <FindingNotice kind="meshMissing" id={null} />}
+      <HealthProblemNotice kind="dataLeft" id={service.id} />
+      <HealthProblemNotice kind="siteDown" id={service.id} />
+      <HealthProblemNotice kind="siteCertificate" id={service.id} />
+      {service.ports.some(({ mode }) => mode === 'ingress') && (
+        <HealthProblemNotice kind="meshMissing" id={null} />
+      )}
       <ServiceDiagnosis
         key={tab === 'tasks' ? 'whole' : 'folded'}
         service={service}
@@ -184,7 +186,7 @@ interface ServiceSpecProps {
 function ServiceSpec({ connectionId, service }: ServiceSpecProps) {
   const query = useQuery(serviceInspectQuery(useClient(), connectionId, service.id))
   return (
-    <RawObject
+    <RawJsonView
       label={`Spec of ${service.name}`}
       value={query.data}
       error={query.error === null ? null : errorData(query.error)}

@@ -1,12 +1,12 @@
 // The side pane that shows the selected service next to the list in wide windows.
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { serviceStatus } from '../../ui/status.ts'
 import type { PaneProps } from '../../ui/table/DataTable.tsx'
-import { PaneFrame, PaneList } from '../../ui/table/PaneFrame.tsx'
+import { DetailsPaneLayout, PaneList } from '../../ui/table/DetailsPaneLayout.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { ServiceFacts } from './ServiceFacts.tsx'
 import { ServiceDiagnosis } from './ServiceDiagnosis.tsx'
@@ -20,7 +20,7 @@ export function ServicePane({ row: service, isBeside, onClose }: PaneProps<Servi
   const { tasks, error } = useServiceTasks(connectionId, service.id)
   const visibleTaskCount = tasks === null ? service.running : tasks.length - findReplacedTasks(tasks).size
   return (
-    <PaneFrame
+    <DetailsPaneLayout
       label={`Details of ${service.name}`}
       status={serviceStatus(service)}
       name={service.name}
@@ -44,6 +44,6 @@ export function ServicePane({ row: service, isBeside, onClose }: PaneProps<Servi
           <MetricsPane subject={{ kind: 'service', id: service.id }} name={service.name} tasks={tasks} />
         </Panel>
       </div>
-    </PaneFrame>
+    </DetailsPaneLayout>
   )
 }

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useCluster } from '../../api/cluster.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'

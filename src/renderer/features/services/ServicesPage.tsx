@@ -3,17 +3,17 @@ import { IconPlus } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
 import { useNavigate } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
-import { useCluster } from '../../api/cluster.ts'
-import { useThrottledMetrics } from '../../api/metrics.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
+import { useThrottledMetrics } from '../../api/useMetrics.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { ServiceBulkActions } from './ServiceBulkActions.tsx'
 import { serviceColumns, serviceReason } from './serviceColumns.tsx'
-import { serviceFacets } from './serviceFacets.tsx'
+import { serviceFilters } from './serviceFilters.tsx'
 import { ServicePane } from './ServicePane.tsx'
 import { toScaleAction } from './serviceHelpers.ts'
 import { useServiceShortcuts } from './useServiceShortcuts.ts'
@@ -26,7 +26,7 @@ export function ServicesPage() {
   const { connection, services, tasksByService, nodesById } = useCluster()
   const metrics = useThrottledMetrics()
   const act = useActionDialog()
-  const isReadOnly = useBlocked() !== null
+  const isReadOnly = useDisabledReason() !== null
   const columns = useMemo(
     () =>
       serviceColumns(
@@ -37,7 +37,7 @@ export function ServicesPage() {
       ),
     [connection.id, metrics, isReadOnly, act],
   )
-  const facets = useMemo(() => serviceFacets({ tasksByService, nodesById }), [tasksByService, nodesById])
+  const facets = useMemo(() => serviceFilters({ tasksByService, nodesById }), [tasksByService, nodesById])
   const onLetter = useServiceShortcuts()
   const reason = useCallback((service: Service) => serviceReason(connection.id, service), [connection.id])
   return (
@@ -67,7 +67,7 @@ export function ServicesPage() {
 
 function CreateService({ connectionId }: { readonly connectionId: string }) {
   const navigate = useNavigate()
-  const blocked = useBlocked('cluster')
+  const blocked = useDisabledReason('cluster')
   return (
     <DisabledReason reason={blocked}>
       <Button

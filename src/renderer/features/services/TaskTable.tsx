@@ -1,8 +1,8 @@
 // Lists the tasks of a service or node, including the reason for each failure.
 import { useMemo } from 'react'
 import type { Task } from '../../../shared/model/task.ts'
-import { useCluster } from '../../api/cluster.ts'
-import { useThrottledMetrics } from '../../api/metrics.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
+import { useThrottledMetrics } from '../../api/useMetrics.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import { taskColumns } from './taskColumns.tsx'

@@ -1,7 +1,7 @@
 // Column definitions for the service tables on the Services page and the stack detail page.
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
-import type { ThrottledMetrics } from '../../api/metrics.ts'
+import { address } from '../../api/pageUrls.ts'
+import type { ThrottledMetrics } from '../../api/useMetrics.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { ImageName, imageLength } from '../../ui/ImageName.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'

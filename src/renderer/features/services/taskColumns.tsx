@@ -1,9 +1,9 @@
 import { IconFileText } from '@tabler/icons-react'
 import type { TaskScope } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { address } from '../../api/addresses.ts'
-import type { ClusterSnapshot } from '../../api/cluster.ts'
-import type { ThrottledMetrics } from '../../api/metrics.ts'
+import { address } from '../../api/pageUrls.ts'
+import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
+import type { ThrottledMetrics } from '../../api/useMetrics.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { imageParts, shortId } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -18,7 +18,7 @@ import { taskLoadColumns } from '../metrics/metricColumns.tsx'
 import { slotKeyOf } from '../tasks/resolveTask.ts'
 import { RestartCount } from './RestartCount.tsx'
 import { taskRank } from './taskOrder.ts'
-import { getMissingDataWarning, taskReason } from './taskReason.ts'
+import { getMissingDataWarning, explainTaskState } from './explainTaskState.ts'
 import classes from './TaskTable.module.css'
 
 export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 'servicesById'> {
@@ -154,7 +154,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       wrap: true,
       cell: (task) => {
         const text =
-          taskReason(task) ?? getMissingDataWarning(task, servicesById.get(task.serviceId), nodesById)
+          explainTaskState(task) ?? getMissingDataWarning(task, servicesById.get(task.serviceId), nodesById)
         return text === null ? <Dash label="no reason" /> : <span className={classes.reason}>{text}</span>
       },
     },

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Task } from '../../../shared/model/task.ts'
 import { task } from '../../../testing/renderer/apiFixtures.ts'
 import { findReplacedTasks, taskRank } from './taskOrder.ts'
-import { taskReason } from './taskReason.ts'
+import { explainTaskState } from './explainTaskState.ts'
 
 const at = (minute: number) => `2026-01-01T10:${String(minute).padStart(2, '0')}:00.000Z`
 const attempt = (id: string, slot: number | null, phase: Task['phase'], minute: number, nodeId = 'n1') =>
@@ -33,7 +33,7 @@ describe('findReplacedTasks', () => {
   it('treats a task on a down node as current, even if it was replaced', () => {
     const lost = { ...attempt('lost', 1, 'ended', 1), state: 'running' } as const
     expect(findReplacedTasks([lost, attempt('new', 1, 'running', 2)]).size).toBe(0)
-    expect(taskReason(lost)).toBe('May still be running: its node is down')
+    expect(explainTaskState(lost)).toBe('May still be running: its node is down')
   })
   it('groups the tasks of a global service by node', () => {
     const tasks = [attempt('a', null, 'ended', 1, 'n1'), attempt('b', null, 'running', 2, 'n2')]
@@ -58,12 +58,12 @@ describe('the order of tasks', () => {
 describe('taskReason', () => {
   const ended = { error: null, exitCode: null, message: '', phase: 'failed', state: 'failed' } as const
   it('returns Docker’s error, adding the exit code if it is missing', () => {
-    expect(taskReason({ ...ended, error: 'task: non-zero exit (137)', exitCode: 137 })).toBe(
+    expect(explainTaskState({ ...ended, error: 'task: non-zero exit (137)', exitCode: 137 })).toBe(
       'task: non-zero exit (137)',
     )
-    expect(taskReason({ ...ended, error: 'OOM', exitCode: 137 })).toBe('Exit 137: OOM')
+    expect(explainTaskState({ ...ended, error: 'OOM', exitCode: 137 })).toBe('Exit 137: OOM')
   })
   it('returns null for a running task', () => {
-    expect(taskReason({ ...ended, phase: 'running', message: 'started', exitCode: 0 })).toBeNull()
+    expect(explainTaskState({ ...ended, phase: 'running', message: 'started', exitCode: 0 })).toBeNull()
   })
 })

@@ -3,17 +3,17 @@
 import { useCallback } from 'react'
 import { useNavigate } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 import { toRestartAction, toScaleAction, getScaleDisabledReason } from './serviceHelpers.ts'
 
 export function useServiceShortcuts(): (key: string, service: Service) => void {
   const connectionId = useConnectionId()
   const tasks = useClusterSelect((state) => state.tasksByService)
-  const isBlocked = useBlocked() !== null
+  const isBlocked = useDisabledReason() !== null
   const act = useActionDialog()
   const navigate = useNavigate()
   const openTerminal = useOpenTerminal()

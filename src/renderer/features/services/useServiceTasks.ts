@@ -3,8 +3,8 @@ import { useEffect, useMemo, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/cluster.ts'
-import { followStream } from '../../api/followStream.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
+import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { markDepartedTasksStopped } from './taskOrder.ts'
 
 export interface ServiceTasks {
@@ -23,7 +23,7 @@ export function useServiceTasks(connectionId: string, serviceId: string): Servic
   const api = useApi()
   const [state, setState] = useState(initialState)
   useEffect(() => {
-    return followStream({
+    return keepStreamOpen({
       wire: api.wire,
       open: (signal) => api.client.services.watchTasks({ connectionId, service: serviceId }, { signal }),
       onItem: (tasks) => setState({ tasks, error: null }),

@@ -4,10 +4,10 @@ import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { isPoolOverlapError, overlap } from '../../../shared/network/subnets.ts'
-import type { PlacementRemedy } from '../../../shared/swarm/placementTable.ts'
+import type { PlacementRemedy } from '../../../shared/swarm/explainPlacement.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useCluster } from '../../api/cluster.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 
 /**
  * Returns a suggested fix, or undefined if there is no subnet conflict. If the node's networks cannot be read,

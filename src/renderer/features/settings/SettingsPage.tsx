@@ -3,7 +3,7 @@ import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useDesktop } from '../../api/desktop.ts'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { appInfoQuery, gitLoginsQuery, keys } from '../../api/queries.ts'
 import { DisabledFieldset } from '../../ui/DisabledFieldset.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -14,13 +14,13 @@ import { Panel } from '../../ui/Panel.tsx'
 import { AlwaysOnPanel } from '../alwaysOn/AlwaysOnPanel.tsx'
 import { HeartbeatPanel } from '../alwaysOn/HeartbeatPanel.tsx'
 import { useCanAttachHost } from '../alwaysOn/useCanAttachHost.ts'
-import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { describeSecretStorage } from '../connections/secretStorageNote.ts'
 import { DesktopPanel, DesktopSupportButtons } from '../desktop/DesktopSettings.tsx'
 import { ShortcutList } from '../frame/ShortcutList.tsx'
 import { usePageTitle } from '../frame/usePageTitle.ts'
-import { NewToken } from '../people/NewToken.tsx'
+import { CreateTokenForm } from '../people/CreateTokenForm.tsx'
 import { PeoplePanel } from '../people/PeoplePanel.tsx'
 import { RegistriesPanel } from './RegistriesPanel.tsx'
 import classes from './SettingsPage.module.css'
@@ -47,7 +47,7 @@ export function SettingsPage() {
       </div>
       {isAddingToken && (
         <div className={classes.aside}>
-          <NewToken onClose={() => setAddingToken(false)} />
+          <CreateTokenForm onClose={() => setAddingToken(false)} />
         </div>
       )}
       <div className={classes.main}>

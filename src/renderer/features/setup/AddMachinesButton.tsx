@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { useBlocked, useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { useDisabledReason, useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { useStartSetup } from './useStartSetup.ts'
 
 export interface AddMachinesButtonProps {
@@ -20,7 +20,7 @@ export function AddMachinesButton({
   children,
 }: AddMachinesButtonProps) {
   const setup = useStartSetup()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   return (
     <DisabledReason reason={useGlobalRoleBlock() ?? blocked}>
       <Button

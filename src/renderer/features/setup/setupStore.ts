@@ -4,7 +4,7 @@ import type { Client } from '../../../shared/contract/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Setup, SetupChoices } from '../../../shared/model/setup.ts'
-import { errorData, followStream } from '../../api/followStream.ts'
+import { errorData, keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'
 
@@ -85,7 +85,7 @@ export function createSetupStore(
   return {
     ...value,
     open() {
-      const stopWatching = followStream({
+      const stopWatching = keepStreamOpen({
         wire: transport,
         open: (signal) => client.setup.watch({ id }, { signal }),
         onItem: receiveSetup,

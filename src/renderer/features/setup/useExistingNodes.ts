@@ -1,7 +1,7 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
-import { noObjects, type ClusterObjects } from '../../api/applyChanges.ts'
-import { useLiveCluster, useLiveValue } from '../../api/cluster.ts'
+import { noObjects, type ClusterObjects } from '../../api/applyClusterChanges.ts'
+import { useLiveCluster, useLiveValue } from '../../api/clusterHooks.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 
 const emptyCluster = liveValue(noObjects)

@@ -1,7 +1,7 @@
 // Creates a setup and opens the wizard.
 import { useCallback, useState } from 'react'
 import { useNavigate } from 'react-router'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { notifyError } from '../connections/notifyError.ts'
 

@@ -1,10 +1,10 @@
 // Lists the URLs that Swarmdeck monitors in a cluster, with a switch that turns monitoring on or off.
 import { Stack, Switch } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
-import { CHECK_LABEL } from '../../../shared/network/siteTargets.ts'
+import { CHECK_LABEL } from '../../../shared/network/siteCheckUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { siteSettingsQuery, sitesQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { Panel } from '../../ui/Panel.tsx'

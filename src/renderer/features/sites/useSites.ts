@@ -1,9 +1,9 @@
 import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import type { MonitoredSite } from '../../../shared/model/site.ts'
-import { mayHaveSites } from '../../../shared/network/siteTargets.ts'
+import { mayHaveSites } from '../../../shared/network/siteCheckUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/cluster.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { sitesQuery } from '../../api/queries.ts'
 
 /** Returns the monitored URLs of the given services. Sites that are down come first. */

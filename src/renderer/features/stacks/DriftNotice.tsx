@@ -2,9 +2,9 @@
 // deploy plan that reverts those changes.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../api/cluster.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { nameInFile } from './plan/planLabels.ts'
 import classes from './StackPage.module.css'

@@ -5,10 +5,10 @@ import { useCallback } from 'react'
 import { Link } from 'react-router'
 import type { AutomationState } from '../../../shared/model/automation.ts'
 import { lastReadFromGit, type GitOrigin } from '../../../shared/model/stack.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { formatSource } from '../apps/appDisplay.ts'
 import { openWebhook, useWebhookDisabledReason } from '../apps/previews/WebhookDialog.tsx'
 import { notifyError } from '../connections/notifyError.ts'
@@ -69,7 +69,7 @@ export function GitAutoDeployControls({
   origin,
 }: GitAutoDeployControlsProps & { readonly origin: GitOrigin }) {
   const { rule, busy, set } = useGitAutoDeploy(connectionId, stack)
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const hasWebhook = useWebhookDisabledReason() === null
   return (
     <>

@@ -13,9 +13,9 @@ import { useCallback, useMemo } from 'react'
 import { Link, useParams } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { address } from '../../api/addresses.ts'
-import { useCluster, useOperations } from '../../api/cluster.ts'
-import { useThrottledMetrics } from '../../api/metrics.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster, useOperations } from '../../api/clusterHooks.ts'
+import { useThrottledMetrics } from '../../api/useMetrics.ts'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -27,10 +27,10 @@ import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
-import { openRebuild } from '../backups/rebuild/openRebuild.tsx'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { openRebuildDialog } from '../backups/rebuild/openRebuildDialog.tsx'
 import { RebuildButton, useRebuildDisabledReason } from '../backups/rebuild/RebuildButton.tsx'
-import { useBackUp } from '../backups/useBackUp.tsx'
+import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
@@ -42,7 +42,7 @@ import { DriftNotice } from './DriftNotice.tsx'
 import { openExport } from './ExportDialog.tsx'
 import { GitAutoDeployControls, useGitOrigin } from './GitAutoDeployControls.tsx'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
-import { NewTemplateNotice } from './NewTemplateNotice.tsx'
+import { TemplateUpdateNotice } from './TemplateUpdateNotice.tsx'
 import { FirstVisitNotice } from './templates/FirstVisitNotice.tsx'
 import { StackHistory } from './history/StackHistory.tsx'
 import { StackMountFailures } from './StackMountFailures.tsx'
@@ -94,7 +94,7 @@ export function StackPage() {
       <DeployInProgressNotice connectionId={connection.id} stack={name} />
       {stack !== undefined && <DriftNotice connectionId={connection.id} stack={name} />}
       {stack !== undefined && <NewCommitsNotice connectionId={connection.id} stack={name} />}
-      {stack !== undefined && <NewTemplateNotice connectionId={connection.id} stack={name} />}
+      {stack !== undefined && <TemplateUpdateNotice connectionId={connection.id} stack={name} />}
       {stack !== undefined && <FirstVisitNotice connectionId={connection.id} stack={name} collapsible />}
       {stack !== undefined && <StackFacts stack={stack} connectionId={connection.id} />}
       {stack !== undefined && (
@@ -143,8 +143,8 @@ interface StackHeaderProps {
 
 function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
   const act = useActionDialog()
-  const blocked = useBlocked()
-  const backUp = useBackUp()
+  const blocked = useDisabledReason()
+  const backUp = useBackUpDialog()
   const rebuildBlock = useRebuildDisabledReason()
   const scopeBlock = useStacksBlock()
   const status = stack === null ? null : stackStatus(stack)
@@ -207,7 +207,7 @@ function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
                   <Menu.Item
                     disabled={rebuildBlock !== null}
                     leftSection={<IconRestore size={15} stroke={1.6} aria-hidden />}
-                    onClick={() => openRebuild(connectionId, { stack: name })}
+                    onClick={() => openRebuildDialog(connectionId, { stack: name })}
                   >
                     Restore from a backup…
                   </Menu.Item>

@@ -2,14 +2,14 @@ import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
-import { address } from '../../api/addresses.ts'
-import { useCluster, useConnectionId } from '../../api/cluster.ts'
-import { useThrottledMetrics } from '../../api/metrics.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useCluster, useConnectionId } from '../../api/clusterHooks.ts'
+import { useThrottledMetrics } from '../../api/useMetrics.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import type { PaneProps } from '../../ui/table/DataTable.tsx'
-import { PaneFrame, PaneList } from '../../ui/table/PaneFrame.tsx'
+import { DetailsPaneLayout, PaneList } from '../../ui/table/DetailsPaneLayout.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { InactiveStacks } from './InactiveStacks.tsx'
 import { StackFacts, StackServices } from './StackPage.tsx'
@@ -63,7 +63,7 @@ function StackPane({ row: stack, isBeside, onClose }: PaneProps<StackRow>) {
   const connectionId = useConnectionId()
   const { name, services } = stack
   return (
-    <PaneFrame
+    <DetailsPaneLayout
       label={`Details of ${name}`}
       status={stackStatus(stack)}
       name={name}
@@ -82,6 +82,6 @@ function StackPane({ row: stack, isBeside, onClose }: PaneProps<StackRow>) {
           <MetricsPane subject={{ kind: 'stack', id: name }} name={name} />
         </Panel>
       </div>
-    </PaneFrame>
+    </DetailsPaneLayout>
   )
 }

@@ -1,6 +1,6 @@
 // Column definitions for the stack list.
-import { address } from '../../api/addresses.ts'
-import type { ThrottledMetrics } from '../../api/metrics.ts'
+import { address } from '../../api/pageUrls.ts'
+import type { ThrottledMetrics } from '../../api/useMetrics.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatCount } from '../../ui/format.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'

@@ -1,7 +1,7 @@
 // Lists failed mounts with an explanation and Docker's original error.
 import { Link } from 'react-router'
 import type { VolumeFailure } from '../../../shared/model/volume.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'

@@ -5,11 +5,11 @@ import { IconPlayerPlay, IconPlayerStop, IconDeviceFloppy } from '@tabler/icons-
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState, useMemo } from 'react'
 import { useSearchParams } from 'react-router'
-import type { Share, ShareProfile } from '../../../shared/model/share.ts'
+import type { Share, ShareProfile } from '../../../shared/model/networkShare.ts'
 import { passwordPlaceholder, shareFromAddress, shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
@@ -19,7 +19,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { validIf } from '../../ui/form/validation.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import { ShareFields } from './ShareFields.tsx'
 import { ShareTestTable } from './ShareTestTable.tsx'
@@ -63,7 +63,7 @@ export function NewVolumePage() {
   const options = isLocal ? {} : share === null ? null : shareOptions(share, password)
   const run = useShareTest(connectionId)
   const warning = isLocal ? null : getShareWarning(share, run)
-  const cannotTest = useBlocked() !== null
+  const cannotTest = useDisabledReason() !== null
   const [skippedFor, setSkippedFor] = useState<string | null>(null)
   const needsTest = warning === untestedWarning && !cannotTest && skippedFor !== JSON.stringify(share)
   const blockedReason = needsTest ? 'Test the share on every node first' : null
@@ -248,7 +248,7 @@ function ShareTestPanel({
   onChange,
 }: ShareTestPanelProps) {
   const client = useClient()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const [typedImage, setImage] = useState<string | null>(null)
   const imageQuery = useQuery(testImageQuery(client, connectionId))
   const image = typedImage ?? imageQuery.data?.image ?? ''

@@ -1,6 +1,6 @@
 // Shows the result of testing a network share on each node. Failures are shown with an explanation and
 // Docker's original error.
-import type { MountOutcome, ShareTest, ShareTestLine } from '../../../shared/model/share.ts'
+import type { MountOutcome, ShareTest, ShareTestLine } from '../../../shared/model/networkShare.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../ui/format.ts'

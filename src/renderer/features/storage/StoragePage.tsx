@@ -4,8 +4,8 @@ import { IconPlus, IconRuler2 } from '@tabler/icons-react'
 import { useCallback, useMemo, useState } from 'react'
 import { Link } from 'react-router'
 import type { Volume } from '../../../shared/model/volume.ts'
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -17,9 +17,9 @@ import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { sourcesOf } from '../backups/backupLabels.ts'
-import { useBackUp } from '../backups/useBackUp.tsx'
+import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { UnreachableNodesNotice } from '../nodes/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodes/nodeHelpers.ts'
 import classes from './Storage.module.css'
@@ -150,9 +150,9 @@ export function StoragePage() {
 
 function BulkActions({ volumes }: { readonly volumes: readonly Volume[] }) {
   const openActionDialog = useActionDialog()
-  const backUp = useBackUp()
+  const backUp = useBackUpDialog()
   const accessDisabledReason = useStacksBlock()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const targets = volumes.flatMap(({ name, on }) => on.map(({ nodeId }) => ({ node: nodeId, name })))
   const reason = blocked ?? (targets.length === 0 ? 'None of these volumes is on a reachable node' : null)
   return (

@@ -1,7 +1,7 @@
 import { NavLink } from 'react-router'
 import { capitalize } from '../../../shared/text/strings.ts'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import classes from '../../ui/PageTabs.module.css'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 

@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { Volume } from '../../../shared/model/volume.ts'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'

@@ -4,8 +4,8 @@ import { IconArchive, IconArrowsRightLeft, IconStack2, IconTrash } from '@tabler
 import { useState } from 'react'
 import { Link, useParams } from 'react-router'
 import type { Volume } from '../../../shared/model/volume.ts'
-import { address } from '../../api/addresses.ts'
-import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
@@ -16,15 +16,15 @@ import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import type { PaneProps } from '../../ui/table/DataTable.tsx'
-import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
+import { DetailsPaneLayout } from '../../ui/table/DetailsPaneLayout.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { sourcesOf } from '../backups/backupLabels.ts'
-import { useBackUp } from '../backups/useBackUp.tsx'
+import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { FailedMounts } from './FailedMounts.tsx'
 import { MigrateVolumeDialog } from './MigrateVolumeDialog.tsx'
 import { MountDialog } from './MountDialog.tsx'
@@ -114,7 +114,7 @@ export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
   const { reading, isReading, again } = useVolumes(connectionId, measureSizes)
   const volume = reading?.volumes.find(({ name }) => name === row.name) ?? row
   return (
-    <PaneFrame
+    <DetailsPaneLayout
       label={`Details of ${volume.name}`}
       status={volumeStatus(volume)}
       name={volume.name}
@@ -129,7 +129,7 @@ export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
         isMeasuring={measureSizes && isReading}
         onMeasure={() => (measureSizes ? again() : setMeasureSizes(true))}
       />
-    </PaneFrame>
+    </DetailsPaneLayout>
   )
 }
 
@@ -158,7 +158,7 @@ function VolumeHeader({
   isComplete,
 }: VolumeHeaderProps & { readonly isComplete: boolean }) {
   const openActionDialog = useActionDialog()
-  const blocked = useBlocked() ?? (isComplete ? null : 'Volumes are still being loaded from the nodes')
+  const blocked = useDisabledReason() ?? (isComplete ? null : 'Volumes are still being loaded from the nodes')
   const { status, word } = volumeStatus(volume)
   const { name, on } = volume
   const noNodeReason = on.length === 0 ? 'No reachable node has this volume' : null
@@ -169,7 +169,7 @@ function VolumeHeader({
       620,
     )
   const addToStack = useAddToStack(connectionId)
-  const backUp = useBackUp()
+  const backUp = useBackUpDialog()
   const accessDisabledReason = useStacksBlock()
   return (
     <DetailHeader
@@ -264,8 +264,8 @@ interface VolumeServicesProps {
 
 function VolumeServices({ connectionId, volume: { name, services } }: VolumeServicesProps) {
   const openActionDialog = useActionDialog()
-  const blocked = useBlocked()
-  const mountDisabledReason = useBlocked('cluster')
+  const blocked = useDisabledReason()
+  const mountDisabledReason = useDisabledReason('cluster')
   const names = useClusterSelect((state) => state.services).map((service) => service.name)
   const mount = () =>
     openDialog(`Mount ${name} in a service`, (control) => (

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { volumeName } from '../../../shared/actions/storage.ts'
 import { volumeYaml } from '../../../shared/storage/shareOptions.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
-import { useCluster } from '../../api/cluster.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -15,7 +15,7 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { MountDialog } from './MountDialog.tsx'
 import { useAddToStack } from './useAddToStack.tsx'
 import classes from './Storage.module.css'
@@ -140,7 +140,7 @@ function AddToStackSection({
 
 function MountInServiceSection({ name, options, profile, disabledReason }: SectionProps) {
   const { connection, services } = useCluster()
-  const blocked = useBlocked('cluster')
+  const blocked = useDisabledReason('cluster')
   const noServicesReason = services.length === 0 ? 'This cluster has no services yet' : null
   const mount = () =>
     openDialog(`Mount ${name} in a service`, (control) => (
@@ -168,7 +168,7 @@ function MountInServiceSection({ name, options, profile, disabledReason }: Secti
 function CreateOnNodesSection({ name, options, profile, disabledReason }: SectionProps) {
   const { nodes } = useCluster()
   const openActionDialog = useActionDialog()
-  const blocked = useBlocked('cluster')
+  const blocked = useDisabledReason('cluster')
   const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
   const selectedNodeIds = nodes.flatMap(({ id }) => (excluded.has(id) ? [] : id))
   const action = {

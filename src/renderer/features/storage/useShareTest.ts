@@ -1,9 +1,9 @@
 // Runs a share test and streams its progress. Leaving the page stops the test.
 import { useCallback, useEffect, useRef, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { Share, ShareTest } from '../../../shared/model/share.ts'
+import type { Share, ShareTest } from '../../../shared/model/networkShare.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 
 export interface ShareTestRun {
   readonly testedShare: Share | null

@@ -1,5 +1,5 @@
 // Status and labels for volumes.
-import { isNearlyFull } from '../../../shared/model/share.ts'
+import { isNearlyFull } from '../../../shared/model/networkShare.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'

@@ -17,7 +17,7 @@ import {
 } from '../../../shared/model/containerFile.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -32,11 +32,11 @@ import type { Column } from '../../ui/table/column.ts'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import { RowButton } from '../../ui/table/RowButton.tsx'
 import typography from '../../ui/typography.module.css'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { FileView } from './FileView.tsx'
-import { fileSortKey, formatPermissions } from './fileFormat.ts'
-import { showTransfer } from './showTransfer.tsx'
+import { fileSortKey, formatPermissions } from './formatFileMetadata.ts'
+import { showTransferProgress } from './showTransferProgress.tsx'
 import { toUploadFiles, readDroppedFiles, fetchFile, sendFiles, type UploadFile } from './fileTransfer.ts'
 import classes from './Tasks.module.css'
 
@@ -72,7 +72,7 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
   const onChange = (fileList: FileList | null) => void upload(toUploadFiles(fileList))
   const chooseFiles = useFileDialog({ resetOnOpen: true, onChange })
   const chooseFolder = useFileDialog({ resetOnOpen: true, directory: true, onChange })
-  const blocked = useBlocked() ?? (task.phase === 'running' ? null : 'This task is not running')
+  const blocked = useDisabledReason() ?? (task.phase === 'running' ? null : 'This task is not running')
   const [isDragOver, setDragOver] = useState(false)
   const actions = useMemo(
     (): FileActions => ({
@@ -227,7 +227,7 @@ function useDownload(connectionId: string, { id, name }: Task): (path: string) =
   return useMemo(
     () => (path) => {
       const title = `Downloading ${baseNameOf(path) || name}`
-      void showTransfer(title, (signal, onProgress) =>
+      void showTransferProgress(title, (signal, onProgress) =>
         fetchFile(client, { connectionId, task: id, path }, signal, onProgress),
       ).then((file) => file !== null && saveFile(file.blob, file.name))
     },
@@ -256,7 +256,7 @@ function useUpload(
       )
     const title = `Uploading ${topLevelNames.length === 1 ? first : formatPlural(files.length, 'file')}`
     const request = { connectionId, task: task.id, folder, replace }
-    const existing = await showTransfer(title, (signal, onProgress) =>
+    const existing = await showTransferProgress(title, (signal, onProgress) =>
       sendFiles(client, request, files, signal, onProgress),
     )
     void queryClient.invalidateQueries({ queryKey: folderKey(connectionId, task.id, folder) })

@@ -4,9 +4,9 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { Task } from '../../../shared/model/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'
-import { RawObject } from '../../ui/RawObject.tsx'
+import { RawJsonView } from '../../ui/RawJsonView.tsx'
 import classes from './Tasks.module.css'
 
 export interface TaskInspectProps {
@@ -38,7 +38,7 @@ export function TaskInspect({ connectionId, task }: TaskInspectProps) {
           onChange={(next) => setObjectType(next === 'container' ? 'container' : 'task')}
         />
       </div>
-      <RawObject
+      <RawJsonView
         label={objectType === 'task' ? task.name : `Container of ${task.name}`}
         value={data}
         error={error === null ? null : errorData(error)}

@@ -5,8 +5,14 @@ import { Link, useNavigate, useParams } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { address } from '../../api/addresses.ts'
-import { serviceOf, useCluster, useClusterSelect, useNode, useTasksOfService } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import {
+  serviceOf,
+  useCluster,
+  useClusterSelect,
+  useNode,
+  useTasksOfService,
+} from '../../api/clusterHooks.ts'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -17,13 +23,13 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { taskStatus } from '../../ui/status.ts'
 import typography from '../../ui/typography.module.css'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useBlocked, useRoleBlock } from '../actions/useBlocked.ts'
-import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
+import { useDisabledReason, useRoleBlock } from '../actions/useDisabledReason.ts'
+import { openForwardPortDialog } from '../forwards/ForwardPortDialog.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { RecentTaskExits } from '../services/RecentTaskExits.tsx'
-import { getMissingDataWarning, taskReason } from '../services/taskReason.ts'
+import { getMissingDataWarning, explainTaskState } from '../services/explainTaskState.ts'
 import { TaskTable } from '../services/TaskTable.tsx'
 import { useServiceTasks } from '../services/useServiceTasks.ts'
 import { FilesPane } from './FilesPane.tsx'
@@ -187,7 +193,7 @@ interface HeaderProps {
 
 function Header({ service, task, connectionId }: HeaderProps) {
   const { status, word } = taskStatus(task)
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const isStopped = task.phase === 'ended' || task.phase === 'failed' || task.phase === 'complete'
   return (
     <DetailHeader
@@ -208,7 +214,7 @@ function Header({ service, task, connectionId }: HeaderProps) {
             <Button
               variant="default"
               leftSection={<IconPlugConnected size={15} stroke={1.6} aria-hidden />}
-              onClick={() => openPortDialog({ connectionId, service, tasks: [task] })}
+              onClick={() => openForwardPortDialog({ connectionId, service, tasks: [task] })}
             >
               Open port
             </Button>
@@ -240,7 +246,7 @@ interface TaskNoticeProps extends HeaderProps {
 /** Explains why the task is not running, and links to its replacement. */
 function TaskNotice({ service, task, slotTasks, connectionId }: TaskNoticeProps) {
   const nodes = useClusterSelect(({ nodesById }) => nodesById)
-  const reason = taskReason(task) ?? getMissingDataWarning(task, service, nodes)
+  const reason = explainTaskState(task) ?? getMissingDataWarning(task, service, nodes)
   const current = slotTasks === null ? null : findCurrentTask(slotTasks, slotKeyOf(task))
   const isReplaced = current !== null && current.id !== task.id
   if (reason === null && !isReplaced) return null

@@ -7,12 +7,12 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Terminal } from '../../../shared/model/terminal.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useLiveValue } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
+import { useLiveValue } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import typography from '../../ui/typography.module.css'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { changeDock, showTerminal, terminalOnPage } from '../terminals/dockState.ts'
 import { useCloseTerminal } from '../terminals/TerminalDock.tsx'
 import { startBufferingKeys, takeBufferedKeys } from '../terminals/keyBuffer.ts'
@@ -48,7 +48,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
     if (isClosed) terminalOnPage.set(null)
   }, [isClosed])
   const [isOpening, setOpening] = useState(true)
-  const blocked = useBlocked() ?? (task.phase === 'running' ? null : `${task.name} is not running`)
+  const blocked = useDisabledReason() ?? (task.phase === 'running' ? null : `${task.name} is not running`)
   const isLoaded = terminals !== null
   const isOpenPending = useRef(false)
   const open = async (): Promise<void> => {

@@ -3,9 +3,9 @@ import { useMemo, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'
-import { estimateCpuUsage, appendReading, type ProcessReading } from './processLoad.ts'
+import { estimateCpuUsage, appendReading, type ProcessReading } from './processCpuUsage.ts'
 
 const POLL_INTERVAL_MS = 3_000
 

@@ -8,7 +8,7 @@ import { commandResults, type Operation } from '../../../shared/model/operation.
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { shellWords } from '../../../shared/text/shellWords.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useOperations } from '../../api/cluster.ts'
+import { useOperations } from '../../api/clusterHooks.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'

@@ -3,9 +3,9 @@ import { ActionIcon, Button, Menu, Tooltip } from '@mantine/core'
 import { IconTerminal2 } from '@tabler/icons-react'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { useClusterSelect, useConnectionId, useTasksOfService } from '../../api/cluster.ts'
+import { useClusterSelect, useConnectionId, useTasksOfService } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { useBlocked } from '../actions/useBlocked.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useOpenTerminal } from './useTerminals.ts'
 
 const getDisabledReason = (task: Task): string | null =>
@@ -14,7 +14,7 @@ const getDisabledReason = (task: Task): string | null =>
 export function TaskTerminalButton({ task }: { readonly task: Task }) {
   const connectionId = useConnectionId()
   const open = useOpenTerminal()
-  const reason = useBlocked() ?? getDisabledReason(task)
+  const reason = useDisabledReason() ?? getDisabledReason(task)
   const label = `Terminal in ${task.name}`
   const button = (
     <ActionIcon
@@ -38,7 +38,7 @@ export function ServiceTerminalButton({ serviceId }: { readonly serviceId: strin
   const open = useOpenTerminal()
   const tasks = useTasksOfService(serviceId).filter((task) => task.phase === 'running')
   const nodes = useClusterSelect(({ nodesById }) => nodesById)
-  const reason = useBlocked() ?? (tasks.length === 0 ? 'No task is running' : null)
+  const reason = useDisabledReason() ?? (tasks.length === 0 ? 'No task is running' : null)
   const [only] = tasks
   const icon = <IconTerminal2 size={15} stroke={1.6} aria-hidden />
   if (reason !== null || only === undefined || tasks.length === 1)
@@ -77,7 +77,7 @@ export function NodeTerminalButton({ nodeId }: { readonly nodeId: string }) {
   const connectionId = useConnectionId()
   const open = useOpenTerminal()
   return (
-    <DisabledReason reason={useBlocked('admin')}>
+    <DisabledReason reason={useDisabledReason('admin')}>
       <Button
         variant="default"
         leftSection={<IconTerminal2 size={15} stroke={1.6} aria-hidden />}

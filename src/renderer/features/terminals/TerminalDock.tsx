@@ -12,7 +12,7 @@ import { useEffect, useEffectEvent, useMemo, useState, type KeyboardEvent as Key
 import { AppError } from '../../../shared/errors.ts'
 import type { Terminal } from '../../../shared/model/terminal.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnections, useLiveValue } from '../../api/cluster.ts'
+import { useConnections, useLiveValue } from '../../api/clusterHooks.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'

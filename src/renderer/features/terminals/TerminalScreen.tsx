@@ -11,8 +11,8 @@ import { useEffect, useEffectEvent, useRef, useState } from 'react'
 import { AppError } from '../../../shared/errors.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
-import { useLiveValue } from '../../api/cluster.ts'
-import { followStream } from '../../api/followStream.ts'
+import { useLiveValue } from '../../api/clusterHooks.ts'
+import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { notifyError } from '../connections/notifyError.ts'
@@ -94,7 +94,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       xterm.open(element)
       fitToContainer()
       resizeObserver.observe(element)
-      unsubscribe = followStream({
+      unsubscribe = keepStreamOpen({
         wire,
         open: (signal) => client.terminals.read({ id }, { signal }),
         onItem: (item) => {

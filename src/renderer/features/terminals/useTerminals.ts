@@ -2,7 +2,7 @@ import { useCallback, useEffect, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
-import { followStream } from '../../api/followStream.ts'
+import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { notifyError } from '../connections/notifyError.ts'
 import { dock, showTerminal } from './dockState.ts'
 import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
@@ -13,7 +13,7 @@ export function useTerminals(): readonly Terminal[] | null {
   const [terminals, setTerminals] = useState<readonly Terminal[] | null>(null)
   useEffect(
     () =>
-      followStream({
+      keepStreamOpen({
         wire,
         open: (signal) => client.terminals.watch(undefined, { signal }),
         onItem: setTerminals,

@@ -2,7 +2,7 @@
 // cards do not fit, each node is a compact row.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { useMetrics } from '../../api/metrics.ts'
+import { useMetrics } from '../../api/useMetrics.ts'
 import { formatBytes, formatCores, formatCount, formatPlural } from '../../ui/format.ts'
 import { getUsageLevel } from '../../ui/UsageBar.tsx'
 import { nodeStatus } from '../../ui/status.ts'

@@ -1,8 +1,8 @@
 // The bar below the topology map that describes the selected item and offers actions. It is always visible.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'

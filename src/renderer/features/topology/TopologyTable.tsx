@@ -1,8 +1,8 @@
 // Shows the topology as a table, with one row per service and columns for its networks and nodes.
 import type { ReactNode } from 'react'
 import { useMemo } from 'react'
-import { address } from '../../api/addresses.ts'
-import { useConnectionId } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'

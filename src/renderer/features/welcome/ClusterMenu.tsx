@@ -12,7 +12,7 @@ import type { Connection, LinkState } from '../../../shared/model/connection.ts'
 import { formatRequiredRole } from '../../../shared/access/access.ts'
 import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { notifyError } from '../connections/notifyError.ts'
 

@@ -2,7 +2,7 @@
 import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
-import type { SavedConnection } from '../../api/cluster.ts'
+import type { SavedConnection } from '../../api/clusterHooks.ts'
 import { Countdown } from '../connections/Countdown.tsx'
 import { useConnectionFix } from '../connections/ConnectionFixButtons.tsx'
 import { reasonAddress } from '../overview/healthSentence.ts'

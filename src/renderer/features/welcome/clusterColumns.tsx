@@ -1,5 +1,5 @@
-import { address } from '../../api/addresses.ts'
-import type { SavedConnection } from '../../api/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
+import type { SavedConnection } from '../../api/clusterHooks.ts'
 import { Dash, UnknownValue } from '../../ui/Dash.tsx'
 import { formatAge, formatCount, formatExact } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'

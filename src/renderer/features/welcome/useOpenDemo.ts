@@ -1,7 +1,7 @@
 // Adds the demo swarm and opens it.
 import { useState } from 'react'
 import { useNavigate } from 'react-router'
-import { address } from '../../api/addresses.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { notifyError } from '../connections/notifyError.ts'
 

@@ -2,7 +2,7 @@
 import { useForm } from '@mantine/form'
 import { useEffect, useRef, useState, type SyntheticEvent } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import { errorData } from '../../api/followStream.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { pickErrorMessages, type FieldErrors, type Validated } from './validation.ts'
 
 type Name<Values> = keyof Values & string

@@ -4,12 +4,12 @@ import { useCallback, useLayoutEffect, useMemo, useRef, type ReactNode } from 'r
 import { useNavigate } from 'react-router'
 import { LoadingRows } from '../LoadingRows.tsx'
 import { useSize } from '../useSize.ts'
-import { BulkBar } from './BulkBar.tsx'
+import { BulkActionBar } from './BulkActionBar.tsx'
 import type { Column, Facet, RowReason, TableSort } from './column.ts'
 import { ColumnMenu } from './ColumnMenu.tsx'
 import { copyRows } from './copyRows.ts'
 import { gridTracks, OUTER_PADDING_PX, tableLayout, getPreferredWidths } from './columnWidths.ts'
-import { facetOptions } from './facetOptions.tsx'
+import { filterOptions } from './filterOptions.tsx'
 import { PaneToggle } from './PaneToggle.tsx'
 import { useRowLinks } from './RowLink.tsx'
 import { useRowMenu, type RowMenu } from './RowMenu.tsx'
@@ -189,7 +189,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
     () => [...state.selected].flatMap((id) => byId.get(id) ?? []),
     [state.selected, byId],
   )
-  const optionsOf = useMemo(() => facetOptions(model, state.facets), [model, state.facets])
+  const optionsOf = useMemo(() => filterOptions(model, state.facets), [model, state.facets])
   const isFiltered = state.filter !== '' || Object.keys(state.facets).length > 0
   const hasToggle = pane.canBeBeside || props.paneBelow === true
 
@@ -322,7 +322,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
         <Pane row={paneRow} isBeside={false} onClose={closePane} />
       )}
       {props.bulk !== undefined && selectedRows.length > 0 && (
-        <BulkBar
+        <BulkActionBar
           names={selectedRows.map(rowName)}
           hidden={selectedRows.length - selection.shown}
           actions={props.bulk(selectedRows, clear)}

@@ -3,7 +3,7 @@ import { useVirtualizer, type Range } from '@tanstack/react-virtual'
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, type RefObject } from 'react'
 import type { Column, RowReason } from './column.ts'
 import { TableRow } from './TableRow.tsx'
-import { useRowKeys } from './useRowKeys.ts'
+import { useRowKeyboardNavigation } from './useRowKeyboardNavigation.ts'
 import { useFastScroll } from './useFastScroll.ts'
 import classes from './DataTable.module.css'
 
@@ -101,7 +101,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     if (virtualizer.scrollOffset !== 0) scroller.current?.scrollTo({ top: 0 })
   }, [virtualizer, scroller, props.queryKey])
 
-  const keys = useRowKeys({
+  const keys = useRowKeyboardNavigation({
     ids,
     body,
     scrollTo: (index) => virtualizer.scrollToIndex(index),

@@ -2,9 +2,9 @@
 import { Kbd, TextInput } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useContext, useEffect, useRef, type ReactNode, type RefObject } from 'react'
-import { FacetGroup, FacetMenu, MoreFacets, type FacetChoice, type FacetOption } from '../FacetGroup.tsx'
+import { FilterGroup, FacetMenu, MoreFacets, type FacetChoice, type FacetOption } from '../FilterGroup.tsx'
 import type { Facet } from './column.ts'
-import { TableScope } from './TableScope.ts'
+import { TableTitleSuffixContext } from './TableTitleSuffixContext.ts'
 import classes from './DataTable.module.css'
 
 export interface TableToolbarProps<Row> {
@@ -50,7 +50,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
     const options = props.optionsOf(facet).filter((option, index) => !fits(facet, option, index))
     return options.length === 0 ? [] : [{ ...choice, options: () => options }]
   }
-  const scope = useContext(TableScope)
+  const scope = useContext(TableTitleSuffixContext)
   return (
     <div className={classes.toolbar} role="toolbar" aria-label="Table">
       <h1 className={classes.title}>
@@ -89,7 +89,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
         const choice = choiceOf(facet)
         if (facet.kind === 'joined') {
           const options = props.optionsOf(facet).filter((option, index) => fits(facet, option, index))
-          return <FacetGroup key={facet.id} {...choice} options={options} total={props.totalOf(facet)} />
+          return <FilterGroup key={facet.id} {...choice} options={options} total={props.totalOf(facet)} />
         }
         return props.narrow && choice.selected.length === 0 ? null : <FacetMenu key={facet.id} {...choice} />
       })}

@@ -2,12 +2,12 @@
 // the Docker CLI.
 import { readdirSync, readFileSync } from 'node:fs'
 import type { StackSource } from '../../../shared/model/stack.ts'
-import { withObjectIds } from '../../../main/core/compose/convert/fileObjects.ts'
+import { withObjectIds } from '../../../main/core/compose/convert/secretsAndConfigs.ts'
 import { loadStack } from '../../../main/core/compose/loadStack.ts'
 import { type Json, stackRequests } from '../../../main/core/compose/stackRequests.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { corpusPath } from './goldens.ts'
-import { corpusEnv, corpusFolder, sortRequests, sortUnstableLists } from './recording.ts'
+import { corpusEnv, corpusFolder, sortRequests, sortUnstableLists } from './recordCliRequests.ts'
 import type { RecordedRequest } from './recordingEngine.ts'
 
 /** @param name the file name without `.yml` */

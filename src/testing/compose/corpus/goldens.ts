@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { findCli, type DockerCli } from './dockerCli.ts'
-import { record, type Recording, type Recordings } from './recording.ts'
+import { record, type Recording, type Recordings } from './recordCliRequests.ts'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
 export const folders = ['good', 'stacks'] as const

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
 import { findCli, runCli } from './dockerCli.ts'
 import { corpusPath, releases } from './goldens.ts'
-import { sortRequests } from './recording.ts'
+import { sortRequests } from './recordCliRequests.ts'
 import { type RecordedRequest, recordingEngine } from './recordingEngine.ts'
 import type { LiveObject, ResolveImage } from '../../../main/core/compose/convert/updateSpec.ts'
 

@@ -6,7 +6,13 @@ import { describe, expect, it } from 'vitest'
 import { findCli, runCli } from '../../../../testing/compose/corpus/dockerCli.ts'
 import { releases } from '../../../../testing/compose/corpus/goldens.ts'
 import { loadStack } from '../loadStack.ts'
-import { adapt, corpus, corpusNames, idsOf, titles } from '../../../../testing/compose/adaptedFixture.ts'
+import {
+  adapt,
+  corpus,
+  corpusNames,
+  idsOf,
+  titles,
+} from '../../../../testing/compose/swarmAdaptationFixture.ts'
 import { adaptStack } from './adaptStack.ts'
 
 describe.each(corpusNames)('%s', (name) => {

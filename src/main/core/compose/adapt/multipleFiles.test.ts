@@ -9,7 +9,7 @@ import {
   stackOf,
   textOf,
   titles,
-} from '../../../../testing/compose/adaptedFixture.ts'
+} from '../../../../testing/compose/swarmAdaptationFixture.ts'
 
 const merged = (
   base: string,

@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { adapt, sourceOf, stackOf, textOf, titles } from '../../../../testing/compose/adaptedFixture.ts'
+import {
+  adapt,
+  sourceOf,
+  stackOf,
+  textOf,
+  titles,
+} from '../../../../testing/compose/swarmAdaptationFixture.ts'
 
 const merged = (base: string, over: string) =>
   sourceOf({ 'compose.yml': `services: { ${base} }\n`, 'over.yml': `services: { ${over} }\n` }, [

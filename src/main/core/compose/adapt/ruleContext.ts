@@ -1,6 +1,6 @@
 // The context passed to an adaptation rule: one service or top-level object in one file.
 import type { YAMLMap } from 'yaml'
-import type { ShareProfile } from '../../../../shared/model/share.ts'
+import type { ShareProfile } from '../../../../shared/model/networkShare.ts'
 import type {
   AdaptChoices,
   Adaptation,

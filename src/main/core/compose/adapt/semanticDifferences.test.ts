@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import type { AdaptChoices } from '../../../../shared/model/stack.ts'
 import { loadStack } from '../loadStack.ts'
-import { dataOf, sourceOf, textOf } from '../../../../testing/compose/adaptedFixture.ts'
+import { dataOf, sourceOf, textOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
 import { adaptStack, type AdaptResult } from './adaptStack.ts'
 
 type Files = Readonly<Record<string, string>>

@@ -1,6 +1,10 @@
 // Saved shares produce the same driver options as the volume form, but without the password.
 import { expect, it } from 'vitest'
-import { share as shareSchema, type ShareInput, type ShareProfile } from '../../../../shared/model/share.ts'
+import {
+  share as shareSchema,
+  type ShareInput,
+  type ShareProfile,
+} from '../../../../shared/model/networkShare.ts'
 import type { AdaptChoices } from '../../../../shared/model/stack.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import {
@@ -9,7 +13,7 @@ import {
   dataOf,
   idsOf,
   stackOf,
-} from '../../../../testing/compose/adaptedFixture.ts'
+} from '../../../../testing/compose/swarmAdaptationFixture.ts'
 import { adaptStack } from './adaptStack.ts'
 
 const saved = (

@@ -1,7 +1,13 @@
 // Covers Compose settings whose behavior would silently change in Swarm.
 import { describe, expect, it } from 'vitest'
 import { adaptStack } from './adaptStack.ts'
-import { adapt, dataOf, sourceOf, stackOf, titles } from '../../../../testing/compose/adaptedFixture.ts'
+import {
+  adapt,
+  dataOf,
+  sourceOf,
+  stackOf,
+  titles,
+} from '../../../../testing/compose/swarmAdaptationFixture.ts'
 
 describe('placement of services with local volumes', () => {
   const constraints = (text: string, choices = {}): unknown => {

@@ -4,8 +4,8 @@ import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import { convertProblems, stackRequests } from '../stackRequests.ts'
 import { textSource } from '../../../../testing/compose/corpus/corpusSource.ts'
 import { loadStack } from '../loadStack.ts'
-import { parseNanoCpus } from './deploy.ts'
-import { usedObjects, withObjectIds } from './fileObjects.ts'
+import { parseNanoCpus } from './deploySettings.ts'
+import { usedObjects, withObjectIds } from './secretsAndConfigs.ts'
 import { imageProblem } from './service.ts'
 
 const file = (service: Partial<ComposeService>, rest: Partial<ComposeFile> = {}): ComposeFile => ({

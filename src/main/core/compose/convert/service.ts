@@ -21,8 +21,15 @@ import {
   imageLabel,
   scopedName,
 } from './convertContext.ts'
-import { endpointOf, modeOf, placementOf, resourcesOf, restartPolicyOf, updateConfigOf } from './deploy.ts'
-import { credentialSpec, convertObjectReferences } from './fileObjects.ts'
+import {
+  endpointOf,
+  modeOf,
+  placementOf,
+  resourcesOf,
+  restartPolicyOf,
+  updateConfigOf,
+} from './deploySettings.ts'
+import { credentialSpec, convertObjectReferences } from './secretsAndConfigs.ts'
 import { convertAttachments } from './networks.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
 

@@ -23,7 +23,7 @@ import type {
 import { containerFields, healthcheckFields } from '../load/serviceFields.ts'
 import { exportMounts } from './exportMounts.ts'
 import { stripStackPrefix } from './keyAllocator.ts'
-import { exportCredentialSpec, exportObjectReferences } from './exportFileObjects.ts'
+import { exportCredentialSpec, exportObjectReferences } from './exportSecretsAndConfigs.ts'
 import { formatComposeBytes, formatNanoCpus } from './formatStackFile.ts'
 
 /** `key` is the service's name in the file. Returns null for a plugin service, which cannot be exported. */

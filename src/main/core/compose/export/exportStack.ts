@@ -4,7 +4,7 @@ import { namespaceLabel } from '../convert/convertContext.ts'
 import { createExportContext, omitEmpty, type Tree } from './exportContext.ts'
 import type { LiveStack } from './deployedObjectSchemas.ts'
 import { KeyAllocator } from './keyAllocator.ts'
-import { declareObject } from './exportFileObjects.ts'
+import { declareObject } from './exportSecretsAndConfigs.ts'
 import { exportService } from './exportService.ts'
 import { formatStackFile } from './formatStackFile.ts'
 

@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, runsToCompletion, type Service, type WithoutData } from '../../../../shared/model/service.ts'
 import { mayStillRun, type Task } from '../../../../shared/model/task.ts'
 import { findCompletedTasks } from './completedTasks.ts'
-import { serviceReason } from './serviceReason.ts'
+import { explainServiceState } from './explainServiceState.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
 import { getSlotKey } from '../taskOrder.ts'
@@ -44,7 +44,7 @@ export function evaluateService(
       : evaluated,
   )
   const withHealth = { ...evaluated, health, withoutData: findTasksWithoutData(service, tasks) }
-  const reason = serviceReason(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
+  const reason = explainServiceState(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
   return {
     ...withHealth,
     reason: reason !== null && hasJobFailed(withHealth, tasks) ? { ...reason, final: true } : reason,

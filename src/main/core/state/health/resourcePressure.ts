@@ -1,7 +1,7 @@
 // Describes node and service problems that are detected from metrics, such as a full disk or CPU throttling.
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
-import type { NodeDisk } from '../../../../shared/model/nodeLink.ts'
+import type { NodeDisk } from '../../../../shared/model/nodeConnection.ts'
 import { defaultPruneOptions } from '../../../../shared/storage/prunePlan.ts'
 import type { ClusterState } from '../clusterState.ts'
 

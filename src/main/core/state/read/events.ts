@@ -4,7 +4,7 @@ import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestStream } from '../../docker/readRequests.ts'
 import { jsonLines } from './jsonLines.ts'
-import { readManagerTime } from './managerTime.ts'
+import { readManagerTime } from './readManagerClock.ts'
 import { normalizeEvent } from '../records/eventRecord.ts'
 
 export type ScopedEvent = SwarmEvent & { readonly scope: string }

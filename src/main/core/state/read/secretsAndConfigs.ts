@@ -1,13 +1,13 @@
 // Reads secrets and configs, with the services that use them.
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { ObjectKind, SwarmObject } from '../../../../shared/model/swarmObject.ts'
+import type { ObjectKind, SwarmObject } from '../../../../shared/model/secretOrConfig.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'
 import { isIdPrefix } from './nodes.ts'
 import { collectFromServices } from './rawServices.ts'
 import { parseList } from '../../docker/fieldSchemas.ts'
-import { configData, normalizeObject, objectUses } from '../records/objectRecord.ts'
+import { configData, normalizeObject, objectUses } from '../records/secretOrConfigRecord.ts'
 
 /**
  * Returns a function that looks up which services use a secret or config. The result also lists the services

@@ -18,7 +18,7 @@ import {
   version,
   numberOrZero,
 } from '../../docker/fieldSchemas.ts'
-import { readEntryPoints } from './entryPointsRecord.ts'
+import { readEntryPoints } from './traefikEntryPoints.ts'
 import { getServiceData, mountsRecord } from './mountsRecord.ts'
 import { requirementsRecord } from './requirementsRecord.ts'
 import { readExposureFacts } from '../../../../shared/services/serviceExposure.ts'

@@ -11,8 +11,8 @@ import {
   readPreviewSettings,
   previewsOf,
 } from '../../../../shared/apps/appPreviews.ts'
-import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
-import { getDatabaseResources } from '../../../../shared/databases/databaseRecord.ts'
+import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
+import { getDatabaseResources } from '../../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PreviewMark } from '../../../../shared/model/appPreview.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
@@ -31,7 +31,7 @@ import {
   describeSharedResources,
   getSharedResources,
   type Environment,
-} from './inheritance.ts'
+} from './inheritedSettings.ts'
 
 type CreatePreviewAction = ActionOf<'app.preview'>
 

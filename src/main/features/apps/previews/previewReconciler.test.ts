@@ -10,7 +10,7 @@ import {
   toPreviewMarkLabel,
   previewSettingsLabel,
 } from '../../../../shared/apps/appPreviews.ts'
-import { toAppRecordLabel } from '../../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
 import type { AppBuild } from '../../../../shared/model/app.ts'
 import {
   previewSettings,

@@ -11,7 +11,7 @@ import {
   previewNames,
   readPreviewSettings,
 } from '../../../../shared/apps/appPreviews.ts'
-import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
 import type { AppSource } from '../../../../shared/model/app.ts'
 import type { PreviewMark, PreviewReport, PullRequest } from '../../../../shared/model/appPreview.ts'
 import type { Service } from '../../../../shared/model/service.ts'

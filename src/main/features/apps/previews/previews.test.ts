@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { contract, type Client } from '../../../../shared/contract/index.ts'
 import { localClient } from '../../../../shared/rpc/localClient.ts'
-import type { WebHost } from '../../../server/webHost.ts'
+import type { WebHost } from '../../../server/webServer.ts'
 import { startTestHost } from '../../../../testing/server/webHostFixture.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 

@@ -14,7 +14,7 @@ import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { encodeRegistryAuth } from '../../registries/index.ts'
-import { passwordFile, registryUser, storeConfigPath, storeFolder } from './registryFiles.ts'
+import { passwordFile, registryUser, storeConfigPath, storeFolder } from './registryStackFiles.ts'
 
 type Tools = Pick<ActionTools, 'clusterState' | 'nodeHost'>
 

@@ -19,7 +19,7 @@ import {
 } from '../../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../../testing/lab/labRepository.ts'
-import { passwordFile, relayImage, storeFolder, storeImage } from './registryFiles.ts'
+import { passwordFile, relayImage, storeFolder, storeImage } from './registryStackFiles.ts'
 
 /** Arguments: $1 is the program, $2 its name in the image, $3 the image name and $4 the image's command. */
 const makeImageScript = `set -e

@@ -1,6 +1,6 @@
 // Deploys the built-in registry as a regular stack.
 import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { REGISTRY_PORT, registryStack, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
 import { consequence, pluralize } from '../../../core/actions/previewText.ts'
@@ -8,7 +8,7 @@ import { defineAction } from '../../../core/actions/defineAction.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { deployPlan, planSource } from '../../stacks/index.ts'
 import type { AppTools } from '../appTools.ts'
-import { registryFiles, relayImage, storeImage } from './registryFiles.ts'
+import { registryFiles, relayImage, storeImage } from './registryStackFiles.ts'
 
 /** Throws `input.invalid` for an unusable node, or `engine.conflict` if the stack name or port is taken. */
 function assertCanSetUp({ node: hostname }: ActionOf<'app.registry'>, state: ClusterState): void {

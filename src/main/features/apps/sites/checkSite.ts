@@ -4,7 +4,7 @@ import { readAppAddress, routerLabelPrefix } from '../../../../shared/apps/appAd
 import { AppError } from '../../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../../shared/model/app.ts'
 import { isTooOldFor, readProxySettings } from '../../../../shared/apps/proxyService.ts'
-import { findSiteTargets } from '../../../../shared/network/siteTargets.ts'
+import { findSiteTargets } from '../../../../shared/network/siteCheckUrls.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'

@@ -1,5 +1,5 @@
 // Lists the URLs of a cluster, and decides which of them are checked.
-import { readCanaryRecord } from '../../../../shared/apps/appRecord.ts'
+import { readCanaryRecord } from '../../../../shared/apps/appStateLabels.ts'
 import { isTraefik } from '../../../../shared/apps/proxyService.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import {
@@ -8,7 +8,7 @@ import {
   isCheckDisabled,
   mayHaveSites,
   type SiteTarget,
-} from '../../../../shared/network/siteTargets.ts'
+} from '../../../../shared/network/siteCheckUrls.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 

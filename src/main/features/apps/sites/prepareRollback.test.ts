@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { action } from '../../../../shared/actions/index.ts'
 import { runAction } from '../../../../testing/actions/runAction.ts'
-import { toolsWith } from '../../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
 import { imageOf, rawSpec, type RawSpec } from '../../../core/state/read/rawService.ts'

@@ -14,8 +14,8 @@ import { withTransferProgress, type TransferProgress } from '../transferProgress
 import type { Series } from './definitionPaths.ts'
 import { findExpiredDefinitions } from './definitionRetention.ts'
 import type { StoredDefinition } from './definitionStore.ts'
-import { isMissing, missingGap, noteGap } from './findGaps.ts'
-import { linkDataBackups } from './linkDataBackups.ts'
+import { isMissing, missingGap, noteGap } from './definitionGaps.ts'
+import { findDataBackupsForDefinition } from './findDataBackupsForDefinition.ts'
 import { readSecretValues } from './readSecretValues.ts'
 import { readSwarm, secretIdsOf, type SwarmSnapshot } from './readSwarm.ts'
 import { saveImages, type StoreImage } from './saveImages.ts'
@@ -115,7 +115,7 @@ async function buildDefinition(
   const state = await tools.clusterState(signal)
   const services = swarm.services.flatMap(({ id }) => state.services.get(id) ?? [])
   const backups = await tools.copies.listOwn(destination, signal)
-  const data = linkDataBackups({ plan, services, nodes: swarm.nodes, written, backups })
+  const data = findDataBackupsForDefinition({ plan, services, nodes: swarm.nodes, written, backups })
   const settings = tools.readSettings({ swarmId, stack, swarm, state, secretValues })
   const secrets = await captureSecrets(swarm, secretValues, warn, context)
   const storeImage: StoreImage = (imageId, read) =>

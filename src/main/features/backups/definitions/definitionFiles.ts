@@ -1,7 +1,10 @@
 // Reads, encrypts and decrypts the files of a cluster definition, which is a backup of a swarm's
 // configuration.
 import { AppError } from '../../../../shared/errors.ts'
-import { definitionManifest, type DefinitionManifest } from '../../../../shared/model/definitionManifest.ts'
+import {
+  definitionManifest,
+  type DefinitionManifest,
+} from '../../../../shared/model/clusterDefinitionManifest.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { compressStream, decompressStream } from '../compression.ts'
 import { cryptStream } from '../encryption.ts'

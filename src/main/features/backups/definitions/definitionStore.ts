@@ -5,7 +5,10 @@ import { hash, randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import { isUsable } from '../../../../shared/model/backup.ts'
 import { clusterDefinition, type ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
-import type { DefinitionManifest, DefinitionSummary } from '../../../../shared/model/definitionManifest.ts'
+import type {
+  DefinitionManifest,
+  DefinitionSummary,
+} from '../../../../shared/model/clusterDefinitionManifest.ts'
 import type { Log } from '../../../core/deps.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { withPeriodicGc } from '../../../core/platform/garbageCollector.ts'
@@ -33,7 +36,7 @@ import {
   seriesFolder,
   type Series,
 } from './definitionPaths.ts'
-import { countMissing } from './findGaps.ts'
+import { countMissing } from './definitionGaps.ts'
 import { toStream } from '../toStream.ts'
 
 interface Deps {

@@ -1,9 +1,9 @@
 // Reads the parts of a cluster definition that are stored in Swarmdeck instead of the swarm.
 import { getAffectedResources, type Action } from '../../../../shared/actions/index.ts'
-import { appsOf } from '../../../../shared/apps/appRecord.ts'
+import { appsOf } from '../../../../shared/apps/appStateLabels.ts'
 import type { AutomationRule } from '../../../../shared/model/automation.ts'
 import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
-import type { DefinitionGap } from '../../../../shared/model/definitionManifest.ts'
+import type { DefinitionGap } from '../../../../shared/model/clusterDefinitionManifest.ts'
 import { normalizeRegistry } from '../../../../shared/model/registry.ts'
 import { textOf } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
@@ -14,7 +14,7 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { owners, type Secrets } from '../../../core/store/secrets.ts'
 import { createBuildSecretStore } from '../../apps/index.ts'
 import { exportRevision, type StackStores } from '../../stacks/index.ts'
-import { noteGap } from './findGaps.ts'
+import { noteGap } from './definitionGaps.ts'
 import { containerField, type SwarmSnapshot } from './readSwarm.ts'
 
 export interface SettingsDeps extends Pick<ActionTools, 'connection' | 'savedCredentials'> {

@@ -13,7 +13,7 @@ import { toFamiliarImage } from '../../../core/docker/imageReference.ts'
 import { requestJson, requestStream } from '../../../core/docker/readRequests.ts'
 import { resolveImage } from '../../../core/images/resolveImage.ts'
 import { localImageName } from '../../apps/index.ts'
-import { missingGap, noteGap } from './findGaps.ts'
+import { missingGap, noteGap } from './definitionGaps.ts'
 import { containerField } from './readSwarm.ts'
 
 const LOOKUP_TIMEOUT_MS = 15_000

@@ -3,7 +3,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { isUsable } from '../../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
-import type { DefinitionGap } from '../../../../shared/model/definitionManifest.ts'
+import type { DefinitionGap } from '../../../../shared/model/clusterDefinitionManifest.ts'
 import { consequence, pluralize } from '../../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
 import { runSteps, type Step } from '../../../core/actions/steps.ts'
@@ -12,7 +12,7 @@ import type { BackupTools } from '../backupTools.ts'
 import type { BackupRef } from '../backupTypes.ts'
 import { withTransferProgress } from '../transferProgress.ts'
 import { damagedError } from './definitionFiles.ts'
-import { countMissing, findGaps, isMissing, missingGap } from './findGaps.ts'
+import { countMissing, findGaps, isMissing, missingGap } from './definitionGaps.ts'
 
 const MAX_GAPS_IN_MESSAGE = 5
 

@@ -14,7 +14,7 @@ import {
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../../testing/lab/labInstance.ts'
+} from '../../../../testing/lab/isolatedLabApp.ts'
 import { killDuringStep } from '../../../../testing/lab/killDuringStep.ts'
 
 const running = { state: 'running' } as const

@@ -13,8 +13,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { serviceCommand } from './dockerServiceCommands.ts'
-import { guardScript, jobScript, cleanupScript } from './jobScript.ts'
-import { changes } from './stateChanges.ts'
+import { guardScript, dockerRestartScript, cleanupScript } from './dockerRestartScript.ts'
+import { changes } from './stateChangeScripts.ts'
 import { inspectRaftNode, parseInspection, assertFreeSpace, requireDockerService } from './inspectNode.ts'
 import { processFunctions, inspectScript } from './inspectScript.ts'
 import { createFlakyShell } from '../../../../testing/cluster/shellFixture.ts'
@@ -86,11 +86,11 @@ describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) 
     ['the keeper', cleanupScript],
     ...(['nothing', 'copy', 'unready'] as const).map((name) => [
       name,
-      jobScript({ rootDir: "/a'b", service: { kind: 'sysv' }, ...changes[name] }),
+      dockerRestartScript({ rootDir: "/a'b", service: { kind: 'sysv' }, ...changes[name] }),
     ]),
     [
       'ready',
-      jobScript({
+      dockerRestartScript({
         rootDir: '/d',
         service: { kind: 'openrc' },
         ...changes.ready({ locked: true, outside: true }),
@@ -98,9 +98,12 @@ describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) 
     ],
     [
       'replace',
-      jobScript({ rootDir: '/d', service: { kind: 'openrc' }, ...changes.replace('swarm.before') }),
+      dockerRestartScript({ rootDir: '/d', service: { kind: 'openrc' }, ...changes.replace('swarm.before') }),
     ],
-    ['putBack', jobScript({ rootDir: '/d', service: { kind: 'initd' }, ...changes.putBack('swarm.before') })],
+    [
+      'putBack',
+      dockerRestartScript({ rootDir: '/d', service: { kind: 'initd' }, ...changes.putBack('swarm.before') }),
+    ],
   ])('has valid syntax in the script for %s', (_, script) => {
     const [program = 'sh', ...flags] = shell.split(' ')
     execFileSync(program, [...flags, '-n'], { input: script })

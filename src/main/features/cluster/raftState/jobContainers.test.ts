@@ -8,8 +8,8 @@ import {
   createFakeJobNode,
   blockingChange,
   type FakeJobNode,
-} from '../../../../testing/cluster/jobFixture.ts'
-import { changes } from './stateChanges.ts'
+} from '../../../../testing/cluster/dockerMaintenanceJobFixture.ts'
+import { changes } from './stateChangeScripts.ts'
 
 describe('standalone containers', () => {
   let machine: FakeJobNode

@@ -11,7 +11,7 @@ import {
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../../testing/lab/labInstance.ts'
+} from '../../../../testing/lab/isolatedLabApp.ts'
 
 describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
   const folder = freshFolder()

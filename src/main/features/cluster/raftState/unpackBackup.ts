@@ -7,7 +7,7 @@ import {
   adaptAddresses,
   parseSavedAddresses,
   type SavedAddresses,
-} from '../../../core/state/savedAddresses.ts'
+} from '../../../core/state/dockerStateAddresses.ts'
 import { isKeyEncrypted, decryptNodeKey } from './decryptNodeKey.ts'
 import type { WorkDir } from './workDir.ts'
 

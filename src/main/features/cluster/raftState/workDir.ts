@@ -7,10 +7,10 @@ import {
   checksumFunction,
   detachFunction,
   guardScript,
-  jobScript,
+  dockerRestartScript,
   cleanupScript,
   type Job,
-} from './jobScript.ts'
+} from './dockerRestartScript.ts'
 import { processFunctions } from './inspectScript.ts'
 
 export type JobStatus =
@@ -104,7 +104,7 @@ export function openWorkDir(shell: (signal: AbortSignal) => Promise<Shell>, dir:
     dir,
     write,
     async start(job, token, signal) {
-      await write('work', jobScript(job), signal)
+      await write('work', dockerRestartScript(job), signal)
       await write('guard', guardScript, signal)
       await runAsRoot(
         String.raw`${detachFunction}

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeNodeLinks } from '../../../../testing/docker/fakeNodeLinks.ts'
+import { fakeNodeConnections } from '../../../../testing/docker/fakeNodeConnections.ts'
 import type { KnownNode } from '../../../core/nodeLinks/nodeLinks.ts'
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { inferStateFromError } from './diagnoseQuorum.ts'
@@ -38,20 +38,20 @@ const known: KnownNode[] = [1, 2, 3, 4].map((number) => ({
 const { signal } = new AbortController()
 const hostWith = (engine: Engine | AppError) => fakeHost({ engine, run: () => ({}) })
 /** Makes the test fail if `host` is called. That method would retry rejected credentials on every poll. */
-const withoutLoginRetry = (links: ReturnType<typeof fakeNodeLinks>) => ({
+const withoutLoginRetry = (links: ReturnType<typeof fakeNodeConnections>) => ({
   ...links,
   host: () => Promise.reject(new Error('a rejected login must not be retried')),
 })
 const read = (
   engine: Engine,
-  nodes: Parameters<typeof fakeNodeLinks>[0],
+  nodes: Parameters<typeof fakeNodeConnections>[0],
   seen: readonly KnownNode[] = known,
 ) =>
   readRecovery(
     {
       connection: { id: 'c1', name: 'lab' },
       engine,
-      nodeLinks: withoutLoginRetry(fakeNodeLinks(nodes, { known: seen })),
+      nodeLinks: withoutLoginRetry(fakeNodeConnections(nodes, { known: seen })),
       unlockKeys: { lastSwarm: () => 'swarm1' },
       backups: { list: async () => [] },
     },
@@ -138,7 +138,7 @@ describe('a swarm without quorum', () => {
     const locked = await engineOf(1, { LocalNodeState: 'locked', NodeID: '', ControlAvailable: false })
     const findWitness = async (error: string): Promise<string | null> => {
       const other = await engineOf(2, { Error: error, Cluster: { ID: 'swarm1' } })
-      const nodeLinks = fakeNodeLinks({ n2: hostWith(other) }, { known })
+      const nodeLinks = fakeNodeConnections({ n2: hostWith(other) }, { known })
       const connection = { id: 'c1', name: 'lab' }
       return findManagerWithLeader(
         { connection, engine: locked, nodeLinks, unlockKeys: { lastSwarm: () => 'swarm1' } },

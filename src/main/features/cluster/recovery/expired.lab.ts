@@ -10,7 +10,7 @@ import {
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../../testing/lab/labInstance.ts'
+} from '../../../../testing/lab/isolatedLabApp.ts'
 import { decryptNodeKey } from '../raftState/decryptNodeKey.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 

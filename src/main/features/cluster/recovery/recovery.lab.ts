@@ -7,7 +7,7 @@ import {
   startLabInstance,
   removeFolder,
   type LabInstance,
-} from '../../../../testing/lab/labInstance.ts'
+} from '../../../../testing/lab/isolatedLabApp.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 
 describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 }, () => {

@@ -8,7 +8,7 @@ import { resolveWorkerFile } from '../../../core/platform/resolveWorkerFile.ts'
 import type { HistoryRange } from './resolutions.ts'
 import { HistoryStore, type HistoryData } from './historyStore.ts'
 import type { Batch, Subject } from './series.ts'
-import type { FromHistory, HistoryWorkerData, ToHistory } from './messages.ts'
+import type { FromHistory, HistoryWorkerData, ToHistory } from './workerMessages.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 export interface History {

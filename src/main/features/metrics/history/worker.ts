@@ -3,7 +3,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { openBlockFile, type OpenBlockFile } from './historyDatabase.ts'
 import { HistoryStore } from './historyStore.ts'
-import type { FromHistory, HistoryWorkerData, ToHistory } from './messages.ts'
+import type { FromHistory, HistoryWorkerData, ToHistory } from './workerMessages.ts'
 
 /** If the process is killed, at most this much history is lost. */
 const FLUSH_INTERVAL_MS = 10 * 60_000

@@ -5,7 +5,7 @@ import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkT
 import type { Host } from '../../../core/hosts/host.ts'
 import { explainLosses } from './explainPacketLoss.ts'
 import { parseRules } from './firewall/readRules.ts'
-import { swarmPorts, type NetworkTestOptions } from './testNetwork.ts'
+import { swarmPorts, type NetworkTestOptions } from './runNetworkTest.ts'
 
 const blockedRoutesSchema = z.array(z.object({ from: z.string(), to: z.string() }))
 

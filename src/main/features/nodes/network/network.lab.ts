@@ -2,7 +2,7 @@
 // report the blocked direction and the rule. The health warning must disappear once the rule is removed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { sendRequest, startTestHost } from '../../../../testing/server/webHostFixture.ts'
-import type { WebHost } from '../../../server/webHost.ts'
+import type { WebHost } from '../../../server/webServer.ts'
 import { addressOfNode, hasLab, labScript, tryOn } from '../../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../../testing/lab/labApp.ts'

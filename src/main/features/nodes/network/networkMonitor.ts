@@ -21,7 +21,7 @@ import { pollChanges } from '../../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
 import type { StoredNetworkState, NetworkTestStore } from './networkTestStore.ts'
 import { runDemoNetworkTest } from './demoNetworkTest.ts'
-import { testNetwork, type NetworkTestOptions } from './testNetwork.ts'
+import { runNetworkTest, type NetworkTestOptions } from './runNetworkTest.ts'
 
 export interface NetworkMonitorDeps {
   readonly store: NetworkTestStore
@@ -213,7 +213,7 @@ export class NetworkMonitor {
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(TEST_TIMEOUT_MS)])
     const simulated = [...(state?.nodes.values() ?? [])].find(isSimulated)
     const test = await (simulated === undefined
-      ? testNetwork(options, signal)
+      ? runNetworkTest(options, signal)
       : runDemoNetworkTest(options, await options.host(simulated.id, signal), signal))
     store.addTest(connectionId, test)
     this.#syncHealth(connectionId)

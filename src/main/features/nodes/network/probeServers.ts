@@ -5,10 +5,10 @@ import type { MachineFacts } from '../../../../shared/model/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { PacketLossCause } from './explainPacketLoss.ts'
 import { diagnoseRoutes } from './diagnoseRoutes.ts'
-import { restrictionChain } from './firewall/restrictionScript.ts'
+import { restrictionChain } from './firewall/portRestrictionScript.ts'
 import { startProbers } from './startProbers.ts'
 import { readPortOwners } from './portOwners.ts'
-import { swarmPorts } from './testNetwork.ts'
+import { swarmPorts } from './runNetworkTest.ts'
 import type { ProbeResult, NetworkRoute } from './probeRoutes.ts'
 
 export interface ProbeServer {

@@ -3,7 +3,7 @@ import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup.
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { getNodeAddress } from '../../../core/nodeLinks/knownNodes.ts'
-import { readClusterInfo } from '../../../core/state/read/info.ts'
+import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { Probes } from '../probe/probes.ts'
 import type { PoolOptions } from '../addressPools.ts'

@@ -5,7 +5,7 @@ import { toAppError } from '../../../core/docker/toAppError.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { connectivityFindings } from '../connectivityFindings.ts'
 import { toMemberCheck } from './existingSwarm.ts'
-import { CrossChecker, type CrossCheckerDeps } from './crossChecker.ts'
+import { MultiServerChecker, type CrossCheckerDeps } from './multiServerChecker.ts'
 
 const MAX_CONCURRENT_CHECKS = 16
 
@@ -16,14 +16,14 @@ export interface MachineCheckerDeps extends CrossCheckerDeps {
 
 export class MachineChecker {
   readonly #deps: MachineCheckerDeps
-  readonly #crossChecker: CrossChecker
+  readonly #crossChecker: MultiServerChecker
   readonly #results = new Map<string, MachineCheck>()
   readonly #jobs = new Map<string, AbortController>()
   readonly #slots = new Semaphore(MAX_CONCURRENT_CHECKS)
 
   constructor(deps: MachineCheckerDeps) {
     this.#deps = deps
-    this.#crossChecker = new CrossChecker(deps)
+    this.#crossChecker = new MultiServerChecker(deps)
   }
 
   get busy(): boolean {

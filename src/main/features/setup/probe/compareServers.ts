@@ -6,10 +6,10 @@ import { formatSystem } from './findings/login.ts'
 import { formatDockerVersion } from './findings/docker.ts'
 import { passed, warning, type FindingTopic, type RemedyTarget } from './findings/finding.ts'
 import { compareAddresses, subnetFindings, uniqueAddresses } from './findings/addressConflicts.ts'
-import { identityFinding } from './findings/identity.ts'
+import { identityFinding } from './findings/duplicateServers.ts'
 import { hostnameFinding, getInterfaceMtu, mtuFinding, renameRemedy } from './findings/network.ts'
-import { swarmFinding, extractSwarmError } from './findings/swarm.ts'
-import { compareVersions, releaseIndex } from './findings/version.ts'
+import { swarmFinding, extractSwarmError } from './findings/swarmMembership.ts'
+import { compareVersions, releaseIndex } from './findings/compareVersions.ts'
 import type { ComparisonContext } from './probes.ts'
 
 /** A server that was inspected successfully. */

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { swarmOptions } from '../../../../shared/model/setup.ts'
-import { restartingShell } from '../../../../testing/cluster/restartFixture.ts'
+import { restartingShell } from '../../../../testing/cluster/dockerRestartFixture.ts'
 import { owners } from '../../../core/store/secrets.ts'
 import type { FakeMachine } from '../../../../testing/engine/machinesApi.ts'
 import {
@@ -18,7 +18,7 @@ import {
   type FakeSetupApp,
   type SetupTestEnv,
 } from '../../../../testing/setup/appFixture.ts'
-import { restartLocked, matchCertificate } from '../../../../testing/setup/lockingFixture.ts'
+import { restartLocked, matchCertificate } from '../../../../testing/setup/autolockFixture.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)

@@ -16,7 +16,7 @@ import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { retryIfStalled, isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './identifyLockedSwarm.ts'
-import { managerEngine, managerEngines, runWithTimeout } from './managerEngine.ts'
+import { selectManager, managerEngines, runWithTimeout } from './selectManager.ts'
 import { assertUnlocked } from './swarmOwnership.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
 
@@ -30,7 +30,7 @@ export const lock: StepHandler = {
   cancelable: false,
   run: async (context) => {
     const { tools, signal } = context
-    const engine = await managerEngine(context)
+    const engine = await selectManager(context)
     if (!isAutolocked(await readSwarm(engine, signal))) await setAutolock(engine, true, signal)
     const key = await readUnlockKey(engine, signal)
     if (key === '') {
@@ -59,7 +59,7 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
   const { signal, spec, mayStopTasks } = context
   if (spec.kind !== 'new' || !mayStopTasks) return work()
-  const engine = await managerEngine(context)
+  const engine = await selectManager(context)
   if ((await readUnlockKey(engine, signal)) === '') return work()
   context.report('Temporarily turning autolock off')
   await setAutolock(engine, false, signal)
@@ -68,7 +68,7 @@ export async function withoutAutolock<T>(context: RunContext, work: () => Promis
   } finally {
     const deadline = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
     try {
-      await setAutolock(await managerEngine({ ...context, signal: deadline }), true, deadline)
+      await setAutolock(await selectManager({ ...context, signal: deadline }), true, deadline)
     } catch {
       // Report this failure instead of throwing, which would hide any error from `work`.
       context.report('Autolock is still off. Turn it on with docker swarm update --autolock=true')

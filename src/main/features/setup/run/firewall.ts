@@ -4,11 +4,11 @@ import { pluralize } from '../../../core/actions/previewText.ts'
 import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import {
-  applyRestriction,
+  applyPortRestriction,
   describeFailures,
   formatLine,
   getKnownAddresses,
-  planRestriction,
+  planPortRestriction,
   readAllowList,
   removeRulesAfterLeave,
   revokeServers,
@@ -16,7 +16,7 @@ import {
   runOnNodes,
   type GetNodeHost,
 } from '../../nodes/index.ts'
-import { managerEngine } from './managerEngine.ts'
+import { selectManager } from './selectManager.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
 
 const STEP_TIMEOUT_MS = 15 * 60_000
@@ -35,7 +35,7 @@ const listServers = ({ spec, skippedIds }: RunContext) =>
     .map(({ id, name, address }) => ({ id, hostname: name, address }))
 
 const listMembers = async (context: RunContext) =>
-  context.spec.kind === 'new' ? [] : listNodes(await managerEngine(context), context.signal)
+  context.spec.kind === 'new' ? [] : listNodes(await selectManager(context), context.signal)
 
 /**
  * This step only adds addresses to the existing firewall rules, so it cannot interrupt traffic between
@@ -97,10 +97,10 @@ export const restrictPorts: StepHandler = {
     const { spec, signal, report } = context
     const getHost = createSetupHostGetter(context)
     const nodeIds = spec.firewall?.machineIds.flatMap((id) => spec.nodeIds[id] ?? []) ?? []
-    const engine = await managerEngine(context)
+    const engine = await selectManager(context)
     try {
-      return await applyRestriction(
-        await planRestriction(engine, getHost, { nodeIds }, signal),
+      return await applyPortRestriction(
+        await planPortRestriction(engine, getHost, { nodeIds }, signal),
         getHost,
         report,
         signal,

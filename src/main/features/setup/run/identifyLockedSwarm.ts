@@ -3,7 +3,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { readDockerRootDir } from '../../cluster/index.ts'
-import { parseMachine } from '../probe/machine/parseMachine.ts'
+import { parseInspectionOutput } from '../probe/machine/parseInspectionOutput.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import type { RunContext } from './stepHandler.ts'
 
@@ -34,7 +34,7 @@ async function readSwarmIdFromDisk(
     const shell = await host.shell(signal)
     // Match the format of the inspection script, so that its parser can be reused.
     const output = await shell.runOrThrow(`sed 's/^/certificate /' ${file}`, { signal, asRoot: true })
-    return parseMachine(output).facts.swarm.clusterId
+    return parseInspectionOutput(output).facts.swarm.clusterId
   } catch (error) {
     // Rethrow a lost connection, so that the run reconnects and retries.
     if (signal.aborted || !(error instanceof AppError) || error.code === 'link.lost') throw error

@@ -11,7 +11,7 @@ import {
 import { changeNode } from '../../nodes/index.ts'
 import type { MachineSpec, RunSpec } from '../setupDocument.ts'
 import { readJoinParams, type JoinParams } from './joinParams.ts'
-import { managerEngine } from './managerEngine.ts'
+import { selectManager } from './selectManager.ts'
 import { removeNode, listNodesWithRetry, setRole, waitForNodes } from './nodeOperations.ts'
 import { isInTargetSwarm, canForceLeave, otherSwarmError, assertUnlocked } from './swarmOwnership.ts'
 import { type RunContext, engineOf, machineOf, type StepHandler } from './stepHandler.ts'
@@ -46,7 +46,7 @@ export const join: StepHandler = {
     )
       return null
     recordNode(context, machine, membership.nodeId)
-    const nodes = await listNodesWithRetry(await managerEngine(context), context.signal)
+    const nodes = await listNodesWithRetry(await selectManager(context), context.signal)
     const node = nodes.find(({ id }) => id === membership.nodeId)
     if (
       node?.role !== machine.role ||
@@ -60,7 +60,7 @@ export const join: StepHandler = {
   run: async (context) => {
     const machine = machineOf(context)
     const engine = await engineOf(context, machine)
-    const manager = await managerEngine(context, machine.id)
+    const manager = await selectManager(context, machine.id)
     const before = await waitForPendingJoin(context, machine, engine)
     const isMember = before.state === 'active' && before.nodeId !== null
     if (isMember && !isInTargetSwarm(before, context.spec)) throw otherSwarmError(machine.name, before)

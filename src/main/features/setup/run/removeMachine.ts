@@ -11,7 +11,7 @@ import { changeNode, removeTestServices, verifyLabel } from '../../nodes/index.t
 import { setupLabel } from '../plan.ts'
 import { leave } from './leave.ts'
 import { readNodeId } from './skipMachine.ts'
-import { managerEngine } from './managerEngine.ts'
+import { selectManager } from './selectManager.ts'
 import { demote, listNodesWithRetry, removeNode } from './nodeOperations.ts'
 import { machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
@@ -25,7 +25,7 @@ export const removeMachine: StepHandler = {
     const { spec, signal } = context
     if (spec.kind === 'new') return leave(context, machine)
     const nodeId = spec.nodeIds[machine.id] ?? (await readNodeId(context, machine))
-    const manager = await managerEngine(context)
+    const manager = await selectManager(context)
     const node = (await listNodesWithRetry(manager, signal)).find(({ id }) => id === nodeId)
     if (node !== undefined) {
       await drainNode(context, manager, node)
@@ -82,14 +82,14 @@ export const checkSwarmUsage: StepHandler = {
   run: async (context) => {
     const { spec, signal } = context
     if (spec.kind === 'join') {
-      await removeTestServices(await managerEngine(context), spec.setupId, signal)
+      await removeTestServices(await selectManager(context), spec.setupId, signal)
       return 'The existing nodes are not affected'
     }
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(USAGE_CHECK_TIMEOUT_MS)])
     let names: string[]
     let otherNodes: string[]
     try {
-      const engine = await managerEngine({ ...context, spec, signal: deadline })
+      const engine = await selectManager({ ...context, spec, signal: deadline })
       const [raw, nodes] = await Promise.all([
         engineRequest(engine, { method: 'GET', path: '/services', about: 'the services' }, deadline),
         listNodes(engine, deadline),

@@ -4,7 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import {
   readDockerRootDir,
-  OfflineJob,
+  DockerRestartJob,
   inspectRaftNode,
   readUnlockKey,
   restart,
@@ -16,7 +16,7 @@ import { lacksOverlays, MAX_DOCKER_RESTARTS } from '../../../core/state/overlayC
 import { parseList, parseRecord } from '../../../core/docker/fieldSchemas.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { waitForRejoin, withoutAutolock } from './autolock.ts'
-import { managerEngine } from './managerEngine.ts'
+import { selectManager } from './selectManager.ts'
 import { waitForNodes } from './nodeOperations.ts'
 import type { RunContext } from './stepHandler.ts'
 
@@ -75,7 +75,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
   const { id, name, role } = machine
   for (let restartCount = 1; ; restartCount += 1) {
     // With autolock on, a manager is locked after a restart, so read the unlock key before stopping Docker.
-    const key = role === 'manager' ? await readUnlockKey(await managerEngine(context), signal) : ''
+    const key = role === 'manager' ? await readUnlockKey(await selectManager(context), signal) : ''
     let nodeInfo: RaftNodeInfo
     try {
       nodeInfo = await inspectForRestart(context, machine)
@@ -86,7 +86,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
     // Use a separate abort signal. Otherwise, a cancellation or a step timeout could leave Docker stopped or
     // locked.
     const uncancelable = { ...context, signal: AbortSignal.timeout(RESTART_TIMEOUT_MS) }
-    const job = new OfflineJob(name, (deadline) => tools.host(id).shell(deadline))
+    const job = new DockerRestartJob(name, (deadline) => tools.host(id).shell(deadline))
     for await (const { detail } of restart(job, nodeInfo, uncancelable.signal)) context.report(detail)
     await waitForRejoin(uncancelable, machine, { key, timeoutMs: READY_TIMEOUT_MS + tools.electionMs })
     signal.throwIfAborted()
@@ -141,7 +141,7 @@ async function waitUntilReady(context: RunContext, machine: MachineSpec): Promis
   const isBack = ({ id, state, manager }: SwarmNode): boolean =>
     id === nodeId && state === 'ready' && (manager === null || manager.reachability === 'reachable')
   await waitForNodes(
-    await managerEngine(context),
+    await selectManager(context),
     (nodes) => (nodes.some(isBack) ? true : null),
     {
       timeoutMs: READY_TIMEOUT_MS + context.tools.electionMs,

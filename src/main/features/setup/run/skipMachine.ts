@@ -6,7 +6,7 @@ import { readMembership } from '../../../core/docker/swarmMembership.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { recoverPartialJoin, findNodeEntries } from './recoverPartialJoin.ts'
 import { leave } from './leave.ts'
-import { managerEngine } from './managerEngine.ts'
+import { selectManager } from './selectManager.ts'
 import { removeNode } from './nodeOperations.ts'
 import { isInTargetSwarm } from './swarmOwnership.ts'
 import { engineOf, machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
@@ -62,7 +62,7 @@ async function removeFromSwarm(
   nodeId: string | null,
 ): Promise<void> {
   try {
-    const manager = await managerEngine(context, machine.id)
+    const manager = await selectManager(context, machine.id)
     try {
       await removeNodeEntries(context, machine, nodeId, manager)
     } catch (error) {

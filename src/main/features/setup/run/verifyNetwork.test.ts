@@ -1,5 +1,5 @@
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { restartingShell } from '../../../../testing/cluster/restartFixture.ts'
+import { restartingShell } from '../../../../testing/cluster/dockerRestartFixture.ts'
 import type { FakeMachine } from '../../../../testing/engine/machinesApi.ts'
 import {
   createCheckedDraft,

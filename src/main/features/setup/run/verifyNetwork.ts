@@ -6,7 +6,7 @@ import { listNodes } from '../../../core/state/read/nodes.ts'
 import { overlayOptions } from '../overlayOptions.ts'
 import { testResourceName } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
-import { managerEngine } from './managerEngine.ts'
+import { selectManager } from './selectManager.ts'
 import { removeNode, waitForNodes } from './nodeOperations.ts'
 import {
   notReadyHint,
@@ -37,9 +37,9 @@ export const verify: StepHandler = {
   cancelable: true,
   run: async (context) => {
     const { spec } = context
-    const ready = await waitForAllReady(context, await managerEngine(context))
+    const ready = await waitForAllReady(context, await selectManager(context))
     const restartNote = await repairOverlayNetworking(context)
-    const engine = await managerEngine(context)
+    const engine = await selectManager(context)
     const { nodes, note } = await removeOrphanedNodes(context, engine, ready)
     const notes = `${restartNote}${note}`
     const image = spec.verifyImage

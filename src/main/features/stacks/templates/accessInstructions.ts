@@ -1,8 +1,8 @@
 // Provides the URLs and first-login instructions for a stack that was created from a template.
 import type { Service } from '../../../../shared/model/service.ts'
 import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/template.ts'
-import { portAddress } from '../../../../shared/network/portAddress.ts'
-import { findRoutes } from '../../../../shared/network/siteTargets.ts'
+import { publishedPortUrl } from '../../../../shared/network/publishedPortUrl.ts'
+import { findRoutes } from '../../../../shared/network/siteCheckUrls.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredRevision } from '../revisionTable.ts'
 import type { TemplateOrigin, Template } from './template.ts'
@@ -43,7 +43,7 @@ export function describeFirstVisit(
       .filter(({ target }) => isWebPort(service, target) && !isDatabasePort(service, target))
       .flatMap((port) => {
         const runsOn = port.mode === 'host' ? findRunningNodes(state.tasks, service.id) : null
-        return portAddress(port, state.nodes.values(), runsOn)?.url ?? []
+        return publishedPortUrl(port, state.nodes.values(), runsOn)?.url ?? []
       }),
   )
   return {

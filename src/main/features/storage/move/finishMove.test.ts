@@ -1,15 +1,15 @@
 // Tests recovery from failures that cannot be timed precisely on a real swarm.
 import { expect, onTestFinished, test } from 'vitest'
-import { toolsWith } from '../../../../testing/actions/toolsFixture.ts'
+import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { byId, nodeOf } from '../../../../testing/services/swarmFixtures.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
 import type { Pin, PinJournal } from '../../../core/actions/actionTools.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import { removePin } from '../nodePin.ts'
+import { removePin } from '../temporaryConstraints.ts'
 import { finishMove } from './finishMove.ts'
-import { moveNeedsPin, Move, MOVE_LABEL, type MoveRecord, type Side } from './moveRecord.ts'
+import { moveNeedsPin, Move, MOVE_LABEL, type MoveRecord, type Side } from './moveJournalEntry.ts'
 
 const constraints = { source: ['node.hostname==old'], target: ['node.hostname==new'] }
 const volume = { source: 'data', target: 'data-2' }

@@ -11,12 +11,19 @@ import {
   type RawService,
   type RawSpec,
 } from '../../../core/state/read/rawService.ts'
-import { changeService } from '../../services/index.ts'
-import { removePinCommand } from '../nodePin.ts'
+import { updateServiceSpec } from '../../services/index.ts'
+import { removePinCommand } from '../temporaryConstraints.ts'
 import { returnToNode, scaledTo } from '../stopServices.ts'
 import { inspectVolume, removeVolume } from '../volumeApi.ts'
-import { helperName, MOVE_LABEL, specForSide, type Move, type MovedService, type Side } from './moveRecord.ts'
-import { isOnTarget, requestOrThrow, switchService, type Progress } from './switchServices.ts'
+import {
+  helperName,
+  MOVE_LABEL,
+  specForSide,
+  type Move,
+  type MovedService,
+  type Side,
+} from './moveJournalEntry.ts'
+import { isOnTarget, requestOrThrow, switchService, type Progress } from './stopAndReassignServices.ts'
 
 const CLEANUP_TIMEOUT_MS = 30_000
 
@@ -98,7 +105,7 @@ export async function* startService(
   move.tools.replicaJournal.note({ id, name, from: replicas, to: 0 })
   yield* requestOrThrow(tools, signal, async (engine, each) => {
     if (isKnownStopped || replicasOf((await readService(engine, id, each)).Spec) === 0)
-      await changeService(engine, id, { apply }, each)
+      await updateServiceSpec(engine, id, { apply }, each)
   })
   move.tools.replicaJournal.forget(id)
   move.stopped.delete(service)

@@ -10,7 +10,7 @@ import {
   removeFolder,
   startLabInstance,
   type LabInstance,
-} from '../../../../testing/lab/labInstance.ts'
+} from '../../../../testing/lab/isolatedLabApp.ts'
 import { labRepository } from '../../../../testing/lab/labRepository.ts'
 
 const REGISTRY = 'registry.lab:5000'

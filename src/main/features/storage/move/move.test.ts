@@ -3,13 +3,13 @@
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
-import { freshFolder, removeFolder } from '../../../../testing/lab/labInstance.ts'
+import { freshFolder, removeFolder } from '../../../../testing/lab/isolatedLabApp.ts'
 import {
   clientOf,
   planSavedFile,
   runToSuccess,
   serviceVerbs,
-} from '../../../../testing/storage/migrationFixture.ts'
+} from '../../../../testing/storage/volumeMigrationFixture.ts'
 
 beforeAll(startFastClock)
 

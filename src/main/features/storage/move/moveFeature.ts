@@ -14,7 +14,7 @@ import {
   type MoveRecord,
   type MoveTools,
   type VolumeRelocation,
-} from './moveRecord.ts'
+} from './moveJournalEntry.ts'
 import { runMove } from './runMove.ts'
 
 const POLL_INTERVAL_MS = 1000

@@ -2,7 +2,7 @@
 // data behind.
 import { randomBytes } from 'node:crypto'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { isImageConstraint } from '../../../../shared/apps/appRecord.ts'
+import { isImageConstraint } from '../../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
@@ -21,11 +21,17 @@ import {
   readMountedTasks,
   summarizeSpec,
 } from '../../services/index.ts'
-import { constraintsWithoutPin, withConstraints } from '../nodePin.ts'
+import { constraintsWithoutPin, withConstraints } from '../temporaryConstraints.ts'
 import { readServiceMounts } from '../serviceMounts.ts'
 import { inspectVolume, listVolumeContainers } from '../volumeApi.ts'
 import { compareLocations } from '../volumeLocation.ts'
-import { helperName, type MovedService, type MoveRecord, type MoveTools, type Side } from './moveRecord.ts'
+import {
+  helperName,
+  type MovedService,
+  type MoveRecord,
+  type MoveTools,
+  type Side,
+} from './moveJournalEntry.ts'
 
 export type MoveAction = ActionOf<'service.move'>
 type Context = ActionContext<MoveTools>

@@ -1,4 +1,4 @@
-import { readDatabaseRecord } from '../../../../shared/databases/databaseRecord.ts'
+import { readDatabaseRecord } from '../../../../shared/databases/databaseStateLabels.ts'
 import type { Consequence } from '../../../../shared/model/operation.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { consequence, formatList } from '../../../core/actions/previewText.ts'
@@ -7,7 +7,7 @@ import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import { mountsOf } from '../../services/index.ts'
 import { withStackFiles } from '../migrationPreview.ts'
 import { planMove, type MoveAction, type MovePlan } from './movePlan.ts'
-import { specForSide, type MoveTools } from './moveRecord.ts'
+import { specForSide, type MoveTools } from './moveJournalEntry.ts'
 
 export async function previewMove(
   action: MoveAction,

@@ -11,10 +11,10 @@ import { volumeExistsError } from '../checkVolumeName.ts'
 import { createVolume, inspectVolume } from '../volumeApi.ts'
 import { tooLargeError } from './fileList.ts'
 import type { MovePlan } from './movePlan.ts'
-import { helperName, MOVE_LABEL, type Move, type Side } from './moveRecord.ts'
+import { helperName, MOVE_LABEL, type Move, type Side } from './moveJournalEntry.ts'
 import { openVolumeShell, runScript } from './volumeShell.ts'
 import { VolumeSync } from './volumeSync.ts'
-import { isImageConstraint } from '../../../../shared/apps/appRecord.ts'
+import { isImageConstraint } from '../../../../shared/apps/appStateLabels.ts'
 
 const FALLBACK_IMAGE = 'busybox:stable'
 /** The target needs 5% extra free space for data that is written during the copy. */

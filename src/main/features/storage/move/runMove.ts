@@ -10,13 +10,19 @@ import { runSteps, watch, type Step } from '../../../core/actions/steps.ts'
 import { PULL_ALLOWANCE_MS } from '../../../core/actions/timeouts.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import { withProgress } from '../../../core/actions/withProgress.ts'
-import { pinService } from '../nodePin.ts'
+import { pinService } from '../temporaryConstraints.ts'
 import { suspendRecovery } from '../stopServices.ts'
 import { finishMove, startService } from './finishMove.ts'
 import { assertNotMoving, planMove, type MoveAction, type MovePlan } from './movePlan.ts'
-import { Move, type MoveTools } from './moveRecord.ts'
+import { Move, type MoveTools } from './moveJournalEntry.ts'
 import { prepareCopy, preloadImages, type PreparedCopy } from './prepareMove.ts'
-import { isInUse, requestOrThrow, stopServices, switchService, type Progress } from './switchServices.ts'
+import {
+  isInUse,
+  requestOrThrow,
+  stopServices,
+  switchService,
+  type Progress,
+} from './stopAndReassignServices.ts'
 
 const MAX_LIVE_PASSES = 5
 /** If a copy pass sends fewer bytes than this, another pass would not shorten the downtime. */

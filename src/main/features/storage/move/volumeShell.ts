@@ -8,7 +8,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
-import { copyLabel } from '../copyData.ts'
+import { copyLabel } from '../copyVolumeData.ts'
 import { tooLargeError } from './fileList.ts'
 import { PROBE_SCRIPT } from './syncScripts.ts'
 

@@ -3,7 +3,7 @@
 // Always cleans up, and reports anything that it could not remove.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
-import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/share.ts'
+import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/networkShare.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
@@ -12,7 +12,7 @@ import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountFailure.ts'
-import { checkShareTarget, containerRunner, describeShareFix, findShareFix } from '../checkShareTarget.ts'
+import { checkShareMount, containerRunner, describeShareFix, findShareFix } from '../checkShareMount.ts'
 import {
   removeLeftovers,
   createJob,
@@ -200,7 +200,7 @@ export async function* testShare(
     if (createFolder === true && reachableNodeId !== undefined && !signal.aborted) {
       detail = 'Creating the folder'
       yield snapshot()
-      await checkShareTarget(
+      await checkShareMount(
         await tools.nodeHost(reachableNodeId, signal),
         { ...target, createFolder },
         signal,

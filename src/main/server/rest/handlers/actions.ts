@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
 import { contract } from '../../../../shared/contract/index.ts'
-import { operationQuery, operationResult, runAction } from '../operation.ts'
+import { operationQuery, operationResult, runAction } from '../runActionAndWait.ts'
 import { parseInput, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'

@@ -16,7 +16,7 @@ import {
   runAction,
   waitForOperation,
   waitFromBody,
-} from '../operation.ts'
+} from '../runActionAndWait.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'

@@ -5,7 +5,7 @@ import type { ImageInventory, NodeSpace } from '../../../../shared/model/image.t
 import { planNodes, defaultPruneOptions, type SpaceItem } from '../../../../shared/storage/prunePlan.ts'
 import { parseDuration } from '../../../../shared/text/units.ts'
 import { lastOf } from '../../../../shared/util/streams.ts'
-import { operationQuery, operationResult, runAction } from '../operation.ts'
+import { operationQuery, operationResult, runAction } from '../runActionAndWait.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'

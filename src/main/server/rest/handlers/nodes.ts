@@ -10,7 +10,7 @@ import {
   operationQuery,
   operationResult,
   runAction,
-} from '../operation.ts'
+} from '../runActionAndWait.ts'
 import { connectionQuery, parseInput, parseQuery, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'

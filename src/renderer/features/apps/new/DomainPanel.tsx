@@ -7,7 +7,7 @@ import { domainName, type ProxySettings } from '../../../../shared/model/proxy.t
 import type { Service } from '../../../../shared/model/service.ts'
 import { readProxySettings } from '../../../../shared/apps/proxyService.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useCluster } from '../../../api/cluster.ts'
+import { useCluster } from '../../../api/clusterHooks.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { formatList } from '../../../ui/format.ts'

@@ -8,10 +8,10 @@ import type { ActionInput } from '../../../../shared/actions/index.ts'
 import type { AppPlan, AppSource } from '../../../../shared/model/app.ts'
 import { defaultDomain } from '../../../../shared/apps/newAppDefaults.ts'
 import { isTraefik } from '../../../../shared/apps/proxyService.ts'
-import { address } from '../../../api/addresses.ts'
+import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useCluster } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
+import { useCluster } from '../../../api/clusterHooks.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { objectNamesQuery } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
@@ -21,7 +21,7 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { usePreview } from '../../actions/ActionForm.tsx'
 import { placeholderAction } from '../../actions/placeholderAction.ts'
-import { useBlocked } from '../../actions/useBlocked.ts'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { ImageDistributionPanel } from './ImageDistributionPanel.tsx'
 import { DetectedSettingsPanel } from './DetectedSettingsPanel.tsx'
 import classes from './NewApp.module.css'
@@ -62,7 +62,7 @@ export function NewAppPage() {
   const { connection, services, nodes } = useCluster()
   const client = useClient()
   const navigate = useNavigate()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const [search] = useSearchParams()
   const draft = drafts.get(`${connection.id} ${search.get('again') ?? ''}`) ?? emptyDraft
   const [source, setSource] = useState(draft.source)

@@ -1,7 +1,7 @@
 // A new app's runtime settings: name, replicas, memory, health check, networks and volumes.
 import { ActionIcon, NumberInput, Switch, TextInput } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
-import { useCluster } from '../../../api/cluster.ts'
+import { useCluster } from '../../../api/clusterHooks.ts'
 import { defaultReplicas } from '../../../../shared/apps/newAppDefaults.ts'
 import type { AppPlan } from '../../../../shared/model/app.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'

@@ -5,7 +5,7 @@ import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { Client } from '../../../../shared/contract/index.ts'
 import type { AppSource, RepositoryRefs } from '../../../../shared/model/app.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/followStream.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { isCompleteUrl } from './newAppForm.ts'
 
 const DEBOUNCE_MS = 600

@@ -9,13 +9,13 @@ import {
   readPreviewSettings,
   previewsOf,
 } from '../../../../shared/apps/appPreviews.ts'
-import { appsOf } from '../../../../shared/apps/appRecord.ts'
+import { appsOf } from '../../../../shared/apps/appStateLabels.ts'
 import type { App } from '../../../../shared/model/app.ts'
 import type { PreviewMark, PreviewSettings } from '../../../../shared/model/appPreview.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { address } from '../../../api/addresses.ts'
+import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useCluster, useConnectionId, useOperations } from '../../../api/cluster.ts'
+import { useCluster, useConnectionId, useOperations } from '../../../api/clusterHooks.ts'
 import { keys } from '../../../api/queries.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { formatList } from '../../../ui/format.ts'
@@ -24,7 +24,7 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { serviceStatus, type LabeledStatus } from '../../../ui/status.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { useActionDialog } from '../../actions/useActionDialog.tsx'
-import { useBlocked } from '../../actions/useBlocked.ts'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import shared from '../Apps.module.css'
 import { currentVersion } from '../appDisplay.ts'
 import { SiteLink } from '../SiteLink.tsx'
@@ -57,7 +57,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
   const { connection, services, nodes, networks } = useCluster()
   const connectionId = connection.id
   const client = useClient()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const previewServices = previewsOf(app.name, services)
   const previews = appsOf(previewServices, nodes)
   const { data: report } = useQuery({
@@ -193,7 +193,7 @@ interface PreviewRowProps {
 
 function PreviewRow({ app, mark, state }: PreviewRowProps) {
   const connectionId = useConnectionId()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const act = useActionDialog()
   const isDeploying = useRunningOperation(app.name, 'app.deploy') !== undefined
   const version = currentVersion(app)

@@ -1,8 +1,8 @@
 // Shows the cluster's webhook URL and last delivery on an app's page.
 import { Button } from '@mantine/core'
 import type { App } from '../../../../shared/model/app.ts'
-import { useConnectionId } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
+import { useConnectionId } from '../../../api/clusterHooks.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'

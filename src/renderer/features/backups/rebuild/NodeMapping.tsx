@@ -1,6 +1,6 @@
 import { Select } from '@mantine/core'
 import type { RebuildProposal } from '../../../../shared/contract/rebuild.ts'
-import { useLiveCluster } from '../../../api/cluster.ts'
+import { useLiveCluster } from '../../../api/clusterHooks.ts'
 import { formatList } from '../../../ui/format.ts'
 import { searchableSelectProps } from '../../../ui/searchableSelectProps.ts'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'

@@ -1,8 +1,8 @@
 import { Button, type ButtonProps } from '@mantine/core'
-import { useConnectionId } from '../../../api/cluster.ts'
+import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { useBlocked, useGlobalRoleBlock } from '../../actions/useBlocked.ts'
-import { openRebuild } from './openRebuild.tsx'
+import { useDisabledReason, useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
+import { openRebuildDialog } from './openRebuildDialog.tsx'
 import type { RebuildPreset } from './RebuildDialog.tsx'
 
 /**
@@ -11,7 +11,7 @@ import type { RebuildPreset } from './RebuildDialog.tsx'
  */
 export function useRebuildDisabledReason(): string | null {
   const roleBlock = useGlobalRoleBlock()
-  return useBlocked('admin') ?? roleBlock
+  return useDisabledReason('admin') ?? roleBlock
 }
 
 export function RebuildButton({
@@ -22,7 +22,7 @@ export function RebuildButton({
   const connectionId = useConnectionId()
   return (
     <DisabledReason reason={useRebuildDisabledReason()}>
-      <Button variant="default" {...props} onClick={() => openRebuild(connectionId, preset)}>
+      <Button variant="default" {...props} onClick={() => openRebuildDialog(connectionId, preset)}>
         {children}
       </Button>
     </DisabledReason>

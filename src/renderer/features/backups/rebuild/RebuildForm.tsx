@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/followStream.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { DialogFooter } from '../../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../../ui/form/useFormState.ts'

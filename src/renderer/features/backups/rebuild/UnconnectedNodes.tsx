@@ -1,10 +1,10 @@
 // Warns about restore target nodes that Swarmdeck cannot connect to. Restoring data to a worker requires the
 // worker's SSH host key and credentials, which a new Swarmdeck installation may not have yet.
-import { ClusterContext, useLiveCluster } from '../../../api/cluster.ts'
+import { ClusterContext, useLiveCluster } from '../../../api/clusterHooks.ts'
 import { formatList } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { ConnectNodesButton } from '../../nodes/connect/ConnectNodesButton.tsx'
-import { useNodeLinks } from '../../nodes/useNodeLinks.ts'
+import { useNodeConnections } from '../../nodes/useNodeConnections.ts'
 import classes from '../Backups.module.css'
 
 interface UnconnectedNodesProps {
@@ -14,7 +14,7 @@ interface UnconnectedNodesProps {
 
 export function UnconnectedNodes({ connectionId, nodeIds }: UnconnectedNodesProps) {
   const store = useLiveCluster(connectionId)
-  const { links } = useNodeLinks(connectionId)
+  const { links } = useNodeConnections(connectionId)
   if (store === null) return null
   const hostnames = store
     .get()

@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { useActionDialog } from '../../actions/useActionDialog.tsx'
-import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
+import { useBlockedWithoutSwarm } from '../../actions/useDisabledReason.ts'
 
 /** @param force Must be true for a manager, even a locked one, or Docker refuses to leave the swarm. */
 export function LeaveButton({ force }: { readonly force: boolean }) {

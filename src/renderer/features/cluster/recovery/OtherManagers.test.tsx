@@ -7,7 +7,7 @@ import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { ConnectionBanner } from '../../frame/ConnectionBanner.tsx'
 import { ClusterPlaceholder } from '../../frame/ClusterPlaceholder.tsx'
-import { useCluster } from '../../../api/cluster.ts'
+import { useCluster } from '../../../api/clusterHooks.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 const error = new AppError('ssh.unreachable', 'No answer from 10.20.0.11.').toData()

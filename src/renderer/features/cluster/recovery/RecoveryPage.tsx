@@ -1,5 +1,5 @@
 /** Shows `RecoveryView` at its own URL, so that the user can also open it while the swarm has quorum. */
-import { useCluster } from '../../../api/cluster.ts'
+import { useCluster } from '../../../api/clusterHooks.ts'
 import { RecoveryView } from './RecoveryView.tsx'
 
 export function RecoveryPage() {

@@ -12,7 +12,7 @@ import {
 } from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../../testing/renderer/previewFixture.ts'
-import { ClusterProblem } from '../../frame/ClusterProblem.tsx'
+import { SwarmUnavailable } from '../../frame/SwarmUnavailable.tsx'
 import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 
 const sshEndpoint = (host: string): SshEndpoint => ({
@@ -39,7 +39,7 @@ function show(code: ErrorCode, extra: FakeHandlers = {}, overrides: Parameters<t
   const saved = connection({ endpoint: sshEndpoint('10.20.0.11'), ...overrides })
   let refreshCount = 0
   const view = renderCluster(
-    <ClusterProblem problem={problem} connection={saved} onRetry={() => (refreshCount += 1)} />,
+    <SwarmUnavailable problem={problem} connection={saved} onRetry={() => (refreshCount += 1)} />,
     { answers: { ...answers, ...extra }, snapshot: { connection: saved, problem, synced: false, nodes: [] } },
   )
   return { ...view, looked: () => refreshCount }

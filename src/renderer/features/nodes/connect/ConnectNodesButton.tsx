@@ -1,10 +1,10 @@
 import { Button, type ButtonProps } from '@mantine/core'
 import { useState, type ReactNode } from 'react'
-import { useClusterSelect } from '../../../api/cluster.ts'
-import { useMetrics } from '../../../api/metrics.ts'
+import { useClusterSelect } from '../../../api/clusterHooks.ts'
+import { useMetrics } from '../../../api/useMetrics.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
-import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
 
 export interface ConnectNodesButtonProps extends Pick<ButtonProps, 'size'> {
   readonly connectionId: string

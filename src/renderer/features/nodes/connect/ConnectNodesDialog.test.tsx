@@ -2,7 +2,7 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import { AppError, type AppErrorExtras, type ErrorCode } from '../../../../shared/errors.ts'
-import type { NodeLink } from '../../../../shared/model/nodeLink.ts'
+import type { NodeLink } from '../../../../shared/model/nodeConnection.ts'
 import { node } from '../../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,

@@ -7,7 +7,7 @@ import { appInfoQuery } from '../../../api/queries.ts'
 import { formatList, formatPlural } from '../../../ui/format.ts'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
-import { HopFields } from '../../connections/HopFields.tsx'
+import { SshHostFields } from '../../connections/SshHostFields.tsx'
 import { HostKeyComparison } from '../../connections/HostKeyComparison.tsx'
 import { describeSecretStorage } from '../../connections/secretStorageNote.ts'
 import { NodeAuthPrompt } from '../NodeAuthPrompt.tsx'
@@ -67,7 +67,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
         {sharedLoginRows.length > 0 && (
           <fieldset className={classes.part}>
             <legend>Login for {formatList(sharedLoginRows.map(({ link }) => link.hostname))}</legend>
-            <HopFields
+            <SshHostFields
               hop={shared}
               onChange={setShared}
               errors={errors[SHARED_FORM_KEY] ?? {}}
@@ -154,7 +154,7 @@ function NodeRow({ connectionId, row, nodes }: NodeRowProps) {
       )}
       {isUnconnected && login === 'own' && (
         <div className={classes.fields}>
-          <HopFields
+          <SshHostFields
             hop={nodes.getNodeLogin(row)}
             onChange={(hop) => nodes.setNodeLogin(nodeId, hop)}
             errors={nodes.errors[nodeId] ?? {}}

@@ -2,7 +2,7 @@
 import type { AppErrorData, ErrorCode } from '../../../../shared/errors.ts'
 import type { Connection, SshHop } from '../../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { NodeLink, NodeLinkState } from '../../../../shared/model/nodeLink.ts'
+import type { NodeLink, NodeLinkState } from '../../../../shared/model/nodeConnection.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import type { LabeledStatus } from '../../../ui/status.ts'
 import {
@@ -13,7 +13,7 @@ import {
   type HopForm,
 } from '../../connections/connectionForm.ts'
 import { needsUserInput, hostKeyOf, type HostKeyDetails } from '../../connections/sshErrorDetails.ts'
-import { linkStatus } from '../nodeLinkFormat.ts'
+import { linkStatus } from '../formatNodeConnection.ts'
 
 /**
  * Which SSH credentials to use for a node:

@@ -3,15 +3,15 @@ import { useEffect, useRef, useState } from 'react'
 import { useQueryClient } from '@tanstack/react-query'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useClusterSelect } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
+import { useClusterSelect } from '../../../api/clusterHooks.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { keys } from '../../../api/queries.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import type { HopForm } from '../../connections/connectionForm.ts'
 import { trustKeys, useKeyComparison, type KeyComparison } from '../../connections/HostKeyComparison.tsx'
 import { needsUserInput } from '../../connections/sshErrorDetails.ts'
 import { notifyError } from '../../connections/notifyError.ts'
-import { useNodeLinks } from '../useNodeLinks.ts'
+import { useNodeConnections } from '../useNodeConnections.ts'
 import {
   toConnectRow,
   getDefaultCredentials,
@@ -50,7 +50,7 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   const queryClient = useQueryClient()
   const connection = useClusterSelect((state) => state.connection)
   const nodes = useClusterSelect((state) => state.nodes)
-  const { links } = useNodeLinks(connectionId)
+  const { links } = useNodeConnections(connectionId)
   const [credentialsChoices, setCredentialsChoices] = useState<ReadonlyMap<string, CredentialsChoice>>(
     new Map(),
   )

@@ -10,7 +10,7 @@ import {
   networkIntervals,
 } from '../../../../shared/model/networkTest.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
+import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
 import { useLatestStreamItem } from '../../../api/useLatestStreamItem.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../../ui/EmptyState.tsx'
@@ -22,7 +22,7 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
-import { useBlocked } from '../../actions/useBlocked.ts'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { notifyError } from '../../connections/notifyError.ts'
 import { AffectedServices } from './AffectedServices.tsx'
 import { cellsOf, describeRun, pairOf, ports, selectVisibleNodes, summarizeTest } from './networkMatrix.ts'
@@ -64,7 +64,7 @@ export function NetworkTestPage() {
 function Controls({ state: { everyMinutes, latest, running } }: { readonly state: NetworkState }) {
   const client = useClient()
   const connectionId = useConnectionId()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const [isRequested, setRequested] = useState(false)
   const test = () => {
     setRequested(true)

@@ -6,8 +6,8 @@ import { useState } from 'react'
 import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
+import { useConnectionId } from '../../../api/clusterHooks.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
@@ -17,7 +17,7 @@ import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import type { Status } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
-import { useBlocked } from '../../actions/useBlocked.ts'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { pairOf, ports, portsBetween } from './networkMatrix.ts'
 import type { CellState, PairCell } from './ConnectivityGrid.tsx'
 import classes from './NetworkTest.module.css'
@@ -135,7 +135,7 @@ interface OpenPortFormProps {
 function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
   const client = useClient()
   const connectionId = useConnectionId()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const { keep } = remedy
   // Persist the firewall rule by default, unless that requires installing a package.
   const [isPersistent, setPersistent] = useState(

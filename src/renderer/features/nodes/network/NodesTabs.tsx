@@ -1,6 +1,6 @@
 import { NavLink } from 'react-router'
-import { address } from '../../../api/addresses.ts'
-import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
+import { address } from '../../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
 import { formatCount } from '../../../ui/format.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import classes from '../../../ui/PageTabs.module.css'

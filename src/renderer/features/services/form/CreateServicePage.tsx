@@ -7,17 +7,17 @@ import { useNavigate } from 'react-router'
 import { formatRequiredRole } from '../../../../shared/access/access.ts'
 import { commandLine } from '../../../../shared/actions/index.ts'
 import type { ServiceDraft } from '../../../../shared/model/serviceSpec.ts'
-import { address } from '../../../api/addresses.ts'
+import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useCluster } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
+import { useCluster } from '../../../api/clusterHooks.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import typography from '../../../ui/typography.module.css'
 import { BasicsSection, CommandSection } from './BasicsSection.tsx'
-import { FilesSection } from './FilesSection.tsx'
+import { SecretsAndConfigsSection } from './SecretsAndConfigsSection.tsx'
 import { focusFirstError } from './focusFirstError.ts'
 import { FormPageContext, newServicePageState } from './formPageContext.ts'
 import { emptyForm, describeMissingFields, toDraft, type FormValues } from './formValues.ts'
@@ -118,7 +118,7 @@ export function CreateServicePage() {
               <EnvironmentSection form={form} />
               <PortsSection form={form} />
               <MountsSection form={form} />
-              <FilesSection form={form} names={names} />
+              <SecretsAndConfigsSection form={form} names={names} />
               <NetworksSection form={form} networks={networks} />
               <ResourcesSection form={form} />
               <PlacementSection form={form} nodes={nodes} />

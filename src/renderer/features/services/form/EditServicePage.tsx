@@ -13,10 +13,10 @@ import {
   withSetting,
   type SpecNames,
 } from '../../../../shared/services/serviceSettings.ts'
-import { address } from '../../../api/addresses.ts'
+import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { serviceOf, useCluster, useConnectionId } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
+import { serviceOf, useCluster, useConnectionId } from '../../../api/clusterHooks.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { serviceInspectQuery } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
@@ -34,9 +34,9 @@ import { UpgradeButton } from '../../databases/UpgradeButton.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
 import { DataRiskNotice, omitDataRiskError, useDataConsent } from '../../actions/DataRiskNotice.tsx'
 import { placeholderAction } from '../../actions/placeholderAction.ts'
-import { useBlocked } from '../../actions/useBlocked.ts'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { CommandSection, ImageSection } from './BasicsSection.tsx'
-import { FilesSection } from './FilesSection.tsx'
+import { SecretsAndConfigsSection } from './SecretsAndConfigsSection.tsx'
 import { matchesQuery, FormPageContext, useFormPage, type FormPageState } from './formPageContext.ts'
 import { focusFirstError } from './focusFirstError.ts'
 import { FormSection } from './FormSection.tsx'
@@ -49,7 +49,7 @@ import { NetworksSection, PlacementSection, ResourcesSection } from './Placement
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
 import { PortsSection } from './PortsSection.tsx'
 import { SpecPreview } from './SpecPreview.tsx'
-import { StackFileChoice } from '../../actions/StackFileChoice.tsx'
+import { UpdateStackFileCheckbox } from '../../actions/UpdateStackFileCheckbox.tsx'
 import { usePeakUsage } from './usePeakUsage.ts'
 import { useServiceEdit } from './useServiceEdit.ts'
 import { useSpecReferences } from './useSpecReferences.ts'
@@ -149,7 +149,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
   const currentPreview = changes.length === 0 ? null : preview
   const consent = useDataConsent(currentPreview?.dataRisks, changes.length === 0 ? null : run.error)
   const failure = omitDataRiskError(run.error) ?? error
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const disabledReason =
     blocked ??
     (conflicts > 0
@@ -244,7 +244,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
                 <EnvironmentSection form={form} />
                 <PortsSection form={form} />
                 <MountsSection form={form} />
-                <FilesSection form={form} names={names} />
+                <SecretsAndConfigsSection form={form} names={names} />
                 <NetworksSection form={form} networks={networks} />
                 <ResourcesSection form={form} peaks={peaks} />
                 <PlacementSection form={form} nodes={nodes} />
@@ -273,7 +273,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
             <Consequences list={currentPreview.consequences} />
             {currentPreview.stackFile && (
               <div className={classes.stackFile}>
-                <StackFileChoice
+                <UpdateStackFileCheckbox
                   file={currentPreview.stackFile}
                   isWanted={updatesStackFile}
                   onChange={setUpdatesStackFile}

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import type { MetricsHistory } from '../../../../shared/model/metrics.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../../api/cluster.ts'
+import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { metricsQuery } from '../../../api/queries.ts'
 import { formatAge, formatBytes, formatCores } from '../../../ui/format.ts'
 

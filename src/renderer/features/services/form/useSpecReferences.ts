@@ -2,7 +2,7 @@
 // both names and IDs are needed.
 import { useMemo } from 'react'
 import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
-import { useCluster } from '../../../api/cluster.ts'
+import { useCluster } from '../../../api/clusterHooks.ts'
 import { useSecretsAndConfigs } from '../../secrets/useSecretsAndConfigs.ts'
 
 /** The secret and config lists are empty while loading. */

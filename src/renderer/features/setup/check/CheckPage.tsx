@@ -6,25 +6,25 @@ import { useEffect, useMemo, useRef } from 'react'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import { machineEndpoint } from '../../../../shared/model/setup.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useOperations } from '../../../api/cluster.ts'
+import { useOperations } from '../../../api/clusterHooks.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
-import { checkHeadline, runHeadline, describeRequiredInput } from '../headline.ts'
+import { checkHeadline, runHeadline, describeRequiredInput } from '../checkPageHeadline.ts'
 import { mentions, groupSteps, type GroupedSteps } from '../run/groupSteps.ts'
 import { RunFooter, useRunControls } from '../run/RunFooter.tsx'
 import { RunLog } from '../run/RunLog.tsx'
-import { StepLines } from '../run/StepLines.tsx'
+import { SetupStepList } from '../run/SetupStepList.tsx'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
 import { useAsyncRequest } from '../useAsyncRequest.ts'
 import { AdvancedPanel } from './AdvancedPanel.tsx'
 import { findUnknownKeys } from './hostKeys.ts'
 import { HostKeyPrompt } from './HostKeyPrompt.tsx'
-import { MachineBlock } from './MachineBlock.tsx'
-import { findSecretPrompt } from './secretPrompts.ts'
+import { MachineStatusPanel } from './MachineStatusPanel.tsx'
+import { findSecretPrompt } from './credentialPrompts.ts'
 import { StepsPanel } from './StepsPanel.tsx'
-import { SwarmPanel } from './SwarmPanel.tsx'
-import { countChecked } from './machineState.ts'
+import { SwarmPreviewPanel } from './SwarmPreviewPanel.tsx'
+import { countChecked } from './groupCheckResults.ts'
 import classes from '../Setup.module.css'
 
 export function CheckPage() {
@@ -89,7 +89,7 @@ export function CheckPage() {
             )}
             <ul className={classes.machines}>
               {machines.map((machine) => (
-                <MachineBlock
+                <MachineStatusPanel
                   key={machine.id}
                   machine={machine}
                   keys={keys}
@@ -109,13 +109,13 @@ export function CheckPage() {
             <>
               {groupedSteps.others.length > 0 && (
                 <Panel title="The swarm">
-                  <StepLines steps={groupedSteps.others} subject="the swarm" />
+                  <SetupStepList steps={groupedSteps.others} subject="the swarm" />
                 </Panel>
               )}
               <RunLog operation={operation} />
             </>
           )}
-          <SwarmPanel />
+          <SwarmPreviewPanel />
           {!hasStarted && <StepsPanel />}
         </div>
       </div>

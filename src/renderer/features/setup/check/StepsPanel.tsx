@@ -7,7 +7,7 @@ import { hexagonPath } from '../../../ui/hexagon.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'
 import { useSetup } from '../setupContext.ts'
-import { isRepairSelected } from './machineState.ts'
+import { isRepairSelected } from './groupCheckResults.ts'
 import classes from '../Setup.module.css'
 
 const MAX_COLLAPSED_STEPS = 8

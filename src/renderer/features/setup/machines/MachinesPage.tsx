@@ -3,7 +3,7 @@ import { ActionIcon, Button, Textarea, Tooltip } from '@mantine/core'
 import { IconArrowRight, IconTrash, IconUserCog } from '@tabler/icons-react'
 import { type FormEvent, type KeyboardEvent, useCallback, useState } from 'react'
 import { useNavigate } from 'react-router'
-import { address } from '../../../api/addresses.ts'
+import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
@@ -18,8 +18,8 @@ import { useSetup } from '../setupContext.ts'
 import { saveHostInput, loadHostInput } from '../hostInputStorage.ts'
 import { addHosts, withConfiguredUsers, withoutMachine } from './addMachines.ts'
 import { DiscoveredMachines } from './DiscoveredMachines.tsx'
-import { LoginDialog } from './LoginDialog.tsx'
-import { SharedLoginPanel } from './SharedLoginPanel.tsx'
+import { SshSettingsDialog } from './SshSettingsDialog.tsx'
+import { DefaultSshSettingsPanel } from './DefaultSshSettingsPanel.tsx'
 import classes from '../Setup.module.css'
 
 export function MachinesPage() {
@@ -120,7 +120,7 @@ export function MachinesPage() {
             </form>
             <MachineList />
           </Panel>
-          <SharedLoginPanel />
+          <DefaultSshSettingsPanel />
         </div>
         <div className={classes.column}>
           <DiscoveredMachines />
@@ -177,7 +177,7 @@ function MachineList() {
         )
       })}
       {editedMachine !== undefined && (
-        <LoginDialog machine={editedMachine} onClose={() => setEditedMachineId(null)} />
+        <SshSettingsDialog machine={editedMachine} onClose={() => setEditedMachineId(null)} />
       )}
     </ul>
   )

@@ -8,9 +8,9 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { pathSegments } from '../../../../shared/text/localPath.ts'
 import type { GitLocation, StackSource } from '../../../../shared/model/stack.ts'
-import { address } from '../../../api/addresses.ts'
+import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/followStream.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { templatesQuery } from '../../../api/queries.ts'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
@@ -32,7 +32,7 @@ import {
 } from './readFiles.ts'
 import { starterComposeFile, isYaml, sourceOf } from './sourceEdits.ts'
 import classes from './Editor.module.css'
-import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
 
 export interface NewStackPageProps {
   readonly connectionId: string

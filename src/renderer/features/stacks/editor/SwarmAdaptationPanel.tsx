@@ -13,16 +13,16 @@ import type {
   StackSource,
 } from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { address } from '../../../api/addresses.ts'
-import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
+import { address } from '../../../api/pageUrls.ts'
+import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { openDialog } from '../../../ui/openDialog.tsx'
 import type { Status } from '../../../ui/status.ts'
-import { useBlocked } from '../../actions/useBlocked.ts'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { BuildDialog, useBuildNodes } from '../BuildDialog.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Editor.module.css'
@@ -217,7 +217,7 @@ interface BuildButtonProps {
 
 function BuildButton({ adaptation, image: typed, onImage }: BuildButtonProps) {
   const connectionId = useClusterSelect((state) => state.connection.id)
-  const blocked = useBlocked('cluster')
+  const blocked = useDisabledReason('cluster')
   const nodes = useBuildNodes()
   const { build } = adaptation
   if (build === undefined) return null

@@ -2,7 +2,7 @@
 import { snippet, type Completion } from '@codemirror/autocomplete'
 import { isMap, isScalar, parseDocument, type Pair } from 'yaml'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Share } from '../../../../shared/model/share.ts'
+import type { Share } from '../../../../shared/model/networkShare.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 
 export interface ClusterNames {

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/followStream.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 
 export interface UseStackCheck {
   /** The most recent result. It matches the current files only if `isCurrent` is true. */

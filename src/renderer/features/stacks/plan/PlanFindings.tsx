@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import type { ComposeLocation, PlanFinding } from '../../../../shared/model/stack.ts'
-import { useClusterSelect } from '../../../api/cluster.ts'
+import { useClusterSelect } from '../../../api/clusterHooks.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import type { Status } from '../../../ui/status.ts'
@@ -11,7 +11,7 @@ import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
-import { UnpublishButton } from './UnpublishButton.tsx'
+import { UnpublishPortsButton } from './UnpublishPortsButton.tsx'
 import { setDnsrr } from '../../../../shared/compose/setDnsrr.ts'
 import classes from './Plan.module.css'
 
@@ -53,7 +53,7 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
                 </p>
               )}
               {finding.unpublish !== undefined && files !== undefined && (
-                <UnpublishButton key={finding.item} files={files} ports={finding.unpublish} />
+                <UnpublishPortsButton key={finding.item} files={files} ports={finding.unpublish} />
               )}
               {finding.dnsrrServices !== undefined && files !== undefined && (
                 <DnsrrButton files={files} services={finding.dnsrrServices} />

@@ -13,8 +13,8 @@ import {
   type PlanFinding,
 } from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useOperations } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
+import { useOperations } from '../../../api/clusterHooks.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
@@ -22,7 +22,7 @@ import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Page } from '../../../ui/Page.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { formatPlural } from '../../../ui/format.ts'
-import { useBlocked } from '../../actions/useBlocked.ts'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { useRunActions } from '../../actions/ActionForm.tsx'
 import { DataRiskNotice, omitDataRiskError, useDataConsent } from '../../actions/DataRiskNotice.tsx'
 import { AutoDeployCheckbox, isBranch, useGitAutoDeploy } from '../GitAutoDeployControls.tsx'
@@ -75,7 +75,7 @@ export function PlanStep(props: PlanStepProps) {
     onSource !== undefined && 'source' in planned ? { source: planned.source, onChange: onSource } : undefined
   const consent = useDataConsent(plan?.dataRisks, run.error)
   const deployError = omitDataRiskError(run.error)
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const planAgain = () => {
     run.reset()
     refetch()

@@ -2,7 +2,7 @@
 // must create the new value under a new name.
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
-import { renameFileObject } from '../../../../shared/compose/renameFileObject.ts'
+import { renameSecretOrConfig } from '../../../../shared/compose/renameSecretOrConfig.ts'
 import type { NewObjectName, StackSource } from '../../../../shared/model/stack.ts'
 
 export interface EditableFiles {
@@ -17,7 +17,7 @@ export interface RenameInFileButtonProps {
 
 /** Renders nothing if the file cannot be edited safely. The user must then rename the secret or config manually. */
 export function RenameInFileButton({ files: { source, onChange }, newName }: RenameInFileButtonProps) {
-  const renamed = useMemo(() => renameFileObject(source, newName), [source, newName])
+  const renamed = useMemo(() => renameSecretOrConfig(source, newName), [source, newName])
   if (renamed === null) return null
   return (
     <Button

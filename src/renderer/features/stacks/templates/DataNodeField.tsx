@@ -1,10 +1,10 @@
 // Selects the node that stores a stack's volumes, and shows each node's free disk space.
 import { Select } from '@mantine/core'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
-import { useCluster } from '../../../api/cluster.ts'
+import { useCluster } from '../../../api/clusterHooks.ts'
 import { formatBytes } from '../../../ui/format.ts'
 import { findDataNodes } from './templateForm.ts'
-import { useFreeDisk } from './useFreeDisk.ts'
+import { useFreeDiskSpace } from './useFreeDiskSpace.ts'
 
 export interface NodeChoice {
   readonly hostname: string
@@ -15,7 +15,7 @@ export interface NodeChoice {
 /** Returns the nodes that can store the app's data. The node with the most free disk space comes first. */
 export function useNodeChoices(placement: TemplateEntry['place']): readonly NodeChoice[] {
   const { nodes } = useCluster()
-  const freeDisk = useFreeDisk()
+  const freeDisk = useFreeDiskSpace()
   return findDataNodes(placement, { nodes, freeDisk }).map(({ id, hostname }) => ({
     hostname,
     free: freeDisk.get(id) ?? null,

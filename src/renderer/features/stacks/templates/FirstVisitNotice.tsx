@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import type { FirstVisit, StackFirstVisit } from '../../../../shared/model/template.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useClusterSelect, useOperations } from '../../../api/cluster.ts'
+import { useClusterSelect, useOperations } from '../../../api/clusterHooks.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import classes from './Templates.module.css'
 

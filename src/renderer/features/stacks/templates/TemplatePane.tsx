@@ -7,19 +7,19 @@ import { useNavigate } from 'react-router'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { TemplateEntry, TemplateField } from '../../../../shared/model/template.ts'
 import { isTraefik, readProxySettings } from '../../../../shared/apps/proxyService.ts'
-import { address } from '../../../api/addresses.ts'
+import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useCluster } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
+import { useCluster } from '../../../api/clusterHooks.ts'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { plainText } from '../../../ui/form/inputProps.ts'
 import { formatList } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
-import { useBlocked } from '../../actions/useBlocked.ts'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { DnsStatus } from '../../apps/new/DomainPanel.tsx'
-import { openProxyDialog } from '../../apps/ProxyDialog.tsx'
+import { openProxyDialog } from '../../apps/ReverseProxyDialog.tsx'
 import { draftKey, isDirty } from '../editor/stackDraft.ts'
 import { createDraft, useDraft } from '../editor/useDraft.tsx'
 import { DataNodeField, useNodeChoices } from './DataNodeField.tsx'
@@ -31,7 +31,7 @@ import {
   randomPassword,
   type TemplateForm,
 } from './templateForm.ts'
-import { useFreeDisk } from './useFreeDisk.ts'
+import { useFreeDiskSpace } from './useFreeDiskSpace.ts'
 import classes from './Templates.module.css'
 
 export interface TemplatePaneProps {
@@ -44,11 +44,11 @@ export interface TemplatePaneProps {
 
 export function TemplatePane({ template, form: editedForm, onForm, onClose }: TemplatePaneProps) {
   const { connection, nodes, services } = useCluster()
-  const freeDisk = useFreeDisk()
+  const freeDisk = useFreeDiskSpace()
   const nodeChoices = useNodeChoices(template.place)
   const client = useClient()
   const navigate = useNavigate()
-  const blocked = useBlocked()
+  const blocked = useDisabledReason()
   const cluster = { nodes, services, freeDisk }
   const [defaults] = useState(() => createDefaultForm(template, cluster))
   const [wasSubmitted, setSubmitted] = useState(false)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { AdaptChoices } from '../../../../../shared/model/stack.ts'
-import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/adaptedFixture.ts'
+import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
 
 type Files = Readonly<Record<string, string>>
 const adaptMount = (keys: string, mount: string, files: Files = {}, choices: AdaptChoices = {}) => {

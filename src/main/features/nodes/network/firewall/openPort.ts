@@ -1,7 +1,7 @@
 // Builds the commands that open a Swarm port to the other nodes only, for each supported firewall tool.
 import type { RuleLocation } from './readRules.ts'
 import { formatExtraLine } from './allowList.ts'
-import { formatScriptCommand, restrictionChain } from './restrictionScript.ts'
+import { formatScriptCommand, restrictionChain } from './portRestrictionScript.ts'
 
 /** A port to open, from the point of view of the node with the firewall. */
 export interface PortOpening {

@@ -5,7 +5,12 @@ import type { Engine } from '../../../../core/docker/engine.ts'
 import { execInContainer } from '../../../../core/docker/containerExec.ts'
 import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
 import { buildFetchScript, parseFetchResults, type FetchResult } from './overlayScript.ts'
-import { createTestService, removeTestServices, waitForTestTasks, type TestTask } from './testService.ts'
+import {
+  createTestService,
+  removeTestServices,
+  waitForTestTasks,
+  type TestTask,
+} from './overlayTestService.ts'
 import { explainPullFailure } from './explainPullFailure.ts'
 
 /** Each attempt takes about half a second. */

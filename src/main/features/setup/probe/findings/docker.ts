@@ -12,7 +12,7 @@ import {
 } from './finding.ts'
 import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
-import { isVersionBelow } from './version.ts'
+import { isVersionBelow } from './compareVersions.ts'
 
 export const formatDockerVersion = ({
   docker: { version, apiVersion },

@@ -11,7 +11,7 @@ import {
   type RemedyTarget,
 } from './finding.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
-import { isVersionBelow } from './version.ts'
+import { isVersionBelow } from './compareVersions.ts'
 import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 
 const officialInstallCommand = 'curl -fsSL https://get.docker.com | sh'

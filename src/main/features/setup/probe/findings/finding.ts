@@ -3,7 +3,7 @@
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { Finding, Remedy } from '../../../../../shared/model/setup.ts'
 import type { EngineStatus } from '../machine/engineStatus.ts'
-import type { MachineReading } from '../machine/machineReading.ts'
+import type { MachineReading } from '../machine/inspectionResult.ts'
 
 export interface Inspection {
   readonly machineId: string

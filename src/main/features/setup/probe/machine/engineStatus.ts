@@ -5,7 +5,7 @@ import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 import { requestJson } from '../../../../core/docker/readRequests.ts'
-import type { MachineReading } from './machineReading.ts'
+import type { MachineReading } from './inspectionResult.ts'
 
 export type EngineStatus =
   | { readonly kind: 'answers'; readonly info: EngineInfo; readonly version: EngineVersion }

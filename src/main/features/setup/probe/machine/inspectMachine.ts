@@ -4,8 +4,8 @@ import type { Finding } from '../../../../../shared/model/setup.ts'
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
 import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
-import { remoteAccessScript } from '../../../../core/hosts/remoteAccess.ts'
-import { allowListPath, readSwarmPorts } from '../../../nodes/index.ts'
+import { remoteAccessScript } from '../../../../core/hosts/insecureAccessCheck.ts'
+import { allowListPath, findExposedSwarmPorts } from '../../../nodes/index.ts'
 import { exposureFindings } from '../findings/exposure.ts'
 import { diskFinding, kernelFinding, memoryFinding } from '../findings/capacity.ts'
 import { clockFinding } from '../findings/clock.ts'
@@ -13,11 +13,11 @@ import { dockerFindings } from '../findings/docker.ts'
 import { blocking, toRemedyTarget, type Inspection } from '../findings/finding.ts'
 import { loginFailureFinding, loginFindings, rootFinding, systemFinding } from '../findings/login.ts'
 import { addressFinding, hostnameFinding, mtuFinding } from '../findings/network.ts'
-import { swarmFinding } from '../findings/swarm.ts'
+import { swarmFinding } from '../findings/swarmMembership.ts'
 import type { InspectionResult } from '../probes.ts'
 import { queryEngine, getSwarmError, withEngine } from './engineStatus.ts'
-import { parseMachine } from './parseMachine.ts'
-import type { MachineReading } from './machineReading.ts'
+import { parseInspectionOutput } from './parseInspectionOutput.ts'
+import type { MachineReading } from './inspectionResult.ts'
 import { withDockerSubnets } from './usedSubnets.ts'
 import { packageFindings } from '../findings/dockerPackages.ts'
 
@@ -42,7 +42,9 @@ export async function inspectMachine(
     ])
     const reading = withEngine(scriptReading, engine)
     const ports =
-      reading.facts.root === 'none' ? null : await readSwarmPorts(host, DEFAULT_DATA_PATH_PORT, deadline)
+      reading.facts.root === 'none'
+        ? null
+        : await findExposedSwarmPorts(host, DEFAULT_DATA_PATH_PORT, deadline)
     const inspection: Inspection = {
       machineId,
       address: host.address,
@@ -72,7 +74,7 @@ export async function readMachine(
   const sentAt = now()
   let receivedAt: number | null = null
   const { stdout } = await shell.run(machineScript, { signal, onOutput: () => (receivedAt ??= now()) })
-  const scriptReading = parseMachine(stdout)
+  const scriptReading = parseInspectionOutput(stdout)
   // The script prints the server's time first. To allow for network latency, assume that the time was read
   // halfway between sending the command and receiving the first output.
   const clockOffsetMs =
@@ -85,7 +87,7 @@ export async function readMachine(
     // from the first run.
     const asRoot = await shell.run(machineScript, { signal, asRoot: true })
     const userLines = stdout.split('\n').filter((line) => /^(login|groups|sudo|socket) /.test(line))
-    const merged = parseMachine(['root sudo', ...userLines, asRoot.stdout].join('\n'))
+    const merged = parseInspectionOutput(['root sudo', ...userLines, asRoot.stdout].join('\n'))
     return { ...merged, facts: { ...merged.facts, clockOffsetMs } }
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'host.rootNeeded') throw error
@@ -127,7 +129,7 @@ const timeoutFinding = (host: Host): Finding => {
 }
 
 // The inspection script is read-only and uses POSIX sh, so it runs in dash, BusyBox ash and bash.
-// Each output line is a key followed by a value. See parseMachine.ts.
+// Each output line is a key followed by a value. See parseInspectionOutput.ts.
 
 /** Programs that the script looks for. */
 const programs = [

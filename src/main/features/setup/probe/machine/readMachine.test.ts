@@ -6,7 +6,7 @@ import type { Finding } from '../../../../../shared/model/setup.ts'
 import { fakeHost } from '../../../../../testing/docker/fakeHost.ts'
 import { loadInspection } from '../../../../../testing/setup/inspectionFixture.ts'
 import { findingsOf, readMachine } from './inspectMachine.ts'
-import type { MachineReading } from './machineReading.ts'
+import type { MachineReading } from './inspectionResult.ts'
 
 const { signal } = new AbortController()
 const sampleOutput = readFileSync(

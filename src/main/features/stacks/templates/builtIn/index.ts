@@ -1,5 +1,5 @@
 // The built-in templates, most popular first.
-import { actual } from './actual.ts'
+import { actualBudget } from './actualBudget.ts'
 import { adguardHome } from './adguardHome.ts'
 import { audiobookshelf } from './audiobookshelf.ts'
 import { cronJob } from './cronJob.ts'
@@ -23,7 +23,7 @@ import { umami } from './umami.ts'
 import { uptimeKuma } from './uptimeKuma.ts'
 import { vaultwarden } from './vaultwarden.ts'
 import { vikunja } from './vikunja.ts'
-import { webDatabase } from './webDatabase.ts'
+import { webServerWithDatabase } from './webServerWithDatabase.ts'
 import { wikiJs } from './wikiJs.ts'
 import { wordpress } from './wordpress.ts'
 import type { Template } from '../template.ts'
@@ -47,7 +47,7 @@ export const builtInTemplates: readonly Template[] = [
   mealie,
   umami,
   matomo,
-  actual,
+  actualBudget,
   navidrome,
   audiobookshelf,
   syncthing,
@@ -55,5 +55,5 @@ export const builtInTemplates: readonly Template[] = [
   adguardHome,
   registry,
   cronJob,
-  webDatabase,
+  webServerWithDatabase,
 ]

@@ -1,0 +1,86 @@
+// Checks the steps that `swarmdeck service install` generates. The unit file was tested separately with real systemd.
+import { expect, it } from 'vitest'
+import { isWindows } from '../testing/platform/platformFixture.ts'
+import { toShellScript, installSteps, type HostInfo } from './systemdService.ts'
+
+const host: HostInfo = {
+  node: '/usr/bin/node',
+  script: '/usr/lib/node_modules/swarmdeck/out/main/cli.js',
+  hasAccount: () => false,
+  hasGroup: () => true,
+  isWorldReadable: () => true,
+}
+const script = (overrides: Partial<HostInfo> = {}) =>
+  toShellScript(installSteps({ port: 7780, user: 'swarmdeck' }, { ...host, ...overrides }))
+
+it('runs Swarmdeck from its install location, as an account with Docker access', () => {
+  expect(script()).toMatchInlineSnapshot(`
+    "useradd --system --user-group --home-dir /var/lib/swarmdeck --shell /bin/sh --groups docker swarmdeck
+    cat > /etc/systemd/system/swarmdeck.service <<'END'
+    [Unit]
+    Description=Swarmdeck
+    Wants=network-online.target
+    After=network-online.target docker.service
+
+    [Service]
+    # Its folder exists once systemctl returns.
+    Type=exec
+    User=swarmdeck
+    SupplementaryGroups=docker
+    # For HTTPS_PROXY and other variables. The file is optional.
+    EnvironmentFile=-/etc/default/swarmdeck
+    StateDirectory=swarmdeck
+    StateDirectoryMode=0700
+    ExecStart=/usr/bin/node /usr/lib/node_modules/swarmdeck/out/main/cli.js serve --port 7780 --data %S/swarmdeck/data --key-file %S/swarmdeck/key --token-file %S/swarmdeck/token
+    Restart=always
+    RestartSec=5
+    # Swarmdeck needs its SSH child processes to restart services that a running backup has stopped.
+    KillMode=mixed
+    TimeoutStopSec=90
+
+    [Install]
+    WantedBy=multi-user.target
+    END
+    systemctl daemon-reload
+    systemctl enable swarmdeck.service
+    systemctl restart swarmdeck.service
+    runuser -u swarmdeck -- sh -c 'umask 077; cd ~swarmdeck && mkdir -p .ssh && { [ -e .ssh/id_ed25519 ] || ssh-keygen -q -t ed25519 -N "" -C "swarmdeck@$(uname -n)" -f .ssh/id_ed25519; } || true'"
+  `)
+})
+
+it('omits the docker group if it does not exist', () => {
+  expect(script({ hasGroup: () => false })).not.toMatch(/groups[ =]docker/i)
+})
+
+it.skipIf(isWindows)(
+  'copies Swarmdeck if its path is unreadable or unsafe for systemd, and keeps an existing account',
+  () => {
+    const home = { node: '/home/ana/my node/bin/node', script: '/home/ana/sw/out/main/cli.js' }
+    const output = script({
+      ...home,
+      hasAccount: () => true,
+      isWorldReadable: (path) => !path.startsWith('/home/ana/sw'),
+    })
+    expect(output).not.toContain('useradd')
+    expect(output).toContain("cp -L '/home/ana/my node/bin/node' /usr/local/lib/swarmdeck/node")
+    expect(output).toContain('cp -RL /home/ana/sw/out /usr/local/lib/swarmdeck/out')
+    expect(output).toContain(
+      'ExecStart=/usr/local/lib/swarmdeck/node /usr/local/lib/swarmdeck/out/main/cli.js serve',
+    )
+  },
+)
+
+it.skipIf(isWindows)('keeps the files that it is running from when it reinstalls', () => {
+  const dir = '/usr/local/lib/swarmdeck'
+  const fileSteps = (overrides: Partial<HostInfo>) =>
+    script({ ...overrides, isWorldReadable: (path) => path.startsWith(dir) }).match(/^(?:rm|cp) .*/gm)
+  expect(fileSteps({ node: '/home/ana/node', script: `${dir}/out/main/cli.js` })).toEqual([
+    `rm -f ${dir}/node`,
+    `cp -L /home/ana/node ${dir}/node`,
+  ])
+  expect(fileSteps({ node: `${dir}/node`, script: '/home/ana/sw/out/main/cli.js' })).toEqual([
+    `rm -rf ${dir}/out`,
+    `cp -RL /home/ana/sw/out ${dir}/out`,
+    `cp -L /home/ana/sw/package.json ${dir}`,
+  ])
+})

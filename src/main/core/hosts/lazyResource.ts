@@ -1,0 +1,84 @@
+// A lazily opened resource that is shared by all callers and reopened after it is lost.
+
+/**
+ * Concurrent callers share one attempt to open the resource. The attempt is canceled only when all callers
+ * have aborted. A failure is reported to all waiting callers and is not cached.
+ */
+export class LazyResource<T> {
+  readonly #open: (signal: AbortSignal) => Promise<T>
+  readonly #discard: (resource: T) => void
+  #value: { readonly it: T } | null = null
+  #pending: { readonly promise: Promise<T>; readonly stop: AbortController; waiting: number } | null = null
+
+  /** @param discard closes a resource that finished opening after all callers had aborted */
+  constructor(open: (signal: AbortSignal) => Promise<T>, discard: (resource: T) => void) {
+    this.#open = open
+    this.#discard = discard
+  }
+
+  get current(): T | null {
+    return this.#value?.it ?? null
+  }
+
+  async get(signal: AbortSignal): Promise<T> {
+    signal.throwIfAborted()
+    if (this.#value) return this.#value.it
+    const pending = (this.#pending ??= this.#startOpening())
+    pending.waiting += 1
+    let onAbort: () => void = () => {}
+    try {
+      return await Promise.race([
+        pending.promise,
+        new Promise<never>((_, reject) => {
+          onAbort = () => reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
+          signal.addEventListener('abort', onAbort, { once: true })
+        }),
+      ])
+    } finally {
+      signal.removeEventListener('abort', onAbort)
+      pending.waiting -= 1
+      if (pending.waiting === 0) {
+        pending.stop.abort(signal.reason)
+        // Forget the canceled attempt, so that the next caller starts a new one.
+        if (this.#pending === pending) this.#pending = null
+      }
+    }
+  }
+
+  /** Replaces the resource and returns the previous one. */
+  replace(resource: T): T | null {
+    const { current } = this
+    this.#pending?.stop.abort(new Error('replaced'))
+    this.#pending = null
+    this.#value = { it: resource }
+    return current
+  }
+
+  /** Drops the resource if it is still the current one, so that the next caller reopens it. */
+  invalidate(resource: T): void {
+    if (this.#value?.it === resource) this.#value = null
+  }
+
+  /** Cancels any pending attempt and returns the resource that was open. */
+  close(reason: Error): T | null {
+    this.#pending?.stop.abort(reason)
+    this.#pending = null
+    const { current } = this
+    this.#value = null
+    return current
+  }
+
+  #startOpening(): { readonly promise: Promise<T>; readonly stop: AbortController; waiting: number } {
+    const stop = new AbortController()
+    const promise = this.#open(stop.signal).then((resource) => {
+      if (stop.signal.aborted) this.#discard(resource)
+      else this.#value = { it: resource }
+      if (this.#pending?.stop === stop) this.#pending = null
+      return resource
+    })
+    promise.catch(() => {
+      if (this.#pending?.stop === stop) this.#pending = null
+    })
+    return { promise, stop, waiting: 0 }
+  }
+}

@@ -1,0 +1,136 @@
+// Pairs a cluster's connection with the ClusterFeed that keeps its state up to date. The same feed is used
+// across reconnects and failovers, so clients stay subscribed.
+import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
+import { isOffline } from '../../../shared/model/connectionStatus.ts'
+import type { LostAddress } from '../../../shared/model/swarm.ts'
+import { EngineConnection } from '../docker/connection.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { TransportDeps } from '../endpoints/transportDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { ClusterFeed } from './clusterFeed.ts'
+import type { ClusterState } from './clusterState.ts'
+import { summarizeCluster, stabilizeConnectionState, type LiveSummary } from './health/clusterSummary.ts'
+import { readClusterInfo } from './read/clusterInfo.ts'
+import type { Exits } from './health/restarts.ts'
+import { SwarmConnection, type OtherManagers } from './swarmConnection.ts'
+
+/** Stores a cluster's history for longer than Docker does. */
+export interface Recorder {
+  /** The recorded task exits of a swarm, by service id. */
+  exitsOf(swarmId: string): ReadonlyMap<string, Exits>
+  /** Starts recording the cluster's changes. Returns a function that stops recording. */
+  follow(feed: ClusterFeed, engine: () => Engine): () => void
+}
+
+export class ClusterHandle {
+  readonly link: SwarmConnection
+  readonly feed: ClusterFeed
+  #savedNode: string | null = null
+  readonly #closing = new AbortController()
+  readonly #stopRecording: () => void
+  /** True if the swarm has other nodes besides the connected manager, but none of them is ready. */
+  #isIsolated = false
+  #summaryCache: { readonly state: ClusterState; readonly summary: LiveSummary } | null = null
+  /** The connection state shown in summaries. It stays `failed` during automatic retries. */
+  #displayedState: LinkState | null = null
+
+  constructor(
+    connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
+    others: OtherManagers & {
+      /**
+       * Returns the manager's advertised IP address if the host no longer has it. Otherwise returns null.
+       */
+      goneAddress(signal: AbortSignal): Promise<LostAddress | null>
+    },
+    deps: TransportDeps,
+    /** Whether the connection reached a swarm in an earlier run of Swarmdeck. */
+    wasInSwarm: boolean,
+    recorder: Recorder | null,
+  ) {
+    this.link = new SwarmConnection(connection.endpoint, connection.secrets, {
+      name: connection.name,
+      open: (endpoint, secrets) =>
+        new EngineConnection({ endpoint, secrets, deps, connectedBefore: wasInSwarm }),
+      others,
+      check: async (engine, signal) => {
+        const { swarmId } = await readClusterInfo(engine, signal)
+        const expectedSwarmId = this.feed.state.info?.swarmId
+        if (expectedSwarmId !== undefined && expectedSwarmId !== swarmId)
+          throw new AppError('swarm.none', 'This node now belongs to a different swarm.')
+      },
+    })
+    this.link.onState((state) => {
+      this.#displayedState = stabilizeConnectionState(state, this.#displayedState)
+    })
+    this.feed = new ClusterFeed(this.link, deps.log, {
+      wasManager: wasInSwarm,
+      ...(recorder === null ? {} : { exitsOf: (swarmId) => recorder.exitsOf(swarmId) }),
+    })
+    this.#stopRecording = recorder?.follow(this.feed, () => this.link.engine()) ?? (() => {})
+    let managers = ''
+    this.feed.onChange(() => {
+      const { info, nodes } = this.feed.state
+      if (this.feed.fresh && info !== null) this.#checkAddress((signal) => others.goneAddress(signal))
+      if (!this.feed.fresh || this.link.other !== null || info === null) return
+      this.#savedNode = info.nodeId
+      const current = [...nodes.values()].flatMap(({ id, manager }) => (manager === null ? [] : [id])).join()
+      if (current !== managers) others.prepare()
+      managers = current
+    })
+  }
+
+  /** The ID of the node that the saved connection points to. Null if not known yet. */
+  get savedNode(): string | null {
+    return this.#savedNode
+  }
+
+  /** The connection state, for whichever manager is currently in use. */
+  get state(): LinkState {
+    return this.link.state
+  }
+
+  /** Whether the connection is down because this computer is offline. Stays true while reconnecting. */
+  get isOffline(): boolean {
+    return isOffline(this.#displayedState ?? this.link.state)
+  }
+
+  /** Switches to a new endpoint without connecting. Resolves when the old connection is closed. */
+  relink(endpoint: Endpoint, secrets: EndpointSecrets): Promise<void> {
+    this.#savedNode = null
+    this.#isIsolated = false
+    this.#displayedState = null
+    return this.link.relink(endpoint, secrets)
+  }
+
+  /** If all other nodes are down, checks whether the cause is a change of the manager's IP address. */
+  #checkAddress(check: (signal: AbortSignal) => Promise<LostAddress | null>): void {
+    const { nodes, info } = this.feed.state
+    const others = [...nodes.values()].filter(({ id }) => id !== info?.nodeId)
+    const isIsolated = others.length > 0 && others.every(({ state }) => state !== 'ready')
+    if (isIsolated === this.#isIsolated) return
+    this.#isIsolated = isIsolated
+    if (!isIsolated) return this.feed.setGoneAddress(null)
+    check(this.#closing.signal).then(
+      (lostAddress) => this.feed.setGoneAddress(this.#isIsolated ? lostAddress : null),
+      () => {},
+    )
+  }
+
+  /** The summary is cached until the cluster state changes. */
+  summary(connectionId: string): LiveSummary {
+    const { state } = this.feed
+    if (this.#summaryCache?.state !== state) {
+      const link = this.#displayedState ?? state.link
+      this.#summaryCache = { state, summary: { ...summarizeCluster(connectionId, state), link } }
+    }
+    return this.#summaryCache.summary
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort()
+    this.#stopRecording()
+    this.feed.close()
+    await this.link.close()
+  }
+}

@@ -1,0 +1,156 @@
+// Uses a service's tasks to explain why the service is not in its desired state. Includes Docker's own
+// message.
+import { assertNever } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import type { Task } from '../../../../shared/model/task.ts'
+import { formatExitCode, describeTaskFailure, remedyFor } from './taskFailure.ts'
+import { describeSchedulingError } from './schedulingError.ts'
+import { getSlotKey } from '../taskOrder.ts'
+
+export type Reason = NonNullable<Service['reason']>
+type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
+
+/**
+ * Null if the service is in its desired state or the cause is not known yet.
+ * @param tasks the service's full task history
+ * @param now the current time in milliseconds
+ */
+export function explainServiceState(
+  service: Service,
+  tasks: readonly Task[],
+  nodes: Nodes,
+  now: number,
+): Reason | null {
+  const cause = causeOf(service, tasks, nodes)
+  switch (service.health) {
+    case 'paused':
+      return describePause(service, cause)
+    case 'updating':
+    case 'rollingBack':
+      return cause
+    case 'crashLooping':
+      return describeCrashLoop(service, tasks, now)
+    case 'starting':
+    case 'degraded':
+      return cause ?? describeWait(service, tasks, now)
+    case 'running':
+    case 'complete':
+    case 'stopped':
+      return null
+    default:
+      return assertNever(service.health)
+  }
+}
+
+function describePause(service: Service, cause: Reason | null): Reason {
+  const isRollback = service.update.state === 'rollback_paused'
+  const prefix = isRollback ? 'The rollback is paused' : 'The update is paused'
+  const engine = service.update.message === '' ? null : service.update.message
+  if (cause === null) return { plain: prefix, engine }
+  const why = cause.plain.charAt(0).toLowerCase() + cause.plain.slice(1)
+  return { ...cause, plain: `${prefix}: ${why}`, engine: engine ?? cause.engine }
+}
+
+/** Returns text such as `Crash looping: 12 restarts in 22 min, exit 137 (killed)`. */
+function describeCrashLoop(
+  { crashLoop, restart }: Service,
+  tasks: readonly Task[],
+  now: number,
+): Reason | null {
+  if (crashLoop === null) return null
+  const { restarts, atLeast, since } = crashLoop
+  const frequency = `${atLeast ? 'at least ' : ''}${restarts} restarts in ${formatDuration(now - Date.parse(since))}`
+  const last = tasks
+    .filter(({ phase }) => phase === 'failed' || (phase === 'complete' && restart === 'any'))
+    .reduce<Task | null>(
+      (newest, task) => (newest !== null && newest.since > task.since ? newest : task),
+      null,
+    )
+  if (last === null) return { plain: `Crash looping: ${frequency}`, engine: null }
+  if (last.phase === 'complete') {
+    return {
+      plain: `Its command exits on its own (exit code 0), and Swarm restarts it: ${frequency}`,
+      engine: null,
+      remedy: remedyFor(last),
+    }
+  }
+  const isUnhealthy = /unhealthy container/i.test(last.error ?? '')
+  const exitLabel = isUnhealthy ? 'its health check fails' : formatExitCode(last)
+  return {
+    plain: `Crash looping: ${frequency}${exitLabel === null ? '' : `, ${exitLabel}`}`,
+    engine: last.error,
+    remedy: remedyFor(last),
+  }
+}
+
+/** Rounds to whole minutes, so that the text does not change with every poll. */
+function formatDuration(ms: number): string {
+  const minutes = Math.max(1, Math.round(ms / 60_000))
+  return minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`
+}
+
+/** Why replicas are missing: no suitable node, or failing tasks. */
+function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
+  const stuck = tasks.find((task) => task.phase === 'pending' && task.error !== null)
+  if (stuck !== undefined && stuck.error !== null) {
+    return { plain: describeSchedulingError(stuck.error, service), engine: stuck.error }
+  }
+  const failures = findUnresolvedFailures(tasks, service.restart)
+  const newest = failures[0]
+  if (newest === undefined) return null
+  const node = newest.nodeId === null ? null : (nodes.get(newest.nodeId)?.hostname ?? null)
+  return {
+    plain: describeTaskFailure(newest, { node, ports: service.ports }),
+    engine: newest.error ?? (newest.message === '' ? null : newest.message),
+    remedy: remedyFor(newest),
+  }
+}
+
+/**
+ * Returns failed tasks, newest first. Slots that have since recovered are skipped. A slot has recovered if a
+ * task in it is running or has completed. With the restart condition `any`, however, a completed task counts
+ * as failed.
+ */
+export function findUnresolvedFailures(
+  tasks: readonly Task[],
+  restart: Service['restart'] = 'on-failure',
+): Task[] {
+  const running = new Set(tasks.filter((task) => task.phase === 'running').map(getSlotKey))
+  const lastCompletedAt = new Map<string, string>()
+  for (const task of tasks) {
+    const slot = getSlotKey(task)
+    if (task.phase === 'complete' && restart !== 'any' && task.createdAt > (lastCompletedAt.get(slot) ?? ''))
+      lastCompletedAt.set(slot, task.createdAt)
+  }
+  return tasks
+    .filter(({ phase }) => phase === 'failed' || (phase === 'complete' && restart === 'any'))
+    .filter((task) => !running.has(getSlotKey(task)))
+    .filter((task) => task.createdAt >= (lastCompletedAt.get(getSlotKey(task)) ?? ''))
+    .sort((a, b) => b.since.localeCompare(a.since))
+}
+
+/** Network and port allocation is normally quick, so a task that waits longer than this is stuck. */
+const ALLOCATION_GRACE_MS = 15_000
+
+function describeWait(service: Service, tasks: readonly Task[], now: number): Reason | null {
+  const missing = service.desired - service.running
+  const starting = tasks.filter((task) => task.phase === 'starting').length
+  if (starting > 0) {
+    return { plain: starting === 1 ? '1 task is starting' : `${starting} tasks are starting`, engine: null }
+  }
+  const pending = tasks.filter((task) => task.phase === 'pending')
+  const [first] = pending
+  if (first === undefined || missing <= 0) return null
+  const engine = first.message === '' ? null : first.message
+  if (first.state === 'new' && now - Date.parse(first.createdAt) > ALLOCATION_GRACE_MS) {
+    return { plain: 'Swarm cannot allocate the service’s networks or published ports', engine }
+  }
+  return {
+    plain:
+      pending.length === 1
+        ? '1 task is waiting for a node'
+        : `${pending.length} tasks are waiting for a node`,
+    engine,
+  }
+}

@@ -1,0 +1,81 @@
+// These handlers run on the always-on host. When a cluster is moved there, they store the rules, stack
+// revisions and credentials that the desktop app sends. Secret values are never written to the audit log.
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
+import type { Core } from '../../core/core.ts'
+import type { Registries } from '../registries/index.ts'
+import { importRevisions, type StackStores } from '../stacks/index.ts'
+import { owners } from '../../core/store/secrets.ts'
+import type { RuleTransfer } from './ruleHandover.ts'
+import { digestUrl, type AlertDeps } from './moveAlerts.ts'
+
+interface ReceiveDeps extends Pick<Core, 'store' | 'clusters'> {
+  readonly stacks: StackStores
+  readonly rules: RuleTransfer
+  readonly heartbeat: AlertDeps['heartbeat']
+  readonly localClient: () => AlertDeps['localClient']
+  readonly adoptCredentials: Registries['adopt']
+}
+
+export function clusterImportHandlers({
+  store,
+  clusters,
+  stacks,
+  adoptCredentials,
+  rules,
+  heartbeat,
+  localClient,
+}: ReceiveDeps): Pick<
+  Handlers['alwaysOn'],
+  'urlDigests' | 'takeRule' | 'newestRevisions' | 'takeRevisions' | 'takeRegistryLogin'
+> {
+  const recordAudit = (
+    { user: who, via }: Caller,
+    cluster: { readonly id: string; readonly name: string } | null,
+    target: string,
+    text: string,
+  ): void => {
+    store.audit.add({
+      connectionId: cluster?.id ?? null,
+      connectionName: cluster?.name ?? '',
+      who,
+      via,
+      what: 'alwaysOn.take',
+      target,
+      text,
+      command: null,
+      outcome: 'done',
+      detail: '',
+    })
+  }
+  return {
+    urlDigests: async () => {
+      const channels = (await localClient().alerts.rules()).channels.flatMap(({ id }) => {
+        const url = store.secrets.get(owners.alertChannel(id))
+        return url === null ? [] : [[id, digestUrl(url)] as const]
+      })
+      const url = heartbeat.url()
+      return { channels: Object.fromEntries(channels), heartbeat: url === null ? null : digestUrl(url) }
+    },
+    takeRule: async (moved, { caller }) => {
+      const connection = clusters.connection(moved.rule.connectionId)
+      if (connection.readOnly)
+        throw new AppError('connection.readOnly', `${connection.name} is read-only on the host.`)
+      rules.import(moved)
+      recordAudit(caller, connection, moved.rule.name, 'rule moved here')
+    },
+    newestRevisions: async ({ swarmId }) =>
+      stacks.revisions.newest(swarmId).map(({ stack, at }) => ({ stack, at })),
+    takeRevisions: async ({ connectionId, swarmId, revisions }, { caller }) => {
+      const connection = clusters.connection(connectionId)
+      const count = await importRevisions(stacks, swarmId, revisions)
+      const names = [...new Set(revisions.map(({ revision }) => revision.stack))].join(', ')
+      if (count > 0) recordAudit(caller, connection, names, `${pluralize(count, 'revision')} moved here`)
+    },
+    takeRegistryLogin: async ({ server, username, secret }, { caller }) => {
+      if (await adoptCredentials(server, username, secret))
+        recordAudit(caller, null, server, `credentials of ${username} moved here`)
+    },
+  }
+}

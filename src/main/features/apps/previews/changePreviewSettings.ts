@@ -1,0 +1,107 @@
+// Changes an app's settings for preview environments. The settings control which previews are created
+// automatically and what they inherit from the app.
+import type { ActionOf } from '../../../../shared/actions/index.ts'
+import { isAutomatic, previewSettingsLabel, previewsOf } from '../../../../shared/apps/appPreviews.ts'
+import { previewSettings } from '../../../../shared/model/appPreview.ts'
+import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts'
+import { updateServiceSpec } from '../../services/index.ts'
+import { labelsOf } from '../appSpec.ts'
+import { resolveAppResources } from '../resolveAppResources.ts'
+import {
+  environmentOf,
+  inheritEnvironment,
+  describeSharedResources,
+  getSharedResources,
+} from './inheritedSettings.ts'
+import { readParentApp } from './createPreview.ts'
+
+type ChangePreviews = ActionOf<'app.previews'>
+
+/** Throws `engine.notFound` for an unknown app, or `input.invalid` for an unknown secret or network. */
+async function validateSettings(
+  engine: Engine,
+  action: ChangePreviews,
+  tools: ActionTools,
+  signal: AbortSignal,
+) {
+  const { app, secrets, networks } = action
+  const found = await readParentApp(engine, app, signal)
+  const state = await tools.clusterState(signal)
+  await resolveAppResources(engine, state, { app, secrets, networks }, tools, '', signal)
+  return { ...found, state }
+}
+
+export async function previewChangePreviews(
+  engine: Engine,
+  action: ChangePreviews,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  const { app, branches, pullRequests, most: maxPreviews } = action
+  const { spec, record, state } = await validateSettings(engine, action, tools, signal)
+  const appEnvironment = environmentOf(spec, state)
+  const placeholders = { name: '{name}', domain: '{domain}', branch: '{branch}', isFork: false }
+  const environment = inheritEnvironment(appEnvironment, action, placeholders)
+  const { length: running } = previewsOf(app, state.services.values())
+  const triggers = [
+    ...(branches.length === 0 ? [] : [`branches that match ${formatList(branches)}`]),
+    ...(pullRequests ? ['open pull requests'] : []),
+  ]
+  return {
+    title: `Change previews of ${app}?`,
+    intro: '',
+    consequences: [
+      isAutomatic(action)
+        ? consequence(
+            'busy',
+            `Up to ${pluralize(maxPreviews, 'preview')} ${maxPreviews === 1 ? 'is' : 'are'} built for ${triggers.join(', and for ')}.`,
+            'Anyone who can push a branch can run code on your nodes. Pull requests from forks are never built automatically.',
+          )
+        : consequence('idle', 'Previews are only created manually.'),
+      ...describeSharedResources(
+        app,
+        getSharedResources(appEnvironment, environment, record.buildSecrets),
+        environment,
+      ),
+      ...(running === 0
+        ? []
+        : [
+            consequence(
+              'idle',
+              `${pluralize(running, 'existing preview')} ${running === 1 ? 'keeps its' : 'keep their'} settings.`,
+              'Rebuild a preview to apply the new settings.',
+            ),
+          ]),
+    ],
+    confirm: 'Change previews',
+    destructive: false,
+    typedName: null,
+    note: `No task of ${app} restarts.`,
+  }
+}
+
+export async function changePreviewSettings(
+  engine: Engine,
+  action: ChangePreviews,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  await validateSettings(engine, action, tools, signal)
+  const apply = ({ Spec: spec }: RawService): RawSpec => ({
+    ...spec,
+    Labels: { ...labelsOf(spec), ...previewSettingsLabel(previewSettings.parse(action)) },
+  })
+  const { before, warnings } = await updateServiceSpec(engine, action.app, { apply }, signal)
+  return {
+    target: { kind: 'service', id: before.ID, name: action.app },
+    follow: { kind: 'nothing', detail: 'No task restarts' },
+    warnings,
+    undo: { kind: 'service.rollback', service: action.app },
+    action,
+  }
+}

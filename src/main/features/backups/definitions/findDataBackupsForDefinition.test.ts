@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest'
+import { inventory, service, volume } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
+import { planBackup } from '../backupPlan.ts'
+import type { StoredBackup } from '../backupTypes.ts'
+import { findDataBackupsForDefinition } from './findDataBackupsForDefinition.ts'
+
+const backupOf = (name: string, node: string): StoredBackup => ({
+  format: 1,
+  kind: 'volume',
+  cluster: 'prod',
+  name,
+  node,
+  service: null,
+  image: null,
+  volume: null,
+  createdAt: '2026-01-01T03:00:00.000Z',
+  bytes: 1,
+  storedBytes: 1,
+  file: '',
+  sha256: '',
+  encrypted: true,
+  destination: 'nas',
+  path: `${name}@${node}`,
+})
+
+test('reports data as missing and uses its last backup if the new backup failed or the node is lost', () => {
+  const services = [service('web', ['uploads:/data']), service('wiki', ['pages:/data'], { running: 0 })]
+  const cluster = inventory(services, [volume('uploads', 'node1', ['web'])], { down: 'node2' })
+  const { data, gaps } = findDataBackupsForDefinition({
+    plan: planBackup(cluster, { sources: [], meanwhile: 'run' }),
+    services: [...cluster.state.services.values()],
+    nodes: [...cluster.state.nodes.values()],
+    written: new Set(),
+    backups: [
+      backupOf('uploads', 'node1'),
+      backupOf('pages', 'node2'),
+      backupOf('pages', 'node3'),
+      backupOf('unused', 'node2'),
+    ],
+  })
+  expect(data.map(({ backup }) => backup)).toEqual(['uploads@node1', 'pages@node2'])
+  expect(gaps.map(({ severity, name }) => `${severity} ${name}`)).toEqual([
+    'missing uploads',
+    'missing volumes of node2',
+  ])
+})

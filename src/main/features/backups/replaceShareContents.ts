@@ -1,0 +1,119 @@
+// Replaces the contents of an NFS or CIFS share by renaming files. The backup is staged in a hidden folder, and the old
+// files move to a second hidden folder. The root folder is never replaced, so it keeps its owner and mode.
+import { runScript, type ScriptJob, type ScriptResult, type SwapNames } from './replaceVolumeContents.ts'
+
+export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
+export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'
+/**
+ * The script exits with this status if the share contains a mix of old and restored files. The caller must
+ * then not delete any files.
+ */
+export const EXIT_SWAP_INCOMPLETE = 81
+export const EXIT_SHARE_HAS_FILES = 82
+export const EXIT_SHARE_UNREADABLE = 83
+
+/**
+ * Name prefixes of top-level entries that belong to Swarmdeck or the file server. A restore does not move or
+ * overwrite these entries.
+ */
+const RESERVED_PREFIXES = [SHARE_STAGING_PREFIX, SHARE_BEFORE_PREFIX]
+const RESERVED_NAMES = ['lost+found', '.snapshot', '.zfs', '#snapshot', '#recycle', '@eaDir']
+
+export const isReservedName = (name: string): boolean =>
+  RESERVED_NAMES.includes(name) || RESERVED_PREFIXES.some((prefix) => name.startsWith(prefix))
+
+const RESERVED_PATTERN = [
+  ...RESERVED_PREFIXES.map((prefix) => `${prefix}*`),
+  ...RESERVED_NAMES.map((name) => `'${name}'`),
+].join('|')
+
+const START = 'cd "$1" || exit 1; stage=$2 before=$3'
+const EXIT_IF_MIXED = `[ ! -e "$stage/swapping" ] || exit ${EXIT_SWAP_INCOMPLETE}`
+const FUNCTIONS = [
+  'exists() { [ -e "$1" ] || [ -L "$1" ]; }',
+  'move() {',
+  '  for each in "$1"/* "$1"/.[!.]* "$1"/..?*; do',
+  '    name=${each##*/}',
+  '    exists "$each" || continue',
+  `    case $name in ${RESERVED_PATTERN}) continue ;; esac`,
+  '    ! exists "$2/$name" && mv "$each" "$2/" || return 1',
+  '  done',
+  '}',
+].join('\n')
+const EXIT_UNLESS_EMPTY = [
+  `cd "$1" && ls -A >/dev/null || exit ${EXIT_SHARE_UNREADABLE}`,
+  `for each in ${SHARE_STAGING_PREFIX}*/swapping; do [ ! -e "$each" ] || exit ${EXIT_SWAP_INCOMPLETE}; done`,
+  'for each in * .[!.]* ..?*; do',
+  `  case $each in ${RESERVED_PATTERN}) continue ;; esac`,
+  `  if exists "$each"; then echo 'Directory not empty'; exit ${EXIT_SHARE_HAS_FILES}; fi`,
+  'done',
+].join('\n')
+
+/**
+ * The scripts take three arguments: the share's mount point, the staging folder, and the folder that receives
+ * the old files.
+ */
+export const shareScripts = {
+  prepare: [START, 'mkdir -m 700 "$stage"'].join('\n'),
+  /** Copies a restored database from the local staging volume to the share. */
+  upload: [START, 'cp -a /staging "$stage/volume"'].join('\n'),
+  swap: [
+    START,
+    FUNCTIONS,
+    '[ -d "$stage/volume" ] && mkdir -m 700 "$before" && touch "$stage/swapping" || exit 1',
+    'if move . "$before"; then',
+    '  if move "$stage/volume" .; then rm "$stage/swapping"; exit 0; fi',
+    `  move . "$stage/volume" || exit ${EXIT_SWAP_INCOMPLETE}`,
+    'fi',
+    `move "$before" . || exit ${EXIT_SWAP_INCOMPLETE}`,
+    'rmdir "$before"; rm "$stage/swapping"; exit 1',
+  ].join('\n'),
+  checkEmpty: [FUNCTIONS, EXIT_UNLESS_EMPTY].join('\n'),
+  /**
+   * Moves the staged backup into an empty share. First checks that the share is still empty, because another
+   * client may have written to it while the backup was loading.
+   */
+  fill: [
+    START,
+    FUNCTIONS,
+    EXIT_UNLESS_EMPTY,
+    '[ -d "$stage/volume" ] && touch "$stage/swapping" || exit 1',
+    `move "$stage/volume" . && rm "$stage/swapping" || exit ${EXIT_SWAP_INCOMPLETE}`,
+  ].join('\n'),
+  check: [START, EXIT_IF_MIXED].join('\n'),
+  clean: [START, EXIT_IF_MIXED, 'rm -rf "./$stage"'].join('\n'),
+} as const
+
+/** The name of the share's hidden staging folder, which ends in the same random ID as the staging volume. */
+export const shareStagingFolder = (staging: string): string =>
+  SHARE_STAGING_PREFIX + staging.slice(staging.lastIndexOf('-') + 1)
+
+export function runShareScript(
+  job: ScriptJob,
+  script: keyof typeof shareScripts,
+  { staging, target, before }: SwapNames,
+  signal: AbortSignal,
+): Promise<ScriptResult> {
+  const mount = (Source: string, Target: string) => ({
+    Type: 'volume',
+    Source,
+    Target,
+    VolumeOptions: { NoCopy: true },
+  })
+  // Also mount the staging volume, so that another Swarmdeck process cannot remove it as a leftover.
+  const mounts = [mount(target, '/share'), mount(staging, '/staging')]
+  const command = [shareScripts[script], '/share', shareStagingFolder(staging), before ?? ''] as const
+  return runScript(job, command, mounts, signal)
+}
+
+/** Exits with 0 if the share is empty. The share is mounted read-only. */
+export function checkShareEmpty(job: ScriptJob, signal: AbortSignal): Promise<ScriptResult> {
+  const mount = {
+    Type: 'volume',
+    Source: job.volume,
+    Target: '/share',
+    ReadOnly: true,
+    VolumeOptions: { NoCopy: true },
+  }
+  return runScript(job, [shareScripts.checkEmpty, mount.Target], [mount], signal)
+}

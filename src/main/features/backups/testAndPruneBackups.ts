@@ -1,0 +1,64 @@
+// After each new backup, runs a restore test if one is due, and then applies the retention policy. The test
+// comes first, so that no older backup is deleted if the new backup cannot be restored.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import type { StoredBackup } from './backupTypes.ts'
+import { DAY_MS, latestTest, findSizeDrops } from './retention.ts'
+import { runTest, planTest } from './testBackup.ts'
+import type { BackupTools } from './backupTools.ts'
+
+const DEFAULT_TEST_EVERY_DAYS = 7
+/**
+ * A restore test becomes due this long before its interval has fully passed. A test finishes a little after
+ * its backup starts, so the backup one week later starts slightly less than a week after the test. Without
+ * this margin, a weekly test would slip by a day.
+ */
+const TEST_MARGIN_MS = DAY_MS / 4
+
+/** After a failed test, every new backup is tested until one passes. */
+export function isTestDue(
+  backup: StoredBackup,
+  series: readonly StoredBackup[],
+  everyDays = DEFAULT_TEST_EVERY_DAYS,
+): boolean {
+  if (backup.ruleId === undefined || backup.kind === 'volume' || everyDays === 0) return false
+  const last = latestTest(series)
+  if (last?.passed !== true) return true
+  return Date.parse(backup.createdAt) - Date.parse(last.at) >= everyDays * DAY_MS - TEST_MARGIN_MS
+}
+
+/** Returns notes to show with the step, such as "deleted 2 older backups". Throws if the restore test fails. */
+export async function* testAndPruneBackups(
+  backup: StoredBackup,
+  { keep, testEveryDays }: Pick<ActionOf<'backup.create'>, 'keep' | 'testEveryDays'>,
+  { tools, steps }: { readonly tools: BackupTools; readonly steps: StepTools },
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, string[]> {
+  const { destination, path, name } = backup
+  const notes: string[] = []
+  if (isTestDue(backup, tools.copies.seriesOf(backup), testEveryDays)) {
+    try {
+      const engine = await steps.engine(signal)
+      const plan = await planTest({ destination, copy: path, name }, { engine, tools, signal })
+      notes.push(`restore tested: ${yield* runTest(plan, tools, signal)}`)
+    } catch (error) {
+      if (signal.aborted || !(error instanceof AppError)) throw error
+      const message = `The backup of ${name} was written, but its restore test failed, so no older backup was deleted: ${error.message}`
+      throw new AppError(error.code, message, { hint: error.hint, cause: error })
+    }
+  }
+  if (findSizeDrops(tools.copies.seriesOf(backup)).some(({ small }) => small.path === path))
+    notes.push(backup.empty === true ? 'the backup is empty' : 'much smaller than the previous backup')
+  try {
+    const deleted = await tools.copies.prune(backup, keep, signal)
+    if (deleted.length > 0) notes.push(`deleted ${pluralize(deleted.length, 'older backup')}`)
+  } catch (error) {
+    if (!(error instanceof AppError) && !signal.aborted) throw error
+    // A pruning error does not fail the backup. The next run deletes the remaining expired backups.
+    notes.push(`older backups were not deleted${error instanceof AppError ? `: ${error.message}` : ''}`)
+  }
+  return notes
+}

@@ -1,0 +1,22 @@
+import { execFileSync } from 'node:child_process'
+import { describe, expect, it } from 'vitest'
+import { describeOldAddressFix } from './forceNewClusterHelpers.ts'
+
+describe('a manager restored on another server', () => {
+  it('gets instructions with commands that detect the network interface', () => {
+    const lines = describeOldAddressFix('node4', '10.0.0.12:2377', '10.0.0.14')
+    expect(lines[0]).toBe('Docker still gives other managers the old address of node4, 10.0.0.12.')
+    expect(lines[1]).toContain('offers to update the address of node4')
+    const manualCommand = lines[3] ?? ''
+    expect(manualCommand).toMatch(/^on node4: sudo ip addr add 10\.0\.0\.12\/32 dev /)
+    expect(lines.at(-1)).toMatch(/^on node4: sudo ip addr del 10\.0\.0\.12\/32 dev /)
+    const script = manualCommand.replace('on node4: sudo ip addr add', 'echo')
+    const stubbedScript = `ip() { printf '%s\\n' '1: lo inet 127.0.0.1/8' '2: eth7 inet 10.0.0.14/24'; }\n${script}`
+    expect(execFileSync('sh', ['-c', stubbedScript], { encoding: 'utf8' }).trim()).toMatch(/dev eth7$/)
+  })
+
+  it('gets no instructions if its address is unchanged', () => {
+    expect(describeOldAddressFix('node4', '10.0.0.14:2377', '10.0.0.14:2377')).toEqual([])
+    expect(describeOldAddressFix('node4', '', '10.0.0.14')).toEqual([])
+  })
+})

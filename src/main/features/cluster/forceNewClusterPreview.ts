@@ -1,0 +1,83 @@
+// Previews the effects of forcing a new cluster.
+import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
+import { previewStandaloneContainers } from './standaloneContainers.ts'
+import { addressesOf } from './forceNewClusterSteps.ts'
+import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import type { ClusterTools } from './clusterTools.ts'
+
+/** Throws the same errors as forcing the new cluster. */
+export async function forceNewClusterPreview(
+  engine: Engine,
+  action: ForceNewAction,
+  tools: ClusterTools,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  const survivor = await readSurvivor(engine, action, tools, signal)
+  const { standing, key, outside } = survivor
+  const { name } = standing
+  const { advertise } = addressesOf(survivor, action.advertiseAddr)
+  const lostManagerAddresses = standing.managers
+    .filter(({ nodeId }) => nodeId !== standing.nodeId)
+    .map(({ address }) => address)
+  return {
+    title: `Force a new cluster on ${name}?`,
+    intro: `${name} becomes the only manager and keeps its copy of the swarm state.`,
+    consequences: [
+      consequence(
+        'bad',
+        lostManagerAddresses.length === 0
+          ? 'The other managers lose their manager role.'
+          : `${formatList(lostManagerAddresses)} ${lostManagerAddresses.length === 1 ? 'loses its' : 'lose their'} manager role.`,
+        'Continue only if the other managers are permanently lost. If they still have quorum among themselves, their recent changes are lost when they reconnect to this node.',
+      ),
+      outside
+        ? consequence(
+            'warn',
+            'Other nodes with expired certificates must rejoin.',
+            'Nodes whose certificates have also expired must leave with --force and join again. The rest reconnect automatically as workers.',
+          )
+        : consequence(
+            'warn',
+            'The other nodes reconnect automatically or must rejoin.',
+            `Nodes that can reach ${name} at ${advertise} reconnect within two minutes, in their previous roles. The rest must leave with --force and join again.`,
+          ),
+      consequence(
+        'warn',
+        'Recent changes may be lost.',
+        `This affects changes that had not been replicated to ${name} before it lost contact with the other managers.`,
+      ),
+      consequence(
+        'ok',
+        'Services, secrets, configs and networks are kept.',
+        `Tasks keep running, and missing ones start on ${name} and the reachable workers. Traffic between containers on different nodes may fail for up to a minute.`,
+      ),
+      ...(outside
+        ? [
+            consequence(
+              'warn',
+              `Docker on ${name} restarts without rejoining the swarm.`,
+              'The node’s certificate has expired, and Docker issues a new one only for a new cluster. If the node does not become the leader, the change is rolled back.',
+            ),
+          ]
+        : []),
+      ...(key === null
+        ? []
+        : [
+            consequence(
+              'warn',
+              `Docker on ${name} restarts so that the node key can be decrypted.`,
+              'Autolock is on. The key is stored unencrypted on disk until the node becomes the leader and Swarm encrypts it again.',
+            ),
+          ]),
+      ...(outside || key !== null ? await previewStandaloneContainers(async () => engine, name, signal) : []),
+    ],
+    confirm: 'Force new cluster',
+    destructive: true,
+    typedName: name,
+    ...(outside ? { commands: forceExpiredCommands(action.advertiseAddr) } : {}),
+    note: 'Cannot be undone. If possible, bring a majority of the managers back online instead.',
+  }
+}

@@ -1,0 +1,160 @@
+// The steps that force a new cluster. With autolock, the node's TLS key is decrypted first and always
+// encrypted again afterward. If the node's certificate has expired, Docker is first restarted with swarm mode
+// inactive.
+import { AppError } from '../../../shared/errors.ts'
+import type { Shell } from '../../core/hosts/host.ts'
+import { DockerRestartJob } from './raftState/dockerRestartJob.ts'
+import { changes } from './raftState/stateChangeScripts.ts'
+import { requireDockerService, type RaftNodeInfo } from './raftState/inspectNode.ts'
+import { adaptAddresses, hostOf } from '../../core/state/dockerStateAddresses.ts'
+import { decryptNodeKey } from './raftState/decryptNodeKey.ts'
+import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { StepsSummary, Step } from '../../core/actions/steps.ts'
+import { stopOnAbort, waitForMembership } from './restartChecks.ts'
+import { onlyManagerTitle, outsideSwarmDetail } from './journaledStepText.ts'
+import {
+  startNewCluster,
+  describeOldAddressFix,
+  describeRejoinSteps,
+  waitForLeadership,
+  type NewClusterOptions,
+} from './forceNewClusterHelpers.ts'
+import { waitForKeyEncryption } from './waitForKeyEncryption.ts'
+import type { SurvivingManager } from './survivingManager.ts'
+
+/** A manager without quorum takes about 30 s to respond after Docker starts. */
+const START_TIMEOUT_MS = 3 * 60_000
+
+/** Keeps the previous listen and advertise addresses unless a different address is requested. */
+export function addressesOf(
+  { standing, machine }: Pick<SurvivingManager, 'standing' | 'machine'>,
+  requested: string | undefined,
+): Pick<NewClusterOptions, 'advertise' | 'listen' | 'dataPath'> {
+  const saved = machine?.saved ?? { listen: '', advertise: '', dataPath: '' }
+  const advertise = requested ?? (saved.advertise || standing.nodeAddress)
+  return { ...adaptAddresses(saved, machine?.addresses ?? [], advertise), advertise }
+}
+
+export function forceNewClusterSteps(
+  {
+    survivor,
+    advertise: requested,
+  }: { readonly survivor: SurvivingManager; readonly advertise: string | undefined },
+  { connectedHost }: Pick<ActionTools, 'connectedHost'>,
+): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
+  const { standing, machine, key, outside } = survivor
+  const { name } = standing
+  const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
+  const job = new DockerRestartJob(name, shell)
+  const addresses = addressesOf(survivor, requested)
+  let isPrepared = false
+  let isLeader = false
+
+  const prepare: Step = {
+    title:
+      key === null
+        ? `Restart Docker on ${name} outside the swarm (expired certificate)`
+        : `Decrypt the node key on ${name}`,
+    async *run(tools, signal) {
+      const { rootDir, service } = getJobTarget(machine, name)
+      if (key !== null) {
+        const workDir = await job.getWorkDir(rootDir, signal)
+        const encryptedKey = await workDir.run(`cat ${quotedKeyPath(rootDir)}`, signal)
+        await workDir.write('new.key', decryptNodeKey(encryptedKey, key), signal)
+      }
+      yield* job.start({ rootDir, service, ...changes.ready({ locked: key !== null, outside }) }, signal)
+      const reached = yield* job.waitForPhase('trying', signal)
+      if (reached.kind === 'running') {
+        if (reached.error !== null) throw reached.error
+        return { state: 'stopped' }
+      }
+      isPrepared = true
+      const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
+      const isUp = ({ manager, state }: SwarmMembership): boolean =>
+        outside ? state === 'inactive' : manager && state !== 'locked'
+      yield* waitForMembership(isUp, { engine, name, key: '', signal, timeoutMs: START_TIMEOUT_MS })
+      return {
+        state: 'done',
+        detail: outside
+          ? outsideSwarmDetail
+          : 'Docker is running with the decrypted key; Swarm will encrypt it again',
+      }
+    },
+  }
+  const force: Step = {
+    title: onlyManagerTitle(name),
+    async *run(tools, signal) {
+      const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
+      if (isPrepared) {
+        // Disable the job's automatic rollback before forcing the cluster. Swarm encrypts the node key again
+        // when the node becomes the leader, and a later rollback would overwrite that key with the old file.
+        const committed = yield* job.commit(signal)
+        if (committed.kind === 'running') {
+          isPrepared = false
+          if (committed.error !== null) throw committed.error
+          return { state: 'stopped' }
+        }
+      }
+      yield* startNewCluster({ name, engine, ...addresses, autolock: key !== null, outside }, signal)
+      isLeader = true
+      return { state: 'done', detail: `The node is the leader and advertises ${addresses.advertise}` }
+    },
+  }
+  const list: Step = {
+    title: 'Wait for the node and service lists',
+    async *run(tools, signal) {
+      const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
+      const { others, services, known: raftAddress } = yield* waitForLeadership({ name, engine }, signal)
+      const { advertise } = addresses
+      const known = standing.nodeAddress === '' || hostOf(advertise) === standing.nodeAddress
+      const instructions = describeRejoinSteps(others, { known, expired: outside, join: advertise })
+      yield {
+        detail: 'Nodes and services are available',
+        log: [...instructions, ...describeOldAddressFix(name, raftAddress, advertise)],
+      }
+      return { state: 'done', detail: `${services} services, ${others.length} other nodes` }
+    },
+  }
+  const cleanUp: Step = {
+    title: key === null ? 'Clean up' : 'Encrypt the node key again',
+    always: true,
+    async *run(_, signal) {
+      const { rootDir, service } = getJobTarget(machine, name)
+      if (isLeader && key !== null) yield* waitForKeyEncryption(shell, rootDir, name, signal)
+      else if (!isLeader && (isPrepared || job.isPending)) {
+        yield* job.rollBack({ rootDir, service, ...changes.unready }, signal)
+        isPrepared = false
+      }
+      yield* job.close(signal)
+      if (!isLeader) return { state: 'done', detail: 'The node is back in its previous state' }
+      return { state: 'done', detail: key === null ? 'Temporary files deleted' : 'Encrypted by Swarm' }
+    },
+  }
+  const steps = key === null && !outside ? [force, list] : [prepare, force, list, cleanUp]
+  return {
+    steps: steps.map((step) => ({
+      ...step,
+      run: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
+    })),
+    leftovers: () => job.leftovers,
+    closing: {
+      done: () => `${name} is the leader of a new cluster with its existing swarm state`,
+      describeState: () => {
+        const before = outside ? `${name} is unchanged` : `${name} is still a manager without quorum`
+        return job.pendingMessage ?? (isLeader ? `${name} is the leader of a new cluster` : before)
+      },
+    },
+  }
+}
+
+const quotedKeyPath = (rootDir: string): string =>
+  `'${rootDir.replaceAll("'", `'\\''`)}/swarm/certificates/swarm-node.key'`
+
+function getJobTarget(
+  machine: RaftNodeInfo | null,
+  name: string,
+): { rootDir: string; service: ReturnType<typeof requireDockerService> } {
+  if (machine === null) throw new AppError('host.noShell', `Swarmdeck has no shell access to ${name}.`)
+  return { rootDir: machine.rootDir, service: requireDockerService(machine, name) }
+}

@@ -1,0 +1,99 @@
+// Updating a manager's address means demoting and promoting it, so a second node must manage the swarm in the
+// meantime. This module picks that helper node: another manager, or a temporarily promoted worker.
+import { isIP } from 'node:net'
+import { AppError } from '../../../shared/errors.ts'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { OldAddress } from '../../../shared/model/swarm.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { hostOf } from '../../core/state/dockerStateAddresses.ts'
+import { readMembership } from '../../core/docker/swarmMembership.ts'
+import { getNode, listNodes } from '../../core/state/read/nodes.ts'
+import { findStaleAddresses, checkReachability } from '../nodes/index.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { iptablesBinary } from './addressRedirect.ts'
+
+export type RenewAction = ActionOf<'swarm.renewAddress'>
+
+export interface RenewContext {
+  readonly old: OldAddress
+  /** The ID of the connected node. */
+  readonly connected: string
+  readonly helper: Pick<SwarmNode, 'id' | 'hostname'>
+  /** True if the helper is a worker that is promoted only for this operation. */
+  readonly isTemporary: boolean
+}
+
+/** Shows only the first failure, because all nodes usually fail for the same reason. */
+const summarizeFailures = ([first = '', ...more]: readonly string[]): string =>
+  more.length === 0 ? first : `${first} ${more.length} more also failed.`
+
+const rankOf = ({ manager, state, availability }: SwarmNode): number =>
+  (manager === null ? 2 : 0) + (state === 'ready' ? 0 : 4) + (availability === 'active' ? 0 : 1)
+
+/**
+ * Throws `swarm.oldAddress` if no second node is available for the update.
+ * Throws `engine.conflict` if the address is already current.
+ */
+export async function readRenewContext(
+  engine: Engine,
+  action: RenewAction,
+  tools: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<RenewContext> {
+  const [{ nodeId }, node, nodes, staleAddresses] = await Promise.all([
+    readMembership(engine, signal),
+    getNode(engine, action.node, signal),
+    listNodes(engine, signal),
+    findStaleAddresses(engine, tools, signal),
+  ])
+  const old = staleAddresses.find((each) => each.nodeId === node.id)
+  if (old === undefined || nodeId === null) {
+    throw new AppError('engine.conflict', `${node.hostname} already advertises its current address.`, {
+      hint: 'No update is needed.',
+    })
+  }
+  if (isIP(hostOf(old.told)) === 0 || isIP(hostOf(old.now)) === 0) {
+    throw new AppError('engine.invalid', `${old.told} or ${old.now} is not an IP address.`)
+  }
+  const helpers = nodes
+    .filter(({ id, manager }) => id !== node.id && manager?.reachability !== 'unreachable')
+    .sort((a, b) => rankOf(a) - rankOf(b))
+  const failures: string[] = []
+  for (const each of helpers) {
+    const isTemporary = each.manager === null
+    if (each.id === nodeId) return { old, connected: nodeId, helper: each, isTemporary }
+    const problem = await checkHelper(each.id, isTemporary)
+    if (problem === null) return { old, connected: nodeId, helper: each, isTemporary }
+    failures.push(`${each.hostname}: ${problem}`)
+  }
+  throw failures.length === 0
+    ? new AppError('swarm.oldAddress', `Updating the address of ${node.hostname} requires a second node.`, {
+        hint: 'Add a worker first, using the join command on the Cluster page.',
+      })
+    : new AppError(
+        'swarm.oldAddress',
+        `No other node can be used to update the address of ${node.hostname}. ${summarizeFailures(failures)}`,
+        {
+          hint: 'Open one of those nodes and fix its connection. On a worker, Swarmdeck also needs root access.',
+        },
+      )
+
+  /** Returns the reason that a node cannot be the helper, or null if it can. */
+  async function checkHelper(id: string, isTemporary: boolean): Promise<string | null> {
+    const reachability = await checkReachability(tools, id, signal)
+    if (reachability.kind === 'failed') return reachability.error.message
+    if (!isTemporary) return null
+    try {
+      const shell = await (await tools.nodeHost(id, signal)).shell(signal)
+      const { code } = await shell.run(`command -v ${iptablesBinary(old?.told ?? '')}`, {
+        signal,
+        asRoot: true,
+      })
+      return code === 0 ? null : 'iptables is not installed.'
+    } catch (error) {
+      if (!(error instanceof AppError) || signal.aborted) throw error
+      return error.message
+    }
+  }
+}

@@ -1,0 +1,97 @@
+// Switches a database to another stored version, which has its own volume and image. This undoes or redoes
+// an upgrade.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { formatMajorVersion } from '../../../shared/databases/databaseEngines.ts'
+import type { StoredData } from '../../../shared/databases/databaseStateLabels.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { consequence } from '../../core/actions/previewText.ts'
+import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
+import type { RawService } from '../../core/state/read/rawService.ts'
+import { updateServiceSpec, prepareImage, staleValueError } from '../services/index.ts'
+import { volumeOf, withData } from './databaseSpec.ts'
+import {
+  findDatabase,
+  findDataNode,
+  getCurrentData,
+  assertVolumeExists,
+  unknownLocationError,
+  type FoundDatabase,
+} from './findDatabase.ts'
+
+/** Throws `input.invalid` if the volume does not belong to another version of the database. */
+export function findOtherVersionData({ name, record }: FoundDatabase, volume: string): StoredData {
+  const found = record.others.find((each) => each.volume === volume)
+  if (found !== undefined) return found
+  throw new AppError('input.invalid', `${volume} is not the volume of another version of ${name}.`, {
+    field: 'volume',
+  })
+}
+
+async function planSwitch({ service, volume }: ActionOf<'database.switch'>, context: ActionContext) {
+  const found = await findDatabase(service, context)
+  const target = findOtherVersionData(found, volume)
+  const current = getCurrentData(found)
+  if (current === null) throw unknownLocationError(found.name)
+  const node = findDataNode(target, found.state)
+  if (target.node !== current.node && node.availability !== 'active')
+    throw new AppError('engine.conflict', `${volume} is on ${node.hostname}, which accepts no tasks.`, {
+      hint: 'Activate that node first.',
+    })
+  await assertVolumeExists(target, node, context.tools, context.signal, 'Restore a backup instead.')
+  return { ...found, target, current, node }
+}
+
+export const switchVersion = defineAction<'database.switch'>({
+  preview: async (action, context) => {
+    const { name, record, target, current } = await planSwitch(action, context)
+    const newVersion = formatMajorVersion(record.engine, target.image)
+    return {
+      title: `Switch ${name} to ${newVersion}?`,
+      intro: '',
+      consequences: [
+        consequence(
+          'bad',
+          `${name} switches to its data as of ${target.until.slice(0, 16).replace('T', ' ')} UTC, from ${target.volume}.`,
+          'Data written since then is not in that volume.',
+        ),
+        ...(target.node === current.node
+          ? []
+          : [consequence('warn', `${name} moves to ${target.node}, where that volume is.`)]),
+        consequence('busy', `${name} restarts, so its clients are disconnected for a few seconds.`),
+        consequence('ok', `The current data is kept in ${current.volume}.`),
+      ],
+      confirm: `Switch to ${newVersion}`,
+      destructive: true,
+      typedName: null,
+      note: 'To undo, switch back to the previous volume.',
+    }
+  },
+  run: async (action, context) => {
+    const { engine, tools, signal } = context
+    const { name, service, state, record, target, current, node } = await planSwitch(action, context)
+    const { image, volume } = target
+    const withRegistryAuth = (await tools.logins(image)) !== null
+    const preparedImage = await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal)
+    const others = [current, ...record.others.filter((each) => each !== target)]
+    const apply = ({ Spec: spec }: RawService) => {
+      const mounted = volumeOf(spec, record.engine)
+      if (mounted !== current.volume) throw staleValueError(`The volume of ${name}`, current.volume, mounted)
+      return preparedImage.applyTo(
+        withData(spec, { record: { ...record, others }, image, volume, node }, [...state.nodes.values()]),
+      )
+    }
+    const { warnings } = await updateServiceSpec(
+      engine,
+      service.id,
+      { apply, registryAuth: preparedImage.registryAuth },
+      signal,
+    )
+    return {
+      target: { kind: 'service', id: service.id, name },
+      follow: { kind: 'serviceConverges', serviceId: service.id, rollback: false },
+      warnings,
+      undo: { kind: 'database.switch', service: name, volume: current.volume },
+      action: { ...action, service: name },
+    }
+  },
+})

@@ -1,0 +1,115 @@
+// Checks the quorum before a node restarts, and the node's membership and network afterward.
+import { AppError } from '../../../shared/errors.ts'
+import type { BrokenRoute, NetworkTest } from '../../../shared/model/networkTest.ts'
+import { runToEnd } from '../../core/actions/steps.ts'
+import { getNode, listNodes } from '../../core/state/read/nodes.ts'
+import {
+  createOverlayRepair,
+  inspectWithRetry,
+  isActiveManager,
+  waitForMembership,
+} from '../cluster/index.ts'
+import { isAvailableManager, isSimulated } from '../nodes/index.ts'
+import { logProgress, request, type NodeContext } from './nodeUpdateContext.ts'
+import { poll, withTimeout, type Work } from './poll.ts'
+import { assertNoOtherUpdate, findNode, findQuorumProblem } from './updatePlan.ts'
+
+const SETTLE_TIMEOUT_MS = 3 * 60_000
+const REJOIN_TIMEOUT_MS = 10 * 60_000
+
+/**
+ * Waits until the node can restart without the swarm losing quorum. A single check is not enough, because
+ * every node is briefly `unknown` after a leader election.
+ */
+export const waitForQuorum = ({ node, action, cluster }: NodeContext, signal: AbortSignal): Work =>
+  poll('the other managers', SETTLE_TIMEOUT_MS, signal, async (each) => {
+    const all = await listNodes(await cluster.engine(each), each)
+    assertNoOtherUpdate(all, node)
+    return findQuorumProblem(all, findNode(all, node.id), action)
+  })
+
+/**
+ * Waits for the node to rejoin the swarm. Queries the node itself first, because the managers keep reporting
+ * a restarted node as ready until its heartbeat expires.
+ */
+export async function* rejoin({ node, tools, cluster, signal }: NodeContext, key: string): Work {
+  if (isSimulated(node)) return
+  yield* waitForMembership(
+    (membership) => (node.manager === null ? membership.state === 'active' : isActiveManager(membership)),
+    {
+      engine: async (each) => (await tools.nodeHost(node.id, each)).engine(each),
+      name: node.hostname,
+      key,
+      signal: withTimeout(signal, REJOIN_TIMEOUT_MS + SETTLE_TIMEOUT_MS),
+      timeoutMs: REJOIN_TIMEOUT_MS,
+    },
+  )
+  yield* poll(node.hostname, REJOIN_TIMEOUT_MS, signal, async (each) => {
+    const current = await getNode(await cluster.engine(each), node.id, each)
+    const isReady = current.manager === null ? current.state === 'ready' : isAvailableManager(current)
+    return isReady ? null : 'the swarm does not report the node as ready'
+  })
+}
+
+/**
+ * Repairs the node's overlay networks if needed. Unlocking a manager can break them until Docker restarts.
+ */
+export async function* repairOverlays(context: NodeContext): Work {
+  const { node, tools, cluster, signal } = context
+  if (isSimulated(node)) return
+  const host = (each: AbortSignal) => tools.nodeHost(node.id, each)
+  const machine = yield* inspectWithRetry(
+    async (each) => (await host(each)).engine(each),
+    async (each) => (await host(each)).shell(each),
+    withTimeout(signal, SETTLE_TIMEOUT_MS),
+  )
+  const { step } = createOverlayRepair({
+    name: node.hostname,
+    host,
+    stopped: () => machine,
+    mayStop: () => runToEnd(waitForQuorum(context, signal)).then(() => true),
+  })
+  const outcome = yield* step.run(cluster, signal)
+  if (outcome.state === 'failed') throw outcome.error ?? new AppError('engine.failed', `${outcome.detail}.`)
+}
+
+const toRouteKey = ({ from, to, port }: BrokenRoute): string => `${from} ${to} ${port}`
+
+/** Repeats the network test until the test includes the node and `findProblem` returns null. */
+async function* testNetwork(context: NodeContext, findProblem: (test: NetworkTest) => string | null): Work {
+  const { node, tools, signal } = context
+  if ((yield* request(context, listNodes)).filter(({ state }) => state !== 'down').length < 2) return
+  yield logProgress(`Testing the network of ${node.hostname}`)
+  yield* poll('the network test', SETTLE_TIMEOUT_MS, signal, async () => {
+    const { latest } = await tools.updates.testNetwork().catch((error: unknown) => {
+      if (error instanceof AppError && error.code === 'connection.notConnected') return { latest: null }
+      throw error
+    })
+    return latest?.nodes.some(({ id }) => id === node.id) === true
+      ? findProblem(latest)
+      : `${node.hostname} is not ready`
+  })
+}
+
+export async function* recordBrokenRoutes(context: NodeContext): Work {
+  if (context.run.brokenRoutes !== null) return
+  yield* testNetwork(context, ({ broken }) => {
+    context.run.brokenRoutes = new Set(broken.map(toRouteKey))
+    return null
+  })
+}
+
+export function verifyNetwork(context: NodeContext): Work {
+  const { node, run } = context
+  return testNetwork(context, ({ broken, nodes }) => {
+    const find = (nodeId: string) => nodes.find(({ id }) => id === nodeId)
+    const route = broken.find(
+      (each) => [each.from, each.to].includes(node.id) && run.brokenRoutes?.has(toRouteKey(each)) !== true,
+    )
+    if (route !== undefined)
+      return `${find(route.from)?.name} cannot reach ${find(route.to)?.name} on ${route.label}`
+    const reason = find(node.id)?.untested.replace(/\.$/, '') ?? ''
+    if (reason !== '') run.notes.push(`The network of ${node.hostname} was not tested: ${reason}`)
+    return null
+  })
+}

@@ -1,0 +1,147 @@
+// Actions that add and remove the firewall rules that let only the swarm's nodes reach the swarm ports.
+import { AppError } from '../../../../../shared/errors.ts'
+import type { FollowPlan } from '../../../../core/actions/acceptedAction.ts'
+import { consequence, formatList, pluralize } from '../../../../core/actions/previewText.ts'
+import { defineAction } from '../../../../core/actions/defineAction.ts'
+import { runSteps, type Outcome, type Step } from '../../../../core/actions/steps.ts'
+import type { ActionTools } from '../../../../core/actions/actionTools.ts'
+import { withProgress, type ReportProgress } from '../../../../core/actions/withProgress.ts'
+import { listNodes } from '../../../../core/state/read/nodes.ts'
+import {
+  describeFailures,
+  isExtraLine,
+  parseLine,
+  readAllowList,
+  runFirewallScript,
+  runOnNodes,
+  type GetNodeHost,
+} from './allowList.ts'
+import { applyPortRestriction } from './applyPortRestriction.ts'
+import { planPortRestriction, type RestrictionPlan } from './planPortRestriction.ts'
+import { formatScriptCommand, getRestrictCommands, getTrialSeconds } from './portRestrictionScript.ts'
+
+const getCommands = ({ ready, dataPathPort, lines }: RestrictionPlan): string[] =>
+  getRestrictCommands(String(getTrialSeconds(ready.length)), String(dataPathPort), lines)
+
+/**
+ * Returns a function that connects to a node. Waits for the cluster state first, because node connections
+ * depend on it.
+ */
+async function loadNodeHostGetter(tools: ActionTools, signal: AbortSignal): Promise<GetNodeHost> {
+  await tools.clusterState(signal)
+  return (id, deadline) => tools.nodeHost(id, deadline)
+}
+
+function createSingleStepPlan(
+  title: string,
+  work: (report: ReportProgress, signal: AbortSignal) => Promise<string>,
+): FollowPlan {
+  let summary = 'No rules were changed'
+  const step: Step = {
+    title,
+    run: (_, signal) =>
+      withProgress(async (report): Promise<Outcome> => {
+        try {
+          summary = await work(report, signal)
+          return { state: 'done', detail: summary }
+        } catch (error) {
+          if (signal.aborted && error instanceof AppError && error !== signal.reason) summary = error.message
+          if (signal.aborted) return { state: 'stopped' }
+          summary = 'Other ports are not affected'
+          throw error
+        }
+      }),
+  }
+  const summaries = { done: () => summary, describeState: () => summary }
+  return { kind: 'steps', run: (tools, signal) => runSteps([step], summaries, tools, signal) }
+}
+
+export const restrictPorts = defineAction<'cluster.restrictPorts'>({
+  preview: async (action, { engine, tools, signal }) => {
+    const plan = await planPortRestriction(engine, await loadNodeHostGetter(tools, signal), action, signal)
+    const extras = plan.lines.filter(isExtraLine).flatMap(parseLine)
+    const addresses = plan.lines.filter((line) => !isExtraLine(line)).flatMap(parseLine)
+    return {
+      title: plan.isUpdate ? 'Update the swarm port rules?' : 'Restrict the swarm ports to the nodes?',
+      intro: `The commands run as root on ${formatList(plan.targets.map(({ hostname }) => hostname))}.`,
+      consequences: [
+        consequence(
+          'ok',
+          `Ports 2377, 7946 and ${plan.dataPathPort} accept traffic only from the nodes. The rules persist across reboots.`,
+          `Node addresses: ${formatList(addresses, 12)}. SSH and published ports are not affected.`,
+        ),
+        ...(extras.length > 0 ? [consequence('hold', `Also allowed: ${extras.join(', ')}.`)] : []),
+        ...(plan.skipped.length > 0
+          ? [consequence('warn', `Not changed: ${describeFailures(plan.skipped)}.`)]
+          : []),
+        consequence(
+          'hold',
+          'A server with any other address cannot join.',
+          '“Add servers” updates the rules. Before you join a server manually or change the address of a node, allow the new address.',
+        ),
+      ],
+      commands: getCommands(plan),
+      confirm: plan.isUpdate ? 'Update rules' : 'Restrict ports',
+      destructive: false,
+      typedName: null,
+      note: 'Swarmdeck tests the network afterward, and reverts the change if the test fails.',
+    }
+  },
+  run: async (action, { engine, tools, signal }) => {
+    const getHost = await loadNodeHostGetter(tools, signal)
+    const plan = await planPortRestriction(engine, getHost, action, signal)
+    return {
+      target: { kind: 'cluster', id: null, name: tools.connection.name },
+      follow: createSingleStepPlan('Restrict the ports and test the network', (report, stop) =>
+        applyPortRestriction(plan, getHost, report, stop),
+      ),
+      warnings: plan.skipped.map(
+        ({ hostname, reason }) => `The firewall of ${hostname} is not changed. ${reason}`,
+      ),
+      undo: plan.isUpdate ? null : { kind: 'cluster.unrestrictPorts' },
+      action,
+      commands: getCommands(plan),
+    }
+  },
+})
+
+const removeCommand = formatScriptCommand(['remove'])
+
+export const unrestrictPorts = defineAction<'cluster.unrestrictPorts'>({
+  preview: async () => ({
+    title: 'Remove the swarm port restriction?',
+    intro: 'The command runs as root on each node that has Swarmdeck’s rules.',
+    consequences: [
+      consequence(
+        'warn',
+        'Anyone can reach the swarm ports, unless another firewall blocks them.',
+        'Overlay network traffic has no authentication.',
+      ),
+      consequence('ok', 'Other firewall rules are not changed.'),
+    ],
+    commands: [removeCommand],
+    confirm: 'Remove restriction',
+    destructive: true,
+    typedName: null,
+    note: null,
+  }),
+  run: async (action, { engine, tools, signal }) => {
+    const getHost = await loadNodeHostGetter(tools, signal)
+    const nodes = await listNodes(engine, signal)
+    const follow = createSingleStepPlan('Remove the rules', async () => {
+      let count = 0
+      const failures = await runOnNodes(nodes, getHost, async (host, deadline) => {
+        if ((await readAllowList(host, deadline)) === null) return
+        await runFirewallScript(host, ['remove'], deadline)
+        count += 1
+      })
+      const summary = `Removed the rules from ${pluralize(count, 'node')}`
+      if (failures.length === 0) return summary
+      throw new AppError('engine.failed', `${summary}, but not from ${describeFailures(failures)}.`, {
+        hint: `Try again, or run this command as root on each remaining node: ${removeCommand}`,
+      })
+    })
+    const target = { kind: 'cluster', id: null, name: tools.connection.name } as const
+    return { target, follow, warnings: [], undo: null, action, commands: [removeCommand] }
+  },
+})

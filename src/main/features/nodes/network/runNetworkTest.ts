@@ -1,0 +1,217 @@
+// Runs one network test: chooses the routes, probes them and explains the failures.
+import { reachPort, type ReachPort } from '../../../../shared/model/machineCheck.ts'
+import type { BrokenRoute, NetworkNode, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import type { PacketLossCause } from './explainPacketLoss.ts'
+import { diagnoseRoutes } from './diagnoseRoutes.ts'
+import { startProbers } from './startProbers.ts'
+import type { Prober } from './prober.ts'
+import type { ProbeResult, NetworkRoute } from './probeRoutes.ts'
+
+export interface NetworkTestOptions {
+  readonly nodes: readonly Pick<NetworkNode, 'id' | 'name' | 'address' | 'manager'>[]
+  readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
+  readonly dataPathPort: number
+  /**
+   * If true, all ports are tested between all node pairs. If false, only the data path port is tested, and
+   * large swarms use a sample of the pairs.
+   */
+  readonly isFull: boolean
+  /** The previous test result. Its broken routes are always retested. */
+  readonly previous: NetworkTest | null
+  /** The sequence number of this test. Large swarms use it to sample different pairs of nodes each time. */
+  readonly round: number
+}
+
+const MAX_PEERS_PER_NODE = 8
+/** Only a few test packets go to the gossip port, because Docker logs each one as invalid. */
+const GOSSIP_PACKET_COUNT = 6
+
+export const swarmPorts = (dataPathPort: number) =>
+  [
+    { name: 'manage', port: 2377, proto: 'tcp' },
+    { name: 'gossipTcp', port: 7946, proto: 'tcp' },
+    { name: 'gossipUdp', port: 7946, proto: 'udp' },
+    { name: 'data', port: dataPathPort, proto: 'udp' },
+  ] as const satisfies readonly { name: ReachPort; port: number; proto: 'tcp' | 'udp' }[]
+
+type NamedRoute = NetworkRoute & { readonly name: ReachPort }
+
+/** Nodes that cannot be tested are listed in the result. Throws only if `signal` aborts. */
+export async function runNetworkTest(options: NetworkTestOptions, signal: AbortSignal): Promise<NetworkTest> {
+  const startedAt = performance.now()
+  const { nodes, previous } = options
+  const controller = new AbortController()
+  const stopSignal = AbortSignal.any([signal, controller.signal])
+  try {
+    const started = await startProbers(
+      nodes.map(({ id }) => id),
+      options.host,
+      stopSignal,
+    )
+    const { probers, failed: untested } = started
+    const isLarge = probers.size > MAX_PEERS_PER_NODE + 1
+    const { results, causes } = await diagnoseRoutes(
+      started,
+      planRoutes(options, probers),
+      {
+        endpoints: nodes,
+        packetCount: ({ name }) => (name === 'gossipUdp' ? GOSSIP_PACKET_COUNT : isLarge ? 20 : 50),
+        // A closed port also counts as broken, because Docker should be listening on it.
+        isBroken: ({ state }) => state === 'lost' || state === 'refused' || state === 'closed',
+      },
+      stopSignal,
+    )
+    return {
+      at: new Date().toISOString(),
+      tookMs: Math.round(performance.now() - startedAt),
+      probes: [...results.values()].reduce((sum, { sent }) => sum + sent, 0),
+      nodes: nodes.map(({ id, name, address, manager }) => ({
+        id,
+        name,
+        address,
+        manager,
+        untested: untested.get(id) ?? '',
+      })),
+      ...buildMatrices(options, results, previous),
+      broken: listBrokenRoutes(options, causes, results, untested),
+    }
+  } finally {
+    controller.abort(new Error('The network test has ended.'))
+  }
+}
+
+/**
+ * Selects the routes to test. The order rotates through the nodes, so that all nodes can send and receive in
+ * parallel.
+ */
+function planRoutes(
+  { nodes, dataPathPort, isFull, previous, round }: NetworkTestOptions,
+  probers: ReadonlyMap<string, Prober>,
+) {
+  const all = nodes.filter(({ id }) => probers.has(id))
+  const ports = swarmPorts(dataPathPort)
+  const distances = Array.from({ length: Math.max(0, all.length - 1) }, (_, index) => index + 1)
+  const start = round * MAX_PEERS_PER_NODE
+  const sampledDistances =
+    isFull || distances.length <= MAX_PEERS_PER_NODE
+      ? distances
+      : Array.from({ length: MAX_PEERS_PER_NODE }, (_, index) => ((start + index) % distances.length) + 1)
+  const routes = new Map<string, NamedRoute>()
+  const add = (
+    from: (typeof all)[number],
+    to: (typeof all)[number],
+    { name, port, proto }: (typeof ports)[number],
+  ) => {
+    if (name === 'manage' && !to.manager) return
+    routes.set(keyOf(from.id, to.id, name), {
+      from: from.id,
+      to: to.id,
+      address: to.address,
+      name,
+      port,
+      proto,
+    })
+  }
+  for (const each of ports) {
+    if (!isFull && each.name !== 'data') continue
+    for (const distance of sampledDistances)
+      for (const [index, from] of all.entries()) {
+        const to = all[(index + distance) % all.length]
+        if (to !== undefined) add(from, to, each)
+      }
+  }
+  for (const broken of previous?.broken ?? []) {
+    const [from, to] = [broken.from, broken.to].map((id) => all.find((node) => node.id === id))
+    const port = ports.find(({ name }) => name === broken.port)
+    if (from !== undefined && to !== undefined && port !== undefined) add(from, to, port)
+  }
+  return [...routes.values()]
+}
+
+const keyOf = (from: string, to: string, port: ReachPort): string => `${from} ${to} ${port}`
+
+/** Builds the node-by-node result tables. A route that was not tested this time keeps its previous result. */
+function buildMatrices(
+  { nodes, isFull }: NetworkTestOptions,
+  results: ReadonlyMap<NamedRoute, ProbeResult>,
+  previous: NetworkTest | null,
+): Pick<NetworkTest, 'ways' | 'latencies'> {
+  const indexes = new Map(nodes.map(({ id }, index) => [id, index]))
+  const previousIndexes = new Map(previous?.nodes.map(({ id }, index) => [id, index]))
+  const size = nodes.length
+  const carryOver = <T>(getPrevious: (cell: number) => T, fallback: T): T[] =>
+    Array.from({ length: size * size }, (_, cell) => {
+      const [row, column] = [Math.floor(cell / size), cell % size].map((index) =>
+        previousIndexes.get(nodes[index]?.id ?? ''),
+      )
+      return row === undefined || column === undefined
+        ? fallback
+        : getPrevious(row * previousIndexes.size + column)
+    })
+  const routes = new Map<ReachPort, string[]>()
+  for (const port of reachPort.options) {
+    const letters = previous?.ways[port]
+    if (letters !== undefined)
+      routes.set(
+        port,
+        carryOver((cell) => letters.charAt(cell), '-'),
+      )
+  }
+  const latencies =
+    isFull || (previous?.latencies.length ?? 0) > 0
+      ? carryOver((cell) => previous?.latencies[cell] ?? null, null)
+      : []
+  for (const [route, { state, latencyMs }] of results) {
+    const cell = (indexes.get(route.from) ?? 0) * size + (indexes.get(route.to) ?? 0)
+    const letters = routes.get(route.name) ?? Array.from({ length: size * size }, () => '-')
+    letters[cell] = state === 'open' ? 'o' : state === 'unclear' || state === 'unable' ? '?' : 'x'
+    routes.set(route.name, letters)
+    if (route.name === 'gossipTcp' && latencyMs !== null) latencies[cell] = latencyMs
+  }
+  return {
+    ways: Object.fromEntries([...routes].map(([port, letters]) => [port, letters.join('')])),
+    latencies,
+  }
+}
+
+function listBrokenRoutes(
+  { nodes, previous }: NetworkTestOptions,
+  causes: ReadonlyMap<NamedRoute, PacketLossCause>,
+  results: ReadonlyMap<NamedRoute, ProbeResult>,
+  untested: ReadonlyMap<string, string>,
+): BrokenRoute[] {
+  const previouslyBroken = new Map(
+    previous?.broken.map((each) => [keyOf(each.from, each.to, each.port), each]),
+  )
+  const currentlyBroken = [...causes].flatMap(([route, cause]): BrokenRoute[] => {
+    const { from, to, name: port, proto } = route
+    const existing = previouslyBroken.get(keyOf(from, to, port))
+    return [
+      {
+        from,
+        to,
+        port,
+        label: `${route.port}/${proto}`,
+        state: 'blocked',
+        sent: results.get(route)?.sent ?? 0,
+        arrived: 0,
+        latencyMs: null,
+        holder: '',
+        ...cause,
+        remedies: cause.remedies.slice(0, 1),
+        tests: (existing?.tests ?? 0) + 1,
+        since: existing?.since ?? new Date().toISOString(),
+      },
+    ]
+  })
+  // If a route was broken last time and one of its nodes could not be tested now, keep reporting it as
+  // broken.
+  const isInSwarm = (id: string): boolean => nodes.some((node) => node.id === id)
+  const untestedBroken = [...previouslyBroken.values()].filter(
+    ({ from, to }) => isInSwarm(from) && isInSwarm(to) && (untested.has(from) || untested.has(to)),
+  )
+  return [...currentlyBroken, ...untestedBroken].toSorted((one, other) =>
+    keyOf(one.from, one.to, one.port).localeCompare(keyOf(other.from, other.to, other.port)),
+  )
+}

@@ -1,0 +1,159 @@
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { describeLastActiveNodes } from './availabilityPreview.ts'
+import { getNodeReference } from './nodeCommands.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
+import { planDrain, type DrainContext } from './drainPlan.ts'
+import { describeDrain, toPlacementRows } from './drainEffects.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import { simulateDemotion } from './quorum.ts'
+import { describeHandover, describeQuorumAfterDemotion } from './quorumEffects.ts'
+import { isDifferentNode, type NodeReachability } from './reachability.ts'
+import { planRemoval, type RemoveAction, type RemovePlan, type RemoveContext } from './nodeRemovalPlan.ts'
+
+/** Throws the errors of `planRemoval` if the node cannot be removed. */
+export function* nodeRemovalPreview(
+  action: RemoveAction,
+  context: DrainContext & RemoveContext,
+  reachability: NodeReachability | null,
+  hasRestrictedPorts = false,
+): SliceableWork<PreviewBody> {
+  const { node, nodes } = context
+  const { hostname } = node
+  const plan = planRemoval(action, context, reachability)
+  const demotion = simulateDemotion(nodes.values(), node.id)
+  const drainPlan = yield* planDrain(context)
+  const address = reachability?.kind === 'reached' ? reachability.address : null
+  return {
+    subject: hostname,
+    title: `Remove ${hostname} from the swarm?`,
+    intro: plan.demote ? `${hostname} is one of ${pluralize(demotion.before.managers, 'manager')}.` : '',
+    consequences: [
+      ...(plan.demote
+        ? [...describeQuorumAfterDemotion(demotion), ...describeHandover(node, nodes.values(), null)]
+        : []),
+      ...(plan.drain
+        ? [...describeDrain(node, drainPlan, null), ...describeLastActiveNodes(context, context.together)]
+        : []),
+      ...describeLeave(hostname, plan, reachability),
+      ...(hasRestrictedPorts
+        ? [
+            consequence(
+              'ok',
+              `The firewalls of the other nodes stop allowing ${hostname} on the swarm ports.`,
+              'If the node leaves the swarm, Swarmdeck also removes the swarm port rules from its firewall.',
+            ),
+          ]
+        : []),
+      consequence(
+        'ok',
+        'Images, volumes and stopped containers stay on the server.',
+        describeLocalVolumes(
+          drainPlan.moves.flatMap(({ placed, localVolumes }) => (placed > 0 ? localVolumes : [])),
+        ),
+      ),
+      consequence('idle', 'The node’s entry and labels are deleted.', 'The server can rejoin as a new node.'),
+    ],
+    commands: removeCommands(getNodeReference(node, nodes.values()), plan, address, action.force),
+    confirm: `Remove ${hostname}`,
+    destructive: true,
+    typedName: hostname,
+    places: plan.drain ? toPlacementRows(drainPlan) : [],
+    note: 'Cannot be undone.',
+  }
+}
+
+function describeLocalVolumes(names: readonly string[]): string {
+  const all = [...new Set(names)]
+  if (all.length === 0) return ''
+  return `This includes ${formatList(all)}: ${all.length === 1 ? 'its task starts with an empty volume' : 'their tasks start with empty volumes'} on another node.`
+}
+
+function describeLeave(
+  hostname: string,
+  { leave, isDown, leaveLocation }: RemovePlan,
+  reachability: NodeReachability | null,
+): Consequence[] {
+  switch (leave) {
+    case 'told': {
+      const routeNote =
+        reachability?.kind === 'reached' ? `Swarmdeck sends the command to ${reachability.address}.` : ''
+      return [
+        isDown
+          ? consequence(
+              'hold',
+              `${hostname} is reported as down but is still running, so it is forced to leave.`,
+              `${routeNote} Its remaining swarm containers stop.`,
+            )
+          : consequence('hold', `${hostname} leaves the swarm.`, routeNote),
+      ]
+    }
+    case 'down':
+      return [
+        consequence(
+          'warn',
+          `${hostname} is down and cannot be told to leave.`,
+          `${describeConnectionFailure(reachability)}If it comes back, it will still consider itself a member. In that case, run docker swarm leave --force on the node.`,
+        ),
+      ]
+    case 'replaced':
+      return [
+        consequence(
+          'ok',
+          `${hostname} is down, so only its entry is removed.`,
+          `${reachability?.kind === 'failed' && isDifferentNode(reachability.error) ? reachability.error.message : 'Another node has the same name or address, probably because the server rejoined.'} The other node is not affected.`,
+        ),
+      ]
+    case 'unreached':
+      return [
+        consequence(
+          'warn',
+          `${hostname} will still consider itself a member of the swarm.`,
+          `${reachability?.kind === 'failed' ? `${reachability.error.message} ` : ''}Run docker swarm leave ${leaveLocation}.`,
+        ),
+      ]
+    default:
+      return leave
+  }
+}
+
+/**
+ * Returns the connection error to show to the user. `nodeLink.otherMachine` is hidden because it could be
+ * misleading: a locked node does not report its ID, so it looks like a different server.
+ */
+const describeConnectionFailure = (reachability: NodeReachability | null): string =>
+  reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine'
+    ? `${reachability.error.message} `
+    : ''
+
+/**
+ * The Docker CLI equivalent of a removal.
+ * @param node the node's hostname or ID
+ * @param address the node's SSH address, such as `root@10.0.0.13`, or null if it is unknown
+ */
+export function removeCommands(
+  node: string,
+  { demote, drain, isDown, leave }: RemovePlan,
+  address: string | null,
+  force: boolean,
+): string[] {
+  const leaveArgs = ['docker', 'swarm', 'leave', ...(isDown ? ['--force'] : [])]
+  return [
+    ...(demote ? [shellLine(['docker', 'node', 'demote', node])] : []),
+    ...(drain ? [shellLine(['docker', 'node', 'update', '--availability', 'drain', node])] : []),
+    ...(leave === 'told' ? [shellLine(['ssh', ...toSshArgs(address ?? node), ...leaveArgs])] : []),
+    shellLine(['docker', 'node', 'rm', ...(force ? ['--force'] : []), node]),
+  ]
+}
+
+/** Converts a display address such as `target through jump1, jump2` to ssh arguments. */
+function toSshArgs(address: string): string[] {
+  const [target = '', hops] = address.split(' through ')
+  const [, host = target, port] = /^(.*[^:\]]):(\d+)$/.exec(target) ?? []
+  return [
+    ...(hops === undefined ? [] : ['-J', hops.split(', ').join(',')]),
+    ...(port === undefined ? [] : ['-p', port]),
+    host,
+  ]
+}

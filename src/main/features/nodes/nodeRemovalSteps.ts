@@ -1,0 +1,247 @@
+// The steps that remove a node from the swarm. Each step can safely run again after an interruption.
+import { AppError } from '../../../shared/errors.ts'
+import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
+import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
+import { isTransientError } from '../../core/actions/pollProgress.ts'
+import { watchRoleChange } from '../../core/actions/watchRoleChange.ts'
+import type { ProgressPoller, PollStatus } from '../../core/actions/progressPoller.ts'
+import { leaveSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
+import { getNode } from '../../core/state/read/nodes.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { changeNode } from './nodeRequests.ts'
+import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { changeRoleWithRetry } from './changeRole.ts'
+import type { NodeOperationStatus } from './drainNode.ts'
+import { isDifferentNode } from './reachability.ts'
+import type { RemovePlan } from './nodeRemovalPlan.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
+
+/** Rechecks the quorum, demotes the node and waits until it is no longer a manager. */
+export function demoteStep(node: SwarmNode, force: boolean, status: NodeOperationStatus): Step {
+  const { id, hostname } = node
+  return {
+    title: `Demote ${hostname}`,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const result = yield* changeRoleWithRetry(tools, node, 'worker', force, signal)
+      if (result === null) return { state: 'stopped' }
+      status.demoted = true
+      const finalStatus = yield* watch(tools, signal, watchRoleChange(id, 'worker', false))
+      if (finalStatus === null) return { state: 'stopped' }
+      if (finalStatus.state !== 'converged') {
+        status.summary = finalStatus.detail
+        status.demoted = false
+        return { state: 'superseded', detail: finalStatus.detail }
+      }
+      return { state: 'done', detail: finalStatus.detail }
+    },
+  }
+}
+
+/**
+ * @param to the new availability. When several nodes are drained together, each is set to `pause` first, so
+ * that tasks do not move between them.
+ */
+export function drainStep(
+  { id, hostname }: SwarmNode,
+  status: NodeOperationStatus,
+  to: Exclude<Availability, 'active'> = 'drain',
+): Step {
+  const [title, label, detail] =
+    to === 'drain'
+      ? [`Drain ${hostname}`, 'set to drain', 'Its tasks are moving to other nodes']
+      : [`Pause ${hostname}`, 'paused', 'It accepts no new tasks']
+  return {
+    title,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
+        changeNode(engine, id, ({ Spec: spec }) => ({ ...spec, Availability: to }), timeoutSignal),
+      )
+      if (result === null) return { state: 'stopped' }
+      status.summary = `${hostname} is ${label} but still in the swarm`
+      return { state: 'done', detail }
+    },
+  }
+}
+
+/**
+ * How long to retry leaving the swarm. A manager takes a few seconds to notice its demotion, and a lost
+ * connection may recover.
+ */
+const LEAVE_TIMEOUT_MS = 60_000
+/** Shorter timeout for a node that the managers report as down but Swarmdeck can still reach. */
+const DOWN_NODE_LEAVE_TIMEOUT_MS = 30_000
+const RETRY_DELAY_MS = 1000
+
+/**
+ * Sends the leave command to Docker on the node. The step is skipped if the node goes offline. If the
+ * managers already reported the node as down, the command is forced, because an isolated manager never learns
+ * that it was demoted.
+ */
+export function leaveStep(
+  { id, hostname, state: initialState }: SwarmNode,
+  links: Pick<ActionTools, 'nodeHost'>,
+  force: boolean,
+  status: NodeOperationStatus,
+): Step {
+  const wasDown = initialState === 'down'
+  const timeoutMs = wasDown ? DOWN_NODE_LEAVE_TIMEOUT_MS : LEAVE_TIMEOUT_MS
+  return {
+    title: `Leave the swarm on ${hostname}`,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      let lastMessage = ''
+      for await (const attempt of pollAttempts({ intervalMs: RETRY_DELAY_MS, signal })) {
+        const timeoutSignal = AbortSignal.timeout(timeoutMs)
+        try {
+          const host = await links.nodeHost(id, AbortSignal.any([signal, timeoutSignal]))
+          const nodeEngine = await host.engine(AbortSignal.any([signal, timeoutSignal]))
+          const { state, nodeId, manager } = await readMembership(nodeEngine, timeoutSignal)
+          if (state === 'inactive') return markLeft('The node had already left the swarm')
+          if (nodeId === id && (wasDown || !manager)) {
+            await leaveSwarm(nodeEngine, { force: wasDown }, timeoutSignal)
+            return markLeft('The node left the swarm')
+          }
+          status.replaced = nodeId !== null && nodeId !== id
+          lastMessage =
+            nodeId === id
+              ? 'The node has not applied its demotion yet'
+              : 'A different server responds at this address'
+        } catch (error) {
+          if (signal.aborted) break
+          if (error instanceof AppError && isDifferentNode(error)) status.replaced = true
+          lastMessage = errorMessage(error)
+          if (!isRetryable(error)) {
+            if (wasDown || force) return leaveSkipped(`Could not send the leave command: ${lastMessage}`)
+            throw error
+          }
+        }
+        const current = yield* retryRequest(tools, signal, (engine, each) => getNode(engine, id, each))
+        if (current === null) break
+        const hasTimedOut = attempt.elapsedMs() > timeoutMs
+        if (current.value.state === 'down' && (hasTimedOut || !wasDown))
+          return leaveSkipped(`${hostname} is down and cannot be told to leave`)
+        if (hasTimedOut) {
+          if (force) return leaveSkipped(`Could not send the leave command: ${lastMessage}`)
+          throw new AppError('timeout', `${hostname} could not be told to leave the swarm: ${lastMessage}`, {
+            hint: `Fix the connection to ${hostname} and remove it again, or remove it by force.`,
+          })
+        }
+        yield { detail: lastMessage }
+      }
+      return { state: 'stopped' }
+    },
+  }
+
+  function markLeft(detail: string): Outcome {
+    status.summary = `${hostname} has left the swarm but is still in the node list`
+    status.demoted = false
+    return { state: 'done', detail }
+  }
+  function leaveSkipped(detail: string): Outcome {
+    status.leaveSkipped = true
+    return { state: 'skipped', detail }
+  }
+}
+
+/**
+ * Connection errors are retried, because they are expected while the node restarts or changes role. Rejected
+ * credentials are not retried, because one attempt per second could lock the user out.
+ */
+const isRetryable = (error: unknown): boolean =>
+  error instanceof AppError &&
+  (error.code === 'ssh.authFailed'
+    ? isInconclusiveAuthFailure(error)
+    : isTransientError(error) ||
+      ['swarm.quorumAtRisk', 'swarm.lastManager', 'nodeLink.otherMachine', 'cancelled'].includes(error.code))
+
+/** The managers mark a node as down after about 15 seconds without a heartbeat. */
+export function waitUntilDownStep({ id, hostname }: SwarmNode, status: NodeOperationStatus): Step {
+  return {
+    title: `Wait until ${hostname} is down`,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      // Skip the wait if the node was not told to leave, because it keeps sending heartbeats and never goes down.
+      if (status.leaveSkipped === true)
+        return { state: 'skipped', detail: 'The leave command was not sent to the node' }
+      const finalStatus = yield* watch(tools, signal, watchUntilDown(id, hostname))
+      if (finalStatus === null) return { state: 'stopped' }
+      if (finalStatus.state === 'superseded') {
+        status.summary = finalStatus.detail
+        return { state: 'superseded', detail: finalStatus.detail }
+      }
+      return { state: 'done', detail: finalStatus.detail }
+    },
+  }
+}
+
+function watchUntilDown(id: string, hostname: string): ProgressPoller {
+  const finalStatus = (state: 'converged' | 'superseded', detail: string): PollStatus => ({
+    state,
+    progress: null,
+    detail,
+    log: [],
+  })
+  return {
+    resume: () => {},
+    poll: async (engine, _, signal) => {
+      try {
+        const { state } = await getNode(engine, id, signal)
+        return state === 'down'
+          ? finalStatus('converged', `The managers report ${hostname} as down`)
+          : { state: 'running', progress: null, detail: 'Waiting for its heartbeat to time out', log: [] }
+      } catch (error) {
+        if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+        return finalStatus('superseded', `Someone else removed ${hostname}`)
+      }
+    },
+  }
+}
+
+export function removeStep(
+  { id, hostname }: SwarmNode,
+  force: boolean,
+  plan: RemovePlan,
+  status: NodeOperationStatus,
+): Step {
+  return {
+    title: `Remove ${hostname} from the list`,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
+        ignoreNotFound(
+          engineRequest(
+            engine,
+            {
+              method: 'DELETE',
+              path: `/nodes/${encodeURIComponent(id)}`,
+              query: force ? { force: 1 } : {},
+              about: `node ${hostname}`,
+            },
+            timeoutSignal,
+          ),
+        ),
+      )
+      if (result === null) return { state: 'stopped' }
+      status.summary = describeRemoval(hostname, plan, status)
+      return { state: 'done', detail: 'The node is no longer listed' }
+    },
+  }
+}
+
+function describeRemoval(
+  hostname: string,
+  { leave, leaveLocation }: RemovePlan,
+  { leaveSkipped, replaced }: NodeOperationStatus,
+): string {
+  if (leave === 'told' && leaveSkipped !== true) return `${hostname} left the swarm and was removed`
+  if (leave === 'replaced' || replaced === true) return `Removed the entry for ${hostname}`
+  return `${hostname} was removed; run docker swarm leave --force ${leaveLocation} when it can be reached`
+}
+
+async function ignoreNotFound(request: Promise<unknown>): Promise<void> {
+  try {
+    await request
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+  }
+}

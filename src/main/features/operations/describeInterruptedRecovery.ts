@@ -1,0 +1,88 @@
+// Describes the state of a node after a swarm restore or `--force-new-cluster` was interrupted. A script on
+// the node rolls the change back unless Swarmdeck confirms it (see raftState/dockerRestartScript.ts). Swarmdeck sends
+// that confirmation just before the node can become the leader.
+import { basename, dirname } from 'node:path/posix'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import {
+  parseOnlyManagerTitle,
+  isOutsideSwarmDetail,
+  parseReplacedFolder,
+  serviceCommand,
+  defaultService,
+} from '../cluster/index.ts'
+
+export interface RecoveryLeftovers {
+  /** A short summary, without a final period. */
+  readonly detail: string
+  /** Instructions for the user, one per line. Each shell command is on a separate line. */
+  readonly log: readonly string[]
+}
+
+/** @param operation the last journal entry of a `swarm.restore` or `swarm.forceNew` */
+export function describeInterruptedRecovery({
+  action,
+  steps,
+}: Pick<Operation, 'action' | 'steps'>): RecoveryLeftovers {
+  const forceNewStep = steps.find(({ title }) => parseOnlyManagerTitle(title) !== null)
+  const name = parseOnlyManagerTitle(forceNewStep?.title ?? '')
+  if (forceNewStep === undefined || name === null) return { detail: 'No step had started', log: [] }
+  const folder = steps.map((step) => parseReplacedFolder(step.detail)).find((found) => found !== null) ?? null
+  if (forceNewStep.state === 'done') return { detail: `${name} is the leader`, log: [] }
+  // Journals from earlier releases use "Not begun".
+  if (forceNewStep.state === 'waiting' || ['Not started', 'Not begun'].includes(forceNewStep.detail)) {
+    const detail = `${name} is unchanged, or rolls back automatically within a few minutes`
+    if (folder === null) return { detail, log: [] }
+    // If the restored swarm has only one manager, the node elects itself leader without waiting for
+    // Swarmdeck. After that, it no longer rolls back.
+    return {
+      detail: `${detail}, unless it is the leader of the restored swarm by then`,
+      log: [
+        `If ${name} has become the leader or was rebooted, restore the previous state manually:`,
+        ...getRollbackCommands(folder),
+      ],
+    }
+  }
+  const detail = `It is not known whether ${name} is the leader`
+  // If Docker was restarted without a swarm, the Cluster page cannot offer a recovery, so give the command
+  // instead.
+  const isOutsideSwarm = steps.some((step) => isOutsideSwarmDetail(step.detail))
+  const continueHint = isOutsideSwarm
+    ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm there in any other way erases its swarm data.`
+    : `If there is no leader, continue on the cluster page, which offers to force a new cluster on ${name}.`
+  if (action.kind !== 'swarm.restore') {
+    // Journals from earlier releases use "Open the key".
+    const isKeyDecrypted = steps.some(({ title }) => /^(?:Decrypt the node key|Open the key)/.test(title))
+    return {
+      detail,
+      log: isKeyDecrypted
+        ? [continueHint, 'Until then, the manager’s key may be stored unencrypted on its disk.']
+        : [continueHint],
+    }
+  }
+  return {
+    detail,
+    log: [continueHint, `Or restore the previous state on ${name}:`, ...getRollbackCommands(folder)],
+  }
+}
+
+/**
+ * Returns the commands that move the previous swarm data in `folder` back into place. They are safe to run
+ * after an automatic rollback, because they leave the swarm directory unchanged if `folder` no longer exists.
+ */
+function getRollbackCommands(folder: string | null): string[] {
+  if (folder === null) return ['docker swarm leave --force']
+  const previous = basename(folder)
+  const restoredFolder = previous.replace('before-restore', 'restored')
+  const moveCommands = [
+    ['cd', dirname(folder)],
+    ['test', '-d', previous],
+    ['mv', 'swarm', restoredFolder],
+    ['mv', previous, 'swarm'],
+  ]
+  return [
+    `sudo ${serviceCommand(defaultService, 'stop')}`,
+    shellLine(['sudo', 'sh', '-c', moveCommands.map((args) => shellLine(args)).join(' && ')]),
+    `sudo ${serviceCommand(defaultService, 'start')}`,
+  ]
+}

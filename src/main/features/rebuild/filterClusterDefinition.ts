@@ -1,0 +1,93 @@
+// Filters a backed-up cluster definition down to the objects that should be restored.
+import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
+import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { ClusterDefinition, SavedObject } from '../../../shared/model/clusterDefinition.ts'
+import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import { usedObjects } from '../../core/compose/convert/secretsAndConfigs.ts'
+import { labelMap } from '../../core/docker/fieldSchemas.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
+import { mountsOf } from '../services/index.ts'
+
+export function isTemporary({ spec }: SavedObject): boolean {
+  const labels = labelMap.parse(spec['Labels'])
+  return readCanaryRecord(labels) !== null || readPreviewMark(labels) !== null
+}
+
+/**
+ * Returns a definition with only the stack's objects and the external objects that its services use. Throws
+ * `input.invalid` if the backup does not contain the stack.
+ */
+export function selectStack(definition: ClusterDefinition, stack: string): ClusterDefinition {
+  if (definition.stack === stack) return definition
+  const services = definition.services.filter((each) => each.stack === stack)
+  if (services.length === 0)
+    throw new AppError('input.invalid', `This backup has no stack named ${stack}.`, {
+      field: 'scope.stack',
+      hint: `Its stacks are: ${
+        formatList(
+          definition.stacks.map(({ name }) => name),
+          20,
+        ) || 'none'
+      }.`,
+    })
+  const names = new Set(services.flatMap(({ id, name }) => [id, name]))
+  const select = <Saved extends SavedObject>(objects: readonly Saved[], used: readonly string[]): Saved[] =>
+    objects.filter((each) => each.stack === stack || used.includes(each.name) || used.includes(each.id))
+  const attachments = services.flatMap(({ spec }) =>
+    listOf(getPath(spec, 'TaskTemplate', 'Networks') ?? spec['Networks']),
+  )
+  const mounted = new Set(services.flatMap(({ spec }) => mountsOf(spec).map(({ Source }) => Source)))
+  const isUsed = (item: { readonly services: readonly string[] }): boolean =>
+    item.services.some((name) => names.has(name))
+  const isInStack = (action: unknown): boolean => {
+    const sources = listOf(getPath(action, 'sources'))
+    if (sources.length > 0) return sources.every(isInStack)
+    return (
+      getPath(action, 'stack') === stack ||
+      names.has(textOf(getPath(action, 'service'))) ||
+      mounted.has(textOf(getPath(action, 'volume')))
+    )
+  }
+  const images = definition.images.filter(isUsed)
+  const stacks = definition.stacks.filter(({ name }) => name === stack)
+  const repositories = stacks.flatMap(({ revisions }) =>
+    revisions.flatMap(({ revision }) => revision.git?.url ?? []),
+  )
+  return {
+    ...definition,
+    stack,
+    services,
+    stacks,
+    images,
+    networks: select(
+      definition.networks,
+      attachments.map((each) => textOf(getPath(each, 'Target'))),
+    ),
+    configs: select(
+      definition.configs,
+      services.flatMap(({ spec }) => usedObjects(spec).configs),
+    ),
+    secrets: select(
+      definition.secrets,
+      services.flatMap(({ spec }) => usedObjects(spec).secrets),
+    ),
+    volumes: definition.volumes.filter(({ name }) => mounted.has(name)),
+    data: definition.data.filter(isUsed),
+    rules: definition.rules.filter((rule) => listOf(rule['actions']).every(isInStack)),
+    registries: definition.registries.filter(({ server }) =>
+      services.some(
+        ({ spec }) =>
+          parseImage(textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))).registry === server,
+      ),
+    ),
+    gitServers: definition.gitServers.filter(({ server }) =>
+      repositories.some((url) => url.startsWith(server)),
+    ),
+    gaps: definition.gaps.filter(
+      ({ name }) =>
+        name === stack || names.has(name) || mounted.has(name) || images.some(({ image }) => image === name),
+    ),
+  }
+}

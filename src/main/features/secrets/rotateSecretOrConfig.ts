@@ -1,0 +1,324 @@
+// Rotates a secret or config: creates a new version, updates the services one at a time, then removes unused
+// old versions. If a service fails to update, the rotation stops and reports which version each service uses.
+// To resume a stopped rotation, the user rotates again and selects the version that was already created.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
+import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import { pluralize, formatList } from '../../core/actions/previewText.ts'
+import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
+import { readTasks } from '../../core/actions/readTasks.ts'
+import {
+  retryRequest,
+  watch,
+  type StepProgress,
+  type Outcome,
+  type Step,
+  runSteps,
+} from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
+import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
+import { updateServiceSpec } from '../services/index.ts'
+import { toObjectBytes } from './secretOrConfigValue.ts'
+import { deleteObject, postObject } from './secretAndConfigRequests.ts'
+import { rotationCommands } from './rotationCommands.ts'
+import {
+  type AffectedService,
+  versionOfLabel,
+  getOriginalName,
+  getInheritedLabels,
+  planRotation,
+  type RotateAction,
+  type RotationPlan,
+} from './rotationPlan.ts'
+
+/**
+ * Creates the new version immediately, and returns the steps that update the services. Throws `object.name`
+ * if the new name is taken. Errors from `planRotation` and `toObjectBytes` are passed on.
+ */
+export async function rotateSecretOrConfig(
+  engine: Engine,
+  action: RotateAction,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
+  const plan = planRotation(action, await listObjects(engine, kind, signal))
+  const { from, to, existing, affected, pruned } = plan
+  const id = existing?.id ?? (await createVersion(engine, action, plan, signal))
+  const updatedServiceIds = new Set<string>()
+  const oldIds = new Set([...plan.kept, ...pruned].map((each) => each.id))
+  const move: VersionChange = { kind, oldIds, to: { id, name: to } }
+  const steps = [
+    ...affected.map((service) => moveServiceStep(move, service, () => updatedServiceIds.add(service.id))),
+    ...pruned.map((object) => pruneStep(plan, object)),
+  ]
+  const name = from.name
+  const data = action.data.from === 'version' ? action.data : { from: 'hidden' as const }
+  return {
+    target: { kind, id, name: to },
+    follow: {
+      kind: 'steps',
+      run: (tools, stop) => runSteps(steps, createSummary(plan, updatedServiceIds), tools, stop),
+    },
+    warnings: [],
+    undo: createUndoAction(plan),
+    action:
+      action.kind === 'secret.rotate' ? { ...action, secret: name, data } : { ...action, config: name, data },
+    commands: rotationCommands(plan),
+  }
+}
+
+function createVersion(
+  engine: Engine,
+  { data }: RotateAction,
+  plan: RotationPlan,
+  signal: AbortSignal,
+): Promise<string> {
+  const { kind, from, to } = plan
+  const bytes = toObjectBytes(kind, data)
+  return postObject(
+    engine,
+    kind,
+    {
+      name: to,
+      labels: { ...Object.fromEntries(getInheritedLabels(from)), [versionOfLabel]: getOriginalName(from) },
+      template: from.templating !== null,
+      bytes,
+    },
+    signal,
+  )
+}
+
+function createSummary({ to, affected }: RotationPlan, updatedServiceIds: ReadonlySet<string>) {
+  return {
+    done: () =>
+      updatedServiceIds.size === 0
+        ? `${to} is ready; no service uses it yet`
+        : `${pluralize(updatedServiceIds.size, 'service')} ${updatedServiceIds.size === 1 ? 'uses' : 'use'} ${to}`,
+    describeState: () => {
+      const movedNames = affected.filter(({ id }) => updatedServiceIds.has(id)).map(({ name }) => name)
+      const remaining = affected
+        .filter(({ id }) => !updatedServiceIds.has(id))
+        .map(({ name, uses }) =>
+          uses.length === 0
+            ? `${name} (paused)`
+            : `${name} (${formatList([...new Set(uses.map(({ from }) => from))])})`,
+        )
+      const first =
+        movedNames.length === 0
+          ? `No service uses ${to}`
+          : `${formatList(movedNames, 20)} ${movedNames.length === 1 ? 'uses' : 'use'} ${to}`
+      return remaining.length === 0 ? first : `${first}; not moved: ${remaining.join(', ')}`
+    },
+  }
+}
+
+function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
+  return {
+    title: `Remove ${object.name}`,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      try {
+        const removed = yield* retryRequest(tools, signal, (engine, each) =>
+          deleteObject(engine, kind, object, each),
+        )
+        return removed === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error
+        if (error.code === 'engine.notFound') return { state: 'done', detail: 'Already removed' }
+        if (error.code === 'object.inUse')
+          return { state: 'skipped', detail: 'Kept because a service now uses it' }
+        throw error
+      }
+    },
+  }
+}
+
+/**
+ * A rotation can be undone only if all of these are true:
+ * - All updated services used the same previous version.
+ * - The rotation keeps that version.
+ * - No other service already used the new version. An undo would wrongly switch that service too.
+ */
+function createUndoAction({ kind, to, existing, affected, kept }: RotationPlan): AcceptedAction['undo'] {
+  if (existing !== null && existing.users.length > 0) return null
+  const previousNames = [...new Set(affected.flatMap(({ uses }) => uses.map((each) => each.from)))]
+  const [previousName] = previousNames
+  if (
+    previousNames.length !== 1 ||
+    previousName === undefined ||
+    !kept.some(({ name }) => name === previousName)
+  )
+    return null
+  const undoFields = { data: { from: 'version' as const, name: previousName }, keep: 50 }
+  return kind === 'secret'
+    ? { kind: 'secret.rotate', secret: to, ...undoFields }
+    : { kind: 'config.rotate', config: to, ...undoFields }
+}
+
+// Each step updates one service and waits until its tasks use the new version. Someone else may change the
+// service in the meantime. The step then rechecks which version the service uses, before any old version
+// is removed.
+
+interface VersionChange {
+  readonly kind: ObjectKind
+  /** IDs of the versions being replaced. */
+  readonly oldIds: ReadonlySet<string>
+  readonly to: ObjectRef
+}
+
+/**
+ * @param onMoved called if the service's spec refers to the new version when the step ends, even if some
+ * tasks still use the old version
+ */
+function moveServiceStep(
+  move: VersionChange,
+  { id, name, uses }: AffectedService,
+  onMoved: () => void,
+): Step {
+  const { to } = move
+  return {
+    title: uses.length === 0 ? `Resume the update of ${name} to ${to.name}` : `Move ${name} to ${to.name}`,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      try {
+        const started = yield* retryRequest(tools, signal, (engine, each) =>
+          switchVersion(engine, id, move, each),
+        )
+        if (started === null) return { state: 'stopped' }
+        if (started.value === 'runsNowhere') {
+          onMoved()
+          return {
+            state: 'done',
+            detail: 'No node is eligible right now; future tasks will use the new version',
+          }
+        }
+        for (;;) {
+          // Do not wait for jobs: a slow or failing job must not block the rotation of other services.
+          const result = yield* watch(tools, signal, watchServiceUpdate(id, false, { skipJob: true }))
+          // The rotation was stopped, but Docker has already accepted this update and will finish it.
+          if (result === null) {
+            onMoved()
+            return { state: 'stopped' }
+          }
+          if (result.state === 'rolledBack') {
+            throw updateFailedError(name, `${result.detail}; it is back on the old version`)
+          }
+          if (result.state !== 'superseded') {
+            onMoved()
+            if (result.state === 'converged') return { state: 'done', detail: result.detail }
+            throw updateFailedError(name, result.detail)
+          }
+          const current = yield* retryRequest(tools, signal, (engine, each) => readService(engine, id, each))
+          if (current === null) return { state: 'stopped' }
+          // Someone made an unrelated change, such as scaling the service. The spec still refers to the new
+          // version, so keep waiting for the tasks.
+          if (usesOnlyNew(current.value.Spec, move)) continue
+          return {
+            state: 'superseded',
+            detail: `During the rotation, someone else changed ${name} to stop using ${to.name}`,
+          }
+        }
+      } catch (error) {
+        if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+        return { state: 'skipped', detail: 'Someone else removed the service' }
+      }
+    },
+  }
+}
+
+const updateFailedError = (name: string, detail: string): AppError =>
+  new AppError('engine.failed', `${name} failed to update to the new version. ${detail}.`, {
+    hint: 'Check the service. To continue, rotate again and select the version that was just created. To revert, rotate to the old version.',
+  })
+
+const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolean =>
+  replaceReferences(spec, kind, oldIds, to) === null &&
+  replaceReferences(spec, kind, new Set([to.id]), to) !== null
+
+/**
+ * Updates the service to use the new version. No update is sent if the service already uses that version,
+ * which can happen when a request is retried. The exception is a paused update: the unchanged spec is sent
+ * again to resume it.
+ * @returns `runsNowhere` for a global service with no eligible node, which has no tasks to wait for
+ */
+async function switchVersion(
+  engine: Engine,
+  id: string,
+  { kind, oldIds, to }: VersionChange,
+  signal: AbortSignal,
+): Promise<'runs' | 'runsNowhere'> {
+  const { Spec: spec, UpdateStatus: update } = await readService(engine, id, signal)
+  const filters = { service: [id], 'desired-state': ['running'] }
+  const names = { service: () => undefined, nodeName: () => undefined }
+  const runsNowhere = spec.Mode.Global && (await readTasks(engine, filters, names, signal)).length === 0
+  if (replaceReferences(spec, kind, oldIds, to) !== null || update?.State === 'paused') {
+    await updateServiceSpec(
+      engine,
+      id,
+      { apply: ({ Spec: current }) => replaceReferences(current, kind, oldIds, to) ?? current },
+      signal,
+    )
+  }
+  return runsNowhere ? 'runsNowhere' : 'runs'
+}
+
+export interface ObjectRef {
+  readonly id: string
+  readonly name: string
+}
+
+const references = z
+  .array(z.looseObject({ SecretID: z.string().optional(), ConfigID: z.string().optional() }))
+  .nullish()
+const privileges = z
+  .looseObject({ CredentialSpec: z.looseObject({ Config: z.string().nullish() }).nullish() })
+  .nullish()
+
+/**
+ * Replaces the spec's references to the secrets or configs in `from` with references to `to`. The target
+ * path, owner and mode stay the same. Returns null if there is nothing to replace.
+ */
+export function replaceReferences(
+  spec: RawSpec,
+  kind: ObjectKind,
+  from: ReadonlySet<string>,
+  to: ObjectRef,
+): RawSpec | null {
+  const { TaskTemplate: template } = spec
+  const container = template.ContainerSpec
+  if (!container) return null
+  const field = kind === 'secret' ? 'Secrets' : 'Configs'
+  let changed = false
+  const switchVersion = (each: z.infer<NonNullable<typeof references>>): typeof each =>
+    each?.map((reference) => {
+      const id = kind === 'secret' ? reference.SecretID : reference.ConfigID
+      if (id === undefined || !from.has(id)) return reference
+      changed = true
+      return kind === 'secret'
+        ? { ...reference, SecretID: to.id, SecretName: to.name }
+        : { ...reference, ConfigID: to.id, ConfigName: to.name }
+    })
+  const updated = switchVersion(references.parse(container[field]))
+  const currentPrivileges = kind === 'config' ? privileges.parse(container['Privileges']) : null
+  const credential = currentPrivileges?.CredentialSpec?.Config
+  const isCredential = typeof credential === 'string' && from.has(credential)
+  if (!changed && !isCredential) return null
+  return {
+    ...spec,
+    TaskTemplate: {
+      ...template,
+      ContainerSpec: {
+        ...container,
+        ...(updated === undefined ? {} : { [field]: updated }),
+        ...(isCredential
+          ? {
+              Privileges: {
+                ...currentPrivileges,
+                CredentialSpec: { ...currentPrivileges?.CredentialSpec, Config: to.id },
+              },
+            }
+          : {}),
+      },
+    },
+  }
+}

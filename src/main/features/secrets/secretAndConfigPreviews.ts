@@ -1,0 +1,120 @@
+// Previews for creating, labeling and removing secrets and configs.
+import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
+import type { ObjectKind, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import {
+  recreatedByStackWarning,
+  consequence,
+  pluralize,
+  formatList,
+} from '../../core/actions/previewText.ts'
+import type { PreviewBody } from '../../core/actions/defineAction.ts'
+import type { CreateObjectAction } from './createSecretOrConfig.ts'
+import { nameTakenError } from './secretAndConfigRequests.ts'
+import { assertUnused } from './removeSecretsOrConfigs.ts'
+
+const nonDestructive = { destructive: false, typedName: null, note: null }
+
+/** Throws `object.name` if the name is taken. */
+export function createObjectPreview(action: CreateObjectAction, all: readonly SwarmObject[]): PreviewBody {
+  const kind: ObjectKind = action.kind === 'secret.create' ? 'secret' : 'config'
+  const { name } = action
+  if (all.some((each) => each.name === name)) throw nameTakenError(kind, name)
+  const driver = action.kind === 'secret.create' ? action.driver : undefined
+  const generated =
+    action.data.from === 'generated' && driver === undefined
+      ? [
+          consequence(
+            'ok',
+            `A random value of ${action.data.length} characters is generated.`,
+            'The value is never shown. Containers that use it read it from a file.',
+          ),
+        ]
+      : []
+  return {
+    title: `Create ${kind} ${name}?`,
+    intro: '',
+    consequences: [
+      ...generated,
+      driver !== undefined
+        ? consequence(
+            'hold',
+            `The plugin ${driver} stores the value.`,
+            'The swarm stores only the name. A manager fetches the value from the plugin each time a container needs it.',
+          )
+        : kind === 'secret'
+          ? consequence(
+              'hold',
+              'The value cannot be viewed later.',
+              'The swarm stores it encrypted. Only containers that are granted access can read it.',
+            )
+          : consequence(
+              'idle',
+              'Anyone with access to a manager can read this config.',
+              'Use a secret for sensitive data.',
+            ),
+    ],
+    confirm: `Create ${kind}`,
+    ...nonDestructive,
+  }
+}
+
+export function labelObjectPreview(
+  object: SwarmObject,
+  labels: Readonly<Record<string, string>>,
+): PreviewBody {
+  const { added, changed, removed } = labelChanges(object.labels, labels)
+  const changes = [
+    ...added.map((key) => consequence('ok', `${key} is added.`, labels[key] ?? '')),
+    ...changed.map((key) =>
+      consequence('busy', `${key} changes.`, `${object.labels[key] ?? ''} → ${labels[key] ?? ''}`),
+    ),
+    ...removed.map((key) => consequence('warn', `${key} is removed.`, object.labels[key] ?? '')),
+  ]
+  return {
+    subject: object.name,
+    title: `Change the labels of ${object.name}?`,
+    intro: 'The value does not change and no containers restart. The Docker CLI has no command for this.',
+    consequences: changes.length === 0 ? [consequence('idle', 'Nothing is changed.')] : changes,
+    confirm: `Change labels of ${object.name}`,
+    ...nonDestructive,
+  }
+}
+
+/** Throws `object.inUse` if a service uses any of the objects. */
+export function removeObjectsPreview(kind: ObjectKind, objects: readonly SwarmObject[]): PreviewBody {
+  assertUnused(kind, objects)
+  const names = objects.map(({ name }) => name)
+  const [first = ''] = names
+  const subject = names.length === 1 ? first : pluralize(names.length, kind)
+  const stacks = [...new Set(objects.flatMap(({ stack }) => stack ?? []))]
+  const rollbacks = [...new Set(objects.flatMap((each) => each.rollbacks))]
+  return {
+    subject,
+    title: `Remove ${subject}?`,
+    intro: names.length === 1 ? '' : `${formatList(names, 20)}.`,
+    consequences: [
+      consequence('ok', names.length === 1 ? 'No service uses it.' : 'No service uses them.'),
+      kind === 'secret'
+        ? consequence(
+            'bad',
+            'The data is permanently deleted.',
+            'Secrets cannot be read back, so make sure you have the value elsewhere if you still need it.',
+          )
+        : consequence('bad', 'The data is permanently deleted.'),
+      ...(rollbacks.length === 0
+        ? []
+        : [
+            consequence(
+              'warn',
+              `${formatList(rollbacks, 6)} can no longer be rolled back.`,
+              `${rollbacks.length === 1 ? 'It' : 'They'} used this data before the last update, so tasks would fail to start after a rollback.`,
+            ),
+          ]),
+      ...stacks.map(recreatedByStackWarning),
+    ],
+    confirm: `Remove ${subject}`,
+    destructive: true,
+    typedName: subject,
+    note: 'Cannot be undone.',
+  }
+}

@@ -1,0 +1,200 @@
+// Prevents updating a database to an image that may be incompatible with its data files.
+import { z } from 'zod'
+import {
+  formatMajorVersion,
+  majorOf,
+  missingVersionMessage,
+} from '../../../shared/databases/databaseEngines.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
+import { databaseKindOf } from '../../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
+import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
+import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
+
+const labels = z.record(z.string(), z.string()).catch({})
+const engineOf = (spec: RawSpec) => readDatabaseRecord(labels.parse(spec['Labels']))?.engine
+
+/**
+ * Returns `after` unchanged, or throws `input.invalid` if the database's major version could change. If the
+ * new major version is known, the error's `details.raise` has the service and image for an upgrade.
+ */
+export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
+  const engine = engineOf(before)
+  if (engine === undefined) return after
+  const [from, to] = [imageOf(before), imageOf(after)]
+  if ([null, majorOf(engine, to)].includes(majorOf(engine, from))) return after
+  const prefix = `${before.Name} has data from ${formatMajorVersion(engine, from)}`
+  if (majorOf(engine, to) === null)
+    throw new AppError('input.invalid', `${prefix}, and this tag could point to any version.`, {
+      field: 'image',
+      hint: missingVersionMessage(engine),
+    })
+  throw new AppError(
+    'input.invalid',
+    `${prefix}. Changing the image alone cannot migrate the data to ${majorOf(engine, to)}.`,
+    {
+      field: 'image',
+      hint: 'Choose “Upgrade…” on the app’s page or on the service’s Database tab. The upgrade dumps the data and loads it into a new volume.',
+      details: { raise: { service: before.Name, image: to } },
+    },
+  )
+}
+
+/**
+ * Throws `input.invalid` if a rollback would switch a database to a volume that belongs to a different
+ * database version.
+ */
+export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
+  const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
+  const switchesVolume = imageOf(current) !== imageOf(previous) && mountsOf(current) !== mountsOf(previous)
+  if (engineOf(current) !== undefined && switchesVolume)
+    throw new AppError(
+      'input.invalid',
+      `A rollback would give ${current.Name} the data of another version.`,
+      {
+        field: 'service',
+        hint: 'On the service’s Database tab, choose “Switch…” next to that version.',
+      },
+    )
+}
+
+interface Versioning {
+  /** The number of components in the major version: 1 for PostgreSQL 17, or 2 for MySQL 8.4. */
+  readonly majorParts: 1 | 2
+  /** Releases before this version have a two-part major version. For example, PostgreSQL 9.6 preceded 10. */
+  readonly twoPartsBefore?: number
+  /** An example tag for error messages. */
+  readonly example: string
+  readonly isPostgres?: true
+  /** True if the tag starts with the extension's version instead of the database's, as in `0.8.1-pg17`. */
+  readonly isExtension?: true
+}
+
+const POSTGRES: Versioning = { majorParts: 1, twoPartsBefore: 10, example: '17', isPostgres: true }
+const POSTGRES_EXTENSION: Versioning = { ...POSTGRES, example: 'pg17', isExtension: true }
+/**
+ * For MySQL, MariaDB and MongoDB, the first two numbers count as the major version, because an upgrade such
+ * as 8.0 to 8.4 changes the data format.
+ */
+const MYSQL: Versioning = { majorParts: 2, example: '8.4' }
+const MARIADB: Versioning = { majorParts: 2, example: '11.8' }
+const VERSIONING_BY_KIND = {
+  postgres: POSTGRES,
+  mysql: MYSQL,
+  mariadb: MARIADB,
+  mongodb: { majorParts: 2, example: '8.0' },
+  redis: { majorParts: 1, example: '8' },
+} as const satisfies Record<string, Versioning>
+
+/**
+ * Versioning rules by image path. They cover databases that `databaseKindOf` does not recognize, and
+ * images with a different tag format.
+ */
+const VERSIONING_BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
+  [/\/(?:timescaledb|paradedb)$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
+  [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha)$/, POSTGRES_EXTENSION],
+  [/\/citus$/, { ...POSTGRES_EXTENSION, example: 'VERSION-pg17' }],
+  [/\/postgis$/, { ...POSTGRES, example: '17-3.5' }],
+  [/\/(?:pgautoupgrade|pgrouting|percona-distribution-postgresql)$/, POSTGRES],
+  [/\/mariadb(?:-galera)?$/, MARIADB],
+  [/\/percona-xtradb-cluster$/, MYSQL],
+  [/\/(?:elasticsearch|opensearch|influxdb|couchdb|keydb)$/, { majorParts: 1, example: 'MAJOR.MINOR.PATCH' }],
+  // Before Neo4j 5, each minor version changed the data format, so it counts as a major version.
+  [/\/neo4j$/, { majorParts: 1, twoPartsBefore: 5, example: '5.26' }],
+  [/\/(?:cassandra|scylla|clickhouse(?:-server)?|arangodb)$/, { majorParts: 2, example: 'MAJOR.MINOR' }],
+  [/\/cockroach$/, { majorParts: 2, example: 'v25.4.1' }],
+  [/\/mssql\/server$/, { majorParts: 1, example: '2022-latest' }],
+]
+
+function findVersioning(spec: RawSpec, image: string): Versioning | null {
+  const path = `/${parseImage(image).path}`
+  const kind = engineOf(spec) ?? databaseKindOf(image, labels.parse(spec['Labels']))
+  return (
+    VERSIONING_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ??
+    (kind === null ? null : VERSIONING_BY_KIND[kind])
+  )
+}
+
+/**
+ * Reads the major version from the image tag. Returns null for a tag that can point to several major
+ * versions, such as `latest`, `lts` or `mariadb:11`.
+ */
+function readMajor(versioning: Versioning, image: string): string | null {
+  const tag = parseImage(image).tag ?? ''
+  const leadingVersion = /^(?:(?:latest-)?v)?(\d+(?:\.\d+)*)(?:[-_]|$)/.exec(tag)?.[1]
+  const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
+  const numbers = (suffix ?? (versioning.isExtension ? undefined : leadingVersion))?.split('.') ?? []
+  const first = Number(numbers[0])
+  // Assume that a version below 9 belongs to a product built on PostgreSQL, and not to PostgreSQL itself.
+  if (versioning.isPostgres && first < 9) return null
+  const partCount = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
+  return numbers.length < partCount ? null : numbers.slice(0, partCount).join('.')
+}
+
+const exampleImage = (image: string, { example }: Versioning): string =>
+  `${image.replace(/:[^:/]+$/, '')}:${example}`
+
+/**
+ * Checks whether an automatic image update is safe for a database. If the major version may change, this
+ * returns an `input.invalid` error with both versions in `details.majorVersion`.
+ * @param image the new image, including its digest
+ */
+export function checkMajorVersion(before: RawSpec, image: string): AppError | null {
+  const current = imageOf(before)
+  const { digest } = parseImage(image)
+  if (image === current || (digest !== null && digest === parseImage(current).digest)) return null
+  const versioning = findVersioning(before, current) ?? findVersioning(before, image)
+  if (versioning === null) return null
+  const from = readMajor(versioning, current)
+  const to = readMajor(findVersioning(before, image) ?? versioning, image)
+  if (from !== null && from === to) return null
+  const details = { majorVersion: { from, to } }
+  if (from !== null && to !== null)
+    return new AppError(
+      'input.invalid',
+      `${before.Name} was not updated: ${withoutDigest(image)} would change the database from major version ${from} to ${to}.`,
+      {
+        hint: 'Back up the data and upgrade the database yourself, or use a tag with its current major version.',
+        details,
+      },
+    )
+  const floatingImage = withoutDigest(from === null ? current : image)
+  return new AppError(
+    'input.invalid',
+    `${before.Name} was not updated: ${floatingImage} does not name a major version, so the new image may be unable to read the data. Use a tag in the form ${exampleImage(floatingImage, versioning)}.`,
+    {
+      hint: 'Check which version the database runs, then manually change the service’s image tag to that version.',
+      details,
+    },
+  )
+}
+
+/**
+ * Returns an error if a database uses a tag such as `latest` without a digest, because any new task could pull a
+ * different major version. Jobs are exempt, because they only run a client such as pg_dump.
+ */
+export function checkFloatingDatabase(spec: RawSpec, service: Service): AppError | null {
+  const image = imageOf(spec)
+  if (parseImage(image).digest !== null || runsToCompletion(service)) return null
+  const versioning = findVersioning(spec, image)
+  if (versioning === null || readMajor(versioning, image) !== null) return null
+  return new AppError(
+    'input.invalid',
+    `${spec.Name} was not changed: ${image} names no major version and has no digest, so a new task could start another major version of the database.`,
+    {
+      hint: `Check which version the database runs, then change the service to a tag in the form ${exampleImage(image, versioning)}.`,
+      details: { majorVersion: { from: null, to: null } },
+    },
+  )
+}
+
+/** Restricts an automatic update to patch versions if a minor update would change a database's data format. */
+export function limitUpdateStep(spec: RawSpec, step: 'patch' | 'minor'): 'patch' | 'minor' {
+  const image = imageOf(spec)
+  const versioning = findVersioning(spec, image)
+  if (versioning === null) return step
+  return versioning.majorParts === 2 || readMajor(versioning, image)?.includes('.') ? 'patch' : step
+}

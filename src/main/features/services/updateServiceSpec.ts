@@ -1,0 +1,103 @@
+// Reads a service spec, modifies it and writes it back. If someone else updates the service in between,
+// Docker reports "update out of sequence". The spec is then read again and the change is reapplied.
+import { setTimeout as wait } from 'node:timers/promises'
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
+import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
+import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+
+export interface SpecChange {
+  /**
+   * Returns the complete new spec, or throws an AppError if the change is not possible. This function is
+   * called again for each retry.
+   */
+  readonly apply: (service: RawService) => RawSpec | Promise<RawSpec>
+  readonly query?: Readonly<Record<string, string>>
+  /**
+   * The X-Registry-Auth header. If omitted, the service keeps its current credentials, unless the new image
+   * is in a different registry.
+   */
+  readonly registryAuth?: string | undefined
+}
+
+export interface ChangedService {
+  /** The service as it was just before the accepted update. */
+  readonly before: RawService
+  readonly warnings: readonly string[]
+}
+
+const MAX_ATTEMPTS = 6
+const updateResponse = z.looseObject({ Warnings: z.array(z.string()).nullish() })
+
+/**
+ * Throws `engine.notFound` if the service does not exist, and `engine.conflict` if every attempt conflicts
+ * with a concurrent update. Errors from `change.apply` are passed on.
+ */
+export async function updateServiceSpec(
+  engine: Engine,
+  reference: string,
+  change: SpecChange,
+  signal: AbortSignal,
+): Promise<ChangedService> {
+  for (let attempt = 1; ; attempt += 1) {
+    const before = await readService(engine, reference, signal)
+    const spec = preservePlacement(before.Spec, await change.apply(before))
+    const auth = getUpdateAuth(change.registryAuth, registryAuthSourceOf(before, imageOf(spec)))
+    try {
+      const result = await rawRequest(
+        engine,
+        {
+          method: 'POST',
+          path: `/services/${encodeURIComponent(before.ID)}/update`,
+          query: { version: before.Version.Index, ...auth.query, ...change.query },
+          body: spec,
+          registryAuth: auth.registryAuth,
+          about: `service ${before.Spec.Name}`,
+        },
+        signal,
+      )
+      return { before, warnings: updateResponse.safeParse(result).data?.Warnings ?? [] }
+    } catch (error) {
+      if (!isOutOfSequence(error)) throw toSwarmError(error, `service ${before.Spec.Name}`)
+      if (attempt === MAX_ATTEMPTS) {
+        throw new AppError(
+          'engine.conflict',
+          `Could not update ${before.Spec.Name} after ${MAX_ATTEMPTS} attempts because someone else keeps changing it.`,
+          { cause: error },
+        )
+      }
+      await wait(20 * attempt * (1 + Math.random()), undefined, { signal })
+    }
+  }
+}
+
+/**
+ * If an update would remove the Placement field, this sets it to `{}` instead, which means the same. This
+ * avoids a SwarmKit bug: if a task has a Placement but its service does not, nodeMatches dereferences a nil
+ * pointer and the managers crash repeatedly.
+ */
+const preservePlacement = (before: RawSpec, after: RawSpec): RawSpec =>
+  losesPlacement(before, after) ? { ...after, TaskTemplate: { ...after.TaskTemplate, Placement: {} } } : after
+
+export const losesPlacement = (before: RawSpec, after: RawSpec): boolean =>
+  Boolean(before.TaskTemplate.Placement) && !after.TaskTemplate.Placement
+
+/** Returns true if Swarm rejected an update because the object changed after it was read. */
+export const isOutOfSequence = (error: unknown): boolean => /out of sequence/i.test(getDockerMessage(error))
+
+/** The error for a value that has changed since the caller read it. */
+export function staleValueError(
+  subject: string,
+  was: unknown,
+  now: unknown,
+  format: (value: unknown) => string = String,
+): AppError {
+  return new AppError(
+    'engine.conflict',
+    `${subject} changed in the meantime: it was ${format(was)} and is now ${format(now)}.`,
+    { details: { was, now } },
+  )
+}

@@ -1,0 +1,212 @@
+// Runs the checks that involve several servers: cloned servers, clock skew, swarm membership and
+// connectivity.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
+import type { Log } from '../../../core/deps.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { getInterfaceMtu } from '../probe/findings/network.ts'
+import type { Probes } from '../probe/probes.ts'
+import type { ProbeServer } from '../../nodes/index.ts'
+import type { RunSpec } from '../setupDocument.ts'
+import type { ExistingSwarm, Member } from './existingSwarm.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+
+export interface CheckContext {
+  readonly machineIds: readonly string[]
+  /** The address that each server will advertise, by server ID. Servers with no known address are omitted. */
+  readonly addresses: ReadonlyMap<string, string>
+  readonly managers: ReadonlySet<string>
+  readonly options: RunSpec['options']
+  /** Set if an earlier attempt at this setup has already added some servers to a swarm. */
+  readonly partialSwarm: { readonly swarmId: string; readonly nodeIds: readonly string[] } | null
+}
+
+export interface CrossCheckerDeps {
+  readonly probes: Probes
+  readonly log: Log
+  readonly host: (machineId: string) => Host
+  /** Returns the servers, roles and addresses that the user has currently chosen. */
+  readonly context: () => CheckContext
+  /** Resolves to null if the setup creates a new swarm. */
+  readonly readExistingSwarm: (signal: AbortSignal) => Promise<ExistingSwarm | null>
+  readonly onChange: () => void
+}
+
+/** Avoids retesting connectivity on every click while the user changes roles. */
+const DEBOUNCE_MS = 400
+
+export class MultiServerChecker {
+  readonly #deps: CrossCheckerDeps
+  #findings: ReadonlyMap<string, readonly Finding[]> = new Map()
+  #probes: ReadonlyMap<string, ReachProbe> = new Map()
+  #existingSwarm: ExistingSwarm | null = null
+  /**
+   * The addresses, roles and port used in the latest connectivity test, as JSON. Empty if there is no test.
+   */
+  #probeKey = ''
+  #controller: AbortController | null = null
+  #isAlone = false
+
+  constructor(deps: CrossCheckerDeps) {
+    this.#deps = deps
+  }
+
+  get busy(): boolean {
+    return this.#controller !== null
+  }
+
+  get reach(): readonly ReachProbe[] {
+    return [...this.#probes.values()]
+  }
+
+  /** True if there is only one server and no reachable swarm node to test it against. */
+  get isAlone(): boolean {
+    return this.#isAlone
+  }
+
+  get members(): readonly Member[] {
+    return this.#existingSwarm?.members ?? []
+  }
+
+  /** The advertised addresses of the existing nodes, as last read. */
+  get nodeAddresses(): readonly string[] {
+    return this.#existingSwarm?.addresses ?? []
+  }
+
+  /**
+   * Returns the results of comparing this server with the other servers. They take precedence over results on
+   * the same topic from checking the server alone.
+   */
+  findings(machineId: string): readonly Finding[] {
+    return this.#findings.get(machineId) ?? []
+  }
+
+  /**
+   * Cancels any check in progress and starts a new check. Failures become warnings, so this never rejects.
+   */
+  async start(checks: readonly MachineCheck[], delayMs = 0): Promise<void> {
+    this.#controller?.abort(stoppedError())
+    const controller = new AbortController()
+    this.#controller = controller
+    try {
+      await pause(delayMs, controller.signal)
+      if (controller.signal.aborted) return
+      this.#existingSwarm = await this.#deps.readExistingSwarm(controller.signal)
+      if (!controller.signal.aborted) await this.#probe(checks, controller.signal)
+    } catch (error) {
+      if (!controller.signal.aborted) this.#reportFailure(error)
+    } finally {
+      if (this.#controller === controller) {
+        this.#controller = null
+        this.#deps.onChange()
+      }
+    }
+  }
+
+  /**
+   * Tests connectivity again if the roles, addresses or data path port changed. For other changes, such as
+   * new address pools, this only compares the servers again.
+   */
+  refresh(checks: readonly MachineCheck[]): void {
+    if (this.#probeKey === '') return
+    if (this.#probeKey !== toProbeKey(this.#deps.context())) void this.start(checks, DEBOUNCE_MS)
+    else if (this.#controller === null) this.#compare(checks)
+  }
+
+  /** @param isStale selects the servers whose results are discarded */
+  stop(isStale?: (machineId: string) => boolean): void {
+    this.#controller?.abort(stoppedError())
+    this.#controller = null
+    if (isStale === undefined) return
+    this.#probes = new Map([...this.#probes].filter(([, { from, to }]) => !isStale(from) && !isStale(to)))
+    this.#findings = new Map([...this.#findings].filter(([id]) => !isStale(id)))
+    if (this.#probes.size === 0) this.#probeKey = ''
+  }
+
+  async #probe(checks: readonly MachineCheck[], signal: AbortSignal): Promise<void> {
+    const { probes, context: getContext, onChange } = this.#deps
+    const current = getContext()
+    this.#probeKey = toProbeKey(current)
+    this.#probes = new Map()
+    const machines = this.#machines(current, checks)
+    this.#isAlone = machines.length === 1
+    this.#compare(checks)
+    if (machines.length < 2) return
+    const onProbe = (probe: ReachProbe): void => {
+      if (signal.aborted) return
+      this.#probes = new Map([...this.#probes, [`${probe.from} ${probe.to} ${probe.port}`, probe]])
+      onChange()
+    }
+    const dataPathPort = this.#existingSwarm?.dataPathPort ?? current.options.dataPathPort
+    await probes.reach(machines, { dataPathPort }, onProbe, signal)
+    // Compare the servers again, because the user may have changed the address pools during the test.
+    if (!signal.aborted) this.#compare(checks)
+  }
+
+  #compare(checks: readonly MachineCheck[]): void {
+    const current = this.#deps.context()
+    this.#findings = this.#deps.probes.compare(checks, {
+      targetSwarmId: this.#existingSwarm?.swarmId ?? current.partialSwarm?.swarmId ?? null,
+      members: new Set([...(this.#existingSwarm?.nodeIds ?? []), ...(current.partialSwarm?.nodeIds ?? [])]),
+      addressPools: current.options.addressPools,
+      subnetSize: current.options.subnetSize,
+      ...this.#existingSwarm?.pools,
+      addresses: current.addresses,
+      memberMtus: this.members.flatMap(({ facts, address }) => getInterfaceMtu(facts, address) ?? []),
+    })
+    if (this.#isAlone && this.#existingSwarm !== null) this.#addToAll(untestedFinding)
+  }
+
+  #machines({ addresses, managers }: CheckContext, checks: readonly MachineCheck[]): ProbeServer[] {
+    const newServers = checks.flatMap(({ machineId: id, facts }): ProbeServer[] => {
+      const address = addresses.get(id)
+      if (facts === null || address === undefined) return []
+      // Treat a server that is still joining as a member, so that the test does not try to bind its swarm
+      // ports. Docker has already bound them, or is about to.
+      const member = facts.swarm.state === 'active' || facts.swarm.state === 'pending'
+      const host = this.#deps.host(id)
+      return [{ id, name: facts.hostname, host, facts, address, manager: managers.has(id), member }]
+    })
+    return newServers.length === 0
+      ? []
+      : [...newServers, ...this.members.map((each) => ({ ...each, member: true }))]
+  }
+
+  #reportFailure(error: unknown): void {
+    const appError = toAppError(error, 'The connectivity test')
+    this.#deps.log('warn', 'The connectivity test could not run', {
+      code: appError.code,
+      error: appError.message,
+    })
+    this.#addToAll({
+      about: 'reachability',
+      severity: 'warning',
+      text: appError.message.replace(/\.$/, ''),
+      reason: appError.hint,
+      remedies: [],
+      error: appError.toData(),
+    })
+  }
+
+  #addToAll(finding: Finding): void {
+    this.#findings = new Map(
+      this.#deps.context().machineIds.map((id) => [id, [...this.findings(id), finding]]),
+    )
+  }
+}
+
+const untestedFinding: Finding = {
+  about: 'reachability',
+  severity: 'warning',
+  text: 'Connectivity with the existing nodes was not tested',
+  reason:
+    'Swarmdeck cannot connect to any of the existing nodes. Test the connections on the Nodes page to find out why. The overlay network is still tested during the setup.',
+  remedies: [],
+  error: null,
+}
+
+const toProbeKey = ({ addresses, managers, options }: CheckContext): string =>
+  JSON.stringify([[...addresses], [...managers], options.dataPathPort])
+
+const stoppedError = (): AppError => new AppError('cancelled', 'The check was stopped.')

@@ -1,0 +1,31 @@
+// The parsed output of the script that inspects a server. `facts` is returned by Swarmdeck's API. The other
+// fields are used only by the server checks.
+import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { RemoteAccess } from '../../../../core/hosts/insecureAccessCheck.ts'
+
+export interface MachineReading {
+  /**
+   * The script infers `docker` and `swarm` from files and processes. If Docker responds, both are later
+   * replaced with values from its API.
+   */
+  readonly facts: MachineFacts
+  /** For example, `Linux` or `Darwin`. Empty if the script did not run. */
+  readonly system: string
+  /** Empty unless sudo failed. */
+  readonly sudoError: string
+  readonly remoteAccess: RemoteAccess
+  /** Empty unless Docker is missing and apt cannot read its sources. */
+  readonly aptError: string
+  /** The source files that cause `aptError`. */
+  readonly aptFiles: readonly string[]
+  /** True if the `docker` command is Podman's compatibility wrapper. */
+  readonly podman: boolean
+  /** True if the Docker CLI is installed but dockerd is not. */
+  readonly isDaemonMissing: boolean
+  /** True if Docker was installed as a snap, which uses a different service name. */
+  readonly snap: boolean
+  /** True if daemon.json enables `live-restore`. A dockerd flag can also enable it. */
+  readonly liveRestoreInFile: boolean
+  /** The server's time when the script started, in milliseconds since the epoch. */
+  readonly time: number | null
+}

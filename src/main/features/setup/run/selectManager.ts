@@ -1,0 +1,76 @@
+// Picks the manager that receives the setup's Docker API requests. An existing swarm uses the manager that
+// Swarmdeck is connected to. A new swarm uses the first manager that responds.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import type { RunSpec, MachineSpec } from '../setupDocument.ts'
+import type { RunContext } from './stepHandler.ts'
+
+const PING_TIMEOUT_MS = 5000
+
+/**
+ * If no manager responds, throws the error from the first manager. Throws `swarm.none` if the swarm does
+ * not exist yet.
+ * @param except the ID of a server to skip, because it is still joining or is about to leave
+ */
+export async function selectManager(
+  { tools, spec, signal }: Pick<RunContext, 'tools' | 'spec' | 'signal'>,
+  except?: string,
+): Promise<Engine> {
+  if (spec.kind === 'join') return tools.connectedEngine(signal)
+  const inOrder = joinedManagers(spec).filter((machine) => machine.id !== except)
+  let failure: unknown = new AppError('swarm.none', 'The swarm has not been created yet.')
+  let failed = false
+  for (const { id, name } of inOrder) {
+    const ping = async (deadline: AbortSignal): Promise<Engine> => {
+      const engine = await tools.host(id).engine(deadline)
+      await engineRequest(engine, { method: 'GET', path: '/_ping', about: name }, deadline)
+      return engine
+    }
+    try {
+      // The last manager has no ping timeout, since there is no other to fall back to.
+      return await (id === inOrder.at(-1)?.id ? ping(signal) : runWithTimeout(PING_TIMEOUT_MS, signal, ping))
+    } catch (error) {
+      if (signal.aborted) throw error
+      if (!failed) failure = error
+      failed = true
+    }
+  }
+  throw failure
+}
+
+/** Connects to all managers in parallel. Always returns at least one promise, which may reject. */
+export function managerEngines({
+  tools,
+  spec,
+  signal,
+}: Pick<RunContext, 'tools' | 'spec' | 'signal'>): ReadonlyArray<Promise<Engine>> {
+  const joined = joinedManagers(spec)
+  return spec.kind === 'join' || joined.length === 0
+    ? [selectManager({ tools, spec, signal })]
+    : joined.map(({ id }) => tools.host(id).engine(signal))
+}
+
+/** Lists the managers that have already joined, starting with the manager that created the swarm. */
+export function joinedManagers(spec: RunSpec): readonly MachineSpec[] {
+  const joined = spec.machines.filter(({ id, role }) => role === 'manager' && spec.nodeIds[id] !== undefined)
+  const first = joined.find(({ id }) => id === spec.first)
+  return [...(first === undefined ? [] : [first]), ...joined.filter((each) => each !== first)]
+}
+
+/**
+ * Throws `timeout` if `work` takes too long. Without a time limit, a request on a dead connection would hang.
+ */
+export async function runWithTimeout<T>(
+  timeoutMs: number,
+  signal: AbortSignal,
+  work: (deadline: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const deadline = AbortSignal.timeout(timeoutMs)
+  try {
+    return await work(AbortSignal.any([signal, deadline]))
+  } catch (error) {
+    if (!deadline.aborted || signal.aborted) throw error
+    throw new AppError('timeout', `No response within ${timeoutMs / 1000} s.`, { cause: error })
+  }
+}

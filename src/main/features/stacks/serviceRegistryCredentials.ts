@@ -1,0 +1,54 @@
+// Decides whether a deploy replaces a service's registry credentials with the credentials saved in Swarmdeck.
+import { imageOf } from '../../core/compose/convert/updateSpec.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
+import { getRegistryAuthSource, type RegistryAuthSource } from '../registries/index.ts'
+import type { ResolvedImage } from '../../core/images/resolveImage.ts'
+import type { LiveService } from './readLiveSwarm.ts'
+import type { LookedUpImage } from './lookUpImages.ts'
+
+/**
+ * Returns true if the service should keep its current registry credentials, which may be newer than the
+ * credentials saved in Swarmdeck (for example, if CI set them). The saved credentials are never sent if the
+ * registry rejected them. Otherwise, they are sent in these cases:
+ * - The registry accepted them during the image lookup.
+ * - The image comes from a different repository than before.
+ * - The service is new.
+ * @param image the image that will be deployed
+ * @param lookup the result of the registry lookup, or null if the image was not looked up
+ */
+export function keepsCredentials(
+  live: LiveService | null,
+  image: string,
+  lookup: ResolvedImage | null,
+): boolean {
+  if (lookup?.isLoginRefused === true) return true
+  if (live === null) return false
+  const wasAccepted = lookup !== null && lookup.warning === null
+  const current = parseImage(imageOf(live.spec))
+  const desired = parseImage(image)
+  return !wasAccepted && current.registry === desired.registry && current.path === desired.path
+}
+
+/**
+ * If an update sends no registry credentials, Docker can reuse the credentials from the service's current or
+ * previous spec. Returns which spec to use, or null if neither uses the new image's registry.
+ */
+export const getCredentialSource = (
+  { spec, imageBefore = '' }: LiveService,
+  image: string,
+): RegistryAuthSource => getRegistryAuthSource(image, imageOf(spec), imageBefore)
+
+/**
+ * Returns true if the saved registry credentials are known to differ from those last sent for the service.
+ * The service then needs an update, so that nodes can still pull its image after a password change.
+ */
+export function hasNewerCredentials(
+  live: LiveService | null,
+  image: string,
+  lookup: LookedUpImage | null,
+  hasCredentials: (id: string, credentials: string) => boolean | null,
+): boolean {
+  const credentials = lookup?.login ?? null
+  if (live === null || credentials === null || keepsCredentials(live, image, lookup)) return false
+  return hasCredentials(live.id, credentials) === false
+}

@@ -1,0 +1,189 @@
+// Test-mounts a network share on one node using temporary containers. If the path is not found, checks whether
+// a subfolder is missing or the path is exported only over NFS 3.
+import { AppError } from '../../../shared/errors.ts'
+import type { ShareFix } from '../../../shared/model/networkShare.ts'
+import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { runToEnd } from '../../core/actions/steps.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { runContainer } from '../../core/containers/runContainer.ts'
+import { parseMountFailure, type MountFailure } from '../../core/state/health/mountFailure.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { testLabel } from './shareTest/testJob.ts'
+import { mountPoint, portScript, parsePortOutput } from './shareTest/testScript.ts'
+
+type Options = Readonly<Record<string, string>>
+
+export interface ShareTarget {
+  /** The volume's driver options, with the real password. */
+  readonly options: Options
+  /** Any image with a shell. */
+  readonly image: string
+  readonly logins: RegistryAuthProvider
+}
+
+/** Runs a script with the share mounted. If `options` is null, mounts nothing and uses the host network. */
+export type RunScript = (
+  options: Options | null,
+  script: string,
+) => Promise<{ readonly status: number; readonly output: string } | MountFailure>
+
+const CONTAINER_TIMEOUT_MS = 90_000
+const MAX_MISSING_LEVELS = 4
+const PORTMAPPER_PORT = 111
+
+/**
+ * Checks that the node can mount the share, and leaves nothing behind on the node. Does nothing if the
+ * volume is not a share.
+ * Returns `created: true` if the share's folder was missing and has been created.
+ * Throws `volume.mountFailed` if the mount fails. If a fix is known, the error's `details.fix` is a `ShareFix`.
+ * Can also throw `image.unresolved` or `timeout`.
+ */
+export async function checkShareMount(
+  host: Host,
+  target: ShareTarget & { readonly createFolder: boolean },
+  signal: AbortSignal,
+  run: RunScript = containerRunner(host, target, signal),
+): Promise<{ readonly created: boolean }> {
+  const { options, createFolder } = target
+  const kind = volumeKind('local', options)
+  if ((kind !== 'nfs' && kind !== 'cifs') || host.simulated !== undefined) return { created: false }
+  const address = shareAddress(options) ?? ''
+  const mountError = (cause: string, extras = {}): AppError =>
+    new AppError('volume.mountFailed', `${address} cannot be mounted: ${cause}.`, extras)
+  const port = Number(mountOption(options, 'port')) || (kind === 'nfs' ? 2049 : 445)
+  // Check the port first, because mounting from an unresponsive server blocks for minutes.
+  if (!/udp|rdma/.test(mountOption(options, 'proto') ?? '') && (await isUnresponsive(run, options, port)))
+    throw mountError(`${serverOf(options)} is not responding on port ${port}`)
+  const mounted = await run(options, 'true')
+  if ('status' in mounted) return { created: false }
+  const fix = mounted.outcome === 'no-such-export' ? await findShareFix(run, options) : null
+  if (fix === null) throw mountError(mounted.cause)
+  if (fix.kind === 'use-nfs3' || !createFolder) {
+    const hint = fix.kind === 'use-nfs3' ? 'Choose NFS version 3.' : 'Create the folder, then try again.'
+    throw mountError(describeShareFix(fix), { hint, details: { fix } })
+  }
+  const created = await run(parentOptions(options, fix.folder), createFolderScript(fix.folder))
+  if (!('status' in created)) throw mountError(created.cause)
+  if (created.status !== 0)
+    throw mountError(`the folder ${fix.folder} could not be created (${created.output})`, {
+      hint: 'Create the folder on the server.',
+    })
+  const remountResult = await run(options, 'true')
+  if (!('status' in remountResult)) throw mountError(remountResult.cause)
+  return { created: true }
+}
+
+/**
+ * If a share's path was not found, this suggests creating the folder or using NFS 3. Returns null if
+ * neither would help. It does not change the share.
+ */
+export async function findShareFix(run: RunScript, options: Options): Promise<ShareFix | null> {
+  const isNfs = volumeKind('local', options) === 'nfs'
+  const isNfs4 =
+    isNfs && !/^[23]/.test(mountOption(options, 'nfsvers') ?? mountOption(options, 'vers') ?? '4')
+  const triesNfs3 = isNfs4 && !(await isUnresponsive(run, options, PORTMAPPER_PORT))
+  const segments = (options['device'] ?? '')
+    .split('/')
+    .filter(Boolean)
+    .slice(isNfs ? 1 : 2)
+  if (segments.some((segment) => segment === '.' || segment === '..')) return null
+  for (
+    let missingLevels = 0;
+    missingLevels <= Math.min(segments.length, MAX_MISSING_LEVELS);
+    missingLevels += 1
+  ) {
+    const folder = segments.slice(segments.length - missingLevels).join('/')
+    const parent = parentOptions(options, folder)
+    const found = missingLevels === 0 ? null : await run(parent, isMissingScript(folder))
+    if (found !== null && 'status' in found)
+      return found.status === 0 ? { kind: 'create-folder', parent: shareAddress(parent) ?? '', folder } : null
+    if (triesNfs3 && 'status' in (await run(asNfs3(parent), 'true'))) return { kind: 'use-nfs3' }
+  }
+  return null
+}
+
+/** Returns a lowercase clause for use inside a sentence. */
+export const describeShareFix = (fix: ShareFix): string =>
+  fix.kind === 'create-folder'
+    ? `the folder “${fix.folder}” does not exist in ${fix.parent}`
+    : 'the server exports this path for NFS version 3 only; in version 4, paths are relative to the server’s root export (fsid=0)'
+
+/**
+ * The script succeeds if the folder is missing and can be created. The write test is needed because NFS 4
+ * lets clients mount the folders above an export, but those folders are read-only.
+ */
+const isMissingScript = (folder: string): string =>
+  `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`
+
+/**
+ * The new folder gets the permissions of its parent, so that the same users can write to it. A CIFS share
+ * may ignore or reject the permission change.
+ */
+const createFolderScript = (folder: string): string => {
+  const path = shellQuote(`./${folder}`)
+  return `cd ${mountPoint} && { [ -d ${path} ] || { mkdir -p ${path} && { chmod "$(stat -c %a .)" ${path} || true; }; }; }`
+}
+
+function parentOptions(options: Options, folder: string): Options {
+  let device = (options['device'] ?? '').replace(/\/+$/, '')
+  for (const _ of folder.split('/').filter(Boolean)) device = device.replace(/\/+[^/]*$/, '')
+  return { ...options, device: device.endsWith(':') ? `${device}/` : device }
+}
+
+function asNfs3(options: Options): Options {
+  const otherOptions = (options['o'] ?? '')
+    .split(',')
+    .filter((option) => !/^(?:nfsvers|vers|minorversion)=/.test(option))
+  return { ...options, type: 'nfs', o: [...otherOptions, 'nfsvers=3', 'nolock'].join(',') }
+}
+
+const serverOf = (options: Options): string =>
+  mountOption(options, 'addr') ?? /^(?:\/\/)?([^/:]*)/.exec(options['device'] ?? '')?.[1] ?? ''
+
+async function isUnresponsive(run: RunScript, options: Options, port: number): Promise<boolean> {
+  // Always exit with 1, because output is captured only from failed containers.
+  const result = await run(null, `(\n${portScript(serverOf(options), port)}\n); exit 1`)
+  const portResult = parsePortOutput('output' in result ? result.output : '')
+  return portResult.kind === 'closed' && portResult.outcome === 'silent'
+}
+
+/** Runs scripts in a temporary container. The share is an anonymous volume, so it is removed with the container. */
+export const containerRunner =
+  (host: Host, { image, logins }: Omit<ShareTarget, 'options'>, signal: AbortSignal): RunScript =>
+  async (options, script) => {
+    const labels = { [testLabel]: 'target' }
+    const volume = { NoCopy: true, Labels: labels, DriverConfig: { Name: 'local', Options: options } }
+    const body = {
+      Image: image,
+      User: '0',
+      Entrypoint: [],
+      Cmd: ['sh', '-c', script],
+      Tty: true,
+      Labels: labels,
+      HostConfig: {
+        NetworkMode: options === null ? 'host' : 'none',
+        LogConfig: { Type: 'json-file' },
+        Mounts: options === null ? [] : [{ Type: 'volume', Target: mountPoint, VolumeOptions: volume }],
+      },
+    }
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONTAINER_TIMEOUT_MS)])
+    try {
+      const running = runContainer(
+        host,
+        body,
+        { about: 'the share check', description: 'Checking', logins },
+        deadline,
+      )
+      return await runToEnd(running)
+    } catch (error) {
+      signal.throwIfAborted()
+      if (deadline.aborted)
+        throw new AppError('timeout', `The share did not mount within ${CONTAINER_TIMEOUT_MS / 1000} s.`, {
+          hint: 'Check the file server and the firewall between it and the node.',
+        })
+      const failure = error instanceof AppError ? parseMountFailure(error.message) : null
+      if (failure === null) throw error
+      return failure
+    }
+  }

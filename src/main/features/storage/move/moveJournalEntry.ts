@@ -1,0 +1,143 @@
+// The journal entry for moving services to another node. It omits service specs, because they can contain
+// secrets.
+import { z } from 'zod'
+import { readAppRecord, toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { labelMap } from '../../../core/docker/fieldSchemas.ts'
+import type { RawSpec } from '../../../core/state/read/rawService.ts'
+import { mountsOf, withMounts } from '../mountVolume.ts'
+import { withConstraints } from '../temporaryConstraints.ts'
+
+export type Side = 'source' | 'target'
+const bySide = <T extends z.ZodType>(value: T) => z.object({ source: value, target: value })
+
+export const moveRecord = z.object({
+  kind: z.literal('service.move'),
+  /** Identifies the helper containers and new volumes of this move. */
+  id: z.string(),
+  /**
+   * `copying`: The services are still assigned to the source node.
+   * `switching`: The services are stopped. Each may be assigned to either node.
+   * `committed`: The target node may have newer data than the source node.
+   * `settled`: Only the cleanup remains.
+   */
+  phase: z.enum(['copying', 'switching', 'committed', 'settled']),
+  /** True if a service may have written to the new volumes, so a revert must not delete them. */
+  keepsCopies: z.boolean(),
+  /** True if the move was reverted and its copied volumes may still be on the target node. */
+  hasAbandonedCopy: z.boolean().optional(),
+  stackFile: z.boolean(),
+  /** `reference` identifies the node in backup rules: its hostname, or its ID if the hostname is not unique. */
+  nodes: bySide(z.object({ id: z.string(), hostname: z.string(), reference: z.string() })),
+  volumes: z.array(bySide(z.string())),
+  services: z.array(
+    z.object({
+      id: z.string(),
+      name: z.string(),
+      replicas: z.number(),
+      constraints: bySide(z.array(z.string())),
+    }),
+  ),
+})
+export type MoveRecord = z.infer<typeof moveRecord>
+export type MovedService = MoveRecord['services'][number]
+
+/**
+ * Whether the journal entry is a move that still needs the service's temporary placement constraint. Without
+ * the constraint, the service could start on an incomplete copy of its data.
+ */
+export function moveNeedsPin(entry: unknown, serviceId: string): boolean {
+  const record = moveRecord.safeParse(entry).data
+  if (record === undefined || !record.services.some(({ id }) => id === serviceId)) return false
+  return record.phase !== 'settled' || record.hasAbandonedCopy === true
+}
+
+/**
+ * Copies an app's image to other nodes if it is not in a registry. Labels each node that receives the
+ * image.
+ */
+export type CopyAppImage = (
+  options: { image: string; from: SwarmNode; nodes: readonly SwarmNode[]; label: string },
+  tools: ActionTools,
+  manager: (signal: AbortSignal) => Promise<Engine>,
+  signal: AbortSignal,
+) => Promise<{ readonly missing: readonly string[] }>
+
+/** A volume's name and node, before and after a move. */
+export type VolumeRelocation = { readonly services: string[] } & Readonly<
+  Record<Side, { volume: string; hostname: string; reference: string }>
+>
+
+export interface MoveTools extends ActionTools {
+  readonly moves: {
+    /** This cluster's unfinished moves. */
+    list(): readonly MoveRecord[]
+    /** Saves the move in the journal. Passing null deletes the journal entry. */
+    save(operationId: string, record: MoveRecord | null): void
+    /**
+     * Call this when the operation ends. If the move is still in the journal, it is finished in the background,
+     * and the stopped services are restarted.
+     */
+    release(operationId: string, stoppedServiceIds: readonly string[]): void
+    moveBackupHistory(relocation: VolumeRelocation): void
+    readonly copyAppImage: CopyAppImage
+  }
+}
+
+/** A move in progress. */
+export class Move {
+  record: MoveRecord
+  operationId = ''
+  isJournaled = false
+  /** True if someone else changed a service before its start was verified. */
+  isSuperseded = false
+  /** The services that this process has stopped. */
+  readonly stopped = new Set<MovedService>()
+  readonly warnings = new Set<string>()
+  /** The node that the services ended up on, or null if the outcome is not known yet. */
+  result: Side | null = null
+  readonly tools: MoveTools
+
+  constructor(record: MoveRecord, tools: MoveTools) {
+    this.record = record
+    this.tools = tools
+  }
+
+  save(change: Partial<Pick<MoveRecord, 'phase' | 'keepsCopies' | 'hasAbandonedCopy'>>): void {
+    const record = { ...this.record, ...change }
+    this.tools.moves.save(this.operationId, record)
+    this.record = record
+    this.isJournaled = true
+  }
+
+  async connect(side: Side, signal: AbortSignal): Promise<Engine> {
+    return (await this.tools.nodeHost(this.record.nodes[side].id, signal)).engine(signal)
+  }
+}
+
+/** Marks the volumes that a move creates. The label's value is the ID of the move. */
+export const MOVE_LABEL = 'swarmdeck.move'
+export const MOVE_HELPER_PREFIX = 'swarmdeck-move-'
+export const helperName = (moveId: string, volume: string): string =>
+  `${MOVE_HELPER_PREFIX}${moveId}-${volume}`
+
+/** Returns the spec with the placement constraints and volume names for the source node or the target node. */
+export function specForSide(
+  spec: RawSpec,
+  service: MovedService,
+  { volumes, nodes }: MoveRecord,
+  side: Side,
+): RawSpec {
+  const names = new Map(volumes.map((each) => [side === 'target' ? each.source : each.target, each[side]]))
+  const mounts = mountsOf(spec).map((mount) => {
+    const Source = mount.Type === 'volume' ? names.get(mount.Source ?? '') : undefined
+    return Source === undefined ? mount : { ...mount, Source }
+  })
+  const placed = withConstraints(withMounts(spec, mounts), service.constraints[side])
+  const labels = labelMap.parse(spec['Labels'])
+  const app = readAppRecord(labels)
+  if (app === null || app.pinnedTo === '') return placed
+  return { ...placed, Labels: { ...labels, ...toAppRecordLabel({ ...app, pinnedTo: nodes[side].hostname }) } }
+}

@@ -1,0 +1,173 @@
+// A pin is a temporary placement constraint. While a service's tasks are replaced, the pin keeps the service
+// on the nodes that have its data. Adding or removing a pin restarts no tasks, because Swarm ignores a
+// placement change if the task's node still qualifies (see IsTaskDirty in SwarmKit).
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { textOf } from '../../../shared/util/json.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
+import { updateServiceSpec, readMountedTasks } from '../services/index.ts'
+
+type Nodes = ReadonlyMap<string, SwarmNode>
+
+export const constraintsOf = (spec: RawSpec): readonly string[] =>
+  spec.TaskTemplate.Placement?.Constraints ?? []
+export const constraintsWithoutPin = (spec: RawSpec, pin: Pin | null): string[] =>
+  constraintsOf(spec).filter((each) => pin?.constraints.includes(each) !== true)
+export const withConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec => ({
+  ...spec,
+  TaskTemplate: {
+    ...spec.TaskTemplate,
+    Placement: { ...spec.TaskTemplate.Placement, Constraints: [...constraints] },
+  },
+})
+
+/**
+ * Returns a spec that constrains the service to `dataNodes`. The caller must update the service. The
+ * constraint is recorded in the journal, where it replaces the service's previous entry.
+ */
+export function addPin(
+  { ID: id, Spec: spec }: RawService,
+  dataNodes: readonly string[],
+  nodes: Nodes,
+  journal: PinJournal,
+): RawSpec {
+  const previousPin = journal.get(id)
+  const userConstraints = constraintsWithoutPin(spec, previousPin)
+  const allowedNodeIds = [...nodes.values()]
+    .filter((node) => meetsConstraints(node, userConstraints))
+    .map((node) => node.id)
+  const pinnedNodeIds = allowedNodeIds.filter((node) => dataNodes.includes(node))
+  const excludedNodeIds =
+    pinnedNodeIds.length === 0 ? [] : allowedNodeIds.filter((node) => !dataNodes.includes(node))
+  // Swarm constraints have no OR operator. To allow several nodes, exclude all the other nodes.
+  const constraints =
+    pinnedNodeIds.length === 1 && excludedNodeIds.length > 0
+      ? [`node.id==${pinnedNodeIds[0]}`]
+      : excludedNodeIds.map((node) => `node.id!=${node}`)
+  journal.add({ id, name: spec.Name, nodes: pinnedNodeIds, constraints })
+  const isUnchanged = constraints.length === 0 && userConstraints.length === constraintsOf(spec).length
+  return isUnchanged ? spec : withConstraints(spec, [...userConstraints, ...constraints])
+}
+
+/** Adds a temporary placement constraint to a service, without changing the rest of its spec. */
+export async function pinService(
+  engine: Engine,
+  id: string,
+  dataNodes: readonly string[],
+  { nodes, journal }: { readonly nodes: Nodes; readonly journal: PinJournal },
+  signal: AbortSignal,
+): Promise<void> {
+  const apply = (service: RawService): RawSpec => addPin(service, dataNodes, nodes, journal)
+  const current = await readService(engine, id, signal)
+  // Skip no-op updates, which would overwrite the previous spec that a rollback uses.
+  if (apply(current) !== current.Spec) await updateServiceSpec(engine, id, { apply }, signal)
+}
+
+/**
+ * Removes a temporary placement constraint. Does nothing if an unfinished service move still needs the
+ * constraint. In that case, `releaseLater` removes it after the move.
+ */
+export async function removePin(
+  engine: Engine,
+  pin: Pin,
+  journal: PinJournal,
+  signal: AbortSignal,
+): Promise<void> {
+  if (journal.isHeld?.(pin.id) === true) return
+  try {
+    const apply = ({ Spec }: RawService): RawSpec => withConstraints(Spec, constraintsWithoutPin(Spec, pin))
+    const current = pin.constraints.length === 0 ? null : (await readService(engine, pin.id, signal)).Spec
+    if (current !== null && constraintsOf(current).some((each) => pin.constraints.includes(each)))
+      await updateServiceSpec(engine, pin.id, { apply }, signal)
+  } catch (error) {
+    if (!isNotFound(error)) throw error
+  }
+  journal.remove(pin.id)
+}
+
+export const removePinCommand = ({ name, constraints }: Pin): string =>
+  shellLine([
+    'docker',
+    'service',
+    'update',
+    ...constraints.flatMap((each) => ['--constraint-rm', each]),
+    name,
+  ])
+
+export type PinStatus =
+  /** `starting`: the containers are being started, or wait for their first health check. */
+  | { readonly state: 'running' | 'starting' | 'removed' | 'stopped' }
+  /** `blocked`: the service cannot start without manual intervention. */
+  | { readonly state: 'waiting' | 'blocked'; readonly reason: string }
+  | { readonly state: 'elsewhere'; readonly nodes: readonly string[] }
+
+const MAX_FAILED_TASKS = 3
+
+/** Checks whether the service is running on the nodes that it is pinned to. */
+export async function checkPin(
+  engine: Engine,
+  pin: Pin,
+  nodes: Nodes,
+  signal: AbortSignal,
+): Promise<PinStatus> {
+  let service: RawService
+  try {
+    service = await readService(engine, pin.id, signal)
+  } catch (error) {
+    if (isNotFound(error)) return { state: 'removed' }
+    throw error
+  }
+  const replicas = replicasOf(service.Spec) ?? 0
+  if (replicas === 0) return { state: 'stopped' }
+  const update = service.UpdateStatus?.State ?? ''
+  if (update.endsWith('paused')) return { state: 'blocked', reason: 'its update is paused' }
+  if (update === 'updating' || update === 'rollback_started')
+    return { state: 'waiting', reason: 'its update is still running' }
+
+  // Ignore a pinned node if the service's constraints now exclude it. That means the service was moved on
+  // purpose, for example by a restore.
+  const expectedNodeIds = pin.nodes.filter((id) => {
+    const node = nodes.get(id)
+    return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))
+  })
+  const tasks = await readMountedTasks(engine, { service: [pin.id] }, signal)
+  const desiredTasks = tasks.filter(({ isWanted }) => isWanted)
+  const misplacedTasks = desiredTasks.filter(
+    ({ nodeId }) => nodeId !== '' && !expectedNodeIds.includes(nodeId),
+  )
+  if (expectedNodeIds.length > 0 && misplacedTasks.length > 0)
+    return { state: 'elsewhere', nodes: [...new Set(misplacedTasks.map(({ nodeId }) => nodeId))] }
+
+  // Prefer the update's start time, because UpdatedAt changes again when the update finishes.
+  const changedAt = Date.parse(service.UpdateStatus?.StartedAt ?? textOf(service['UpdatedAt']))
+  const recentTasks = tasks.filter(({ createdMs }) => createdMs >= changedAt)
+  const isScheduled = desiredTasks.every(({ nodeId, error }) => nodeId !== '' || error !== '')
+  const isOnAllNodes = (...states: readonly string[]): boolean => {
+    const started = [
+      ...desiredTasks.filter(({ state }) => states.includes(state)),
+      ...recentTasks.filter(({ state }) => state === 'complete'),
+    ]
+    const count = new Set(started.map(({ nodeId }) => nodeId)).size
+    return isScheduled && count >= Math.max(1, Math.min(replicas, expectedNodeIds.length))
+  }
+  if (isOnAllNodes('running')) return { state: 'running' }
+  const failed = recentTasks.filter(({ state }) => state === 'failed' || state === 'rejected')
+  if (failed.length >= MAX_FAILED_TASKS || (failed.length > 0 && desiredTasks.length === 0))
+    return { state: 'blocked', reason: 'its tasks are failing' }
+  if (isOnAllNodes('running', 'starting')) return { state: 'starting' }
+  const [obstacle] = expectedNodeIds.flatMap((id) => describeObstacle(nodes.get(id)) ?? [])
+  if (obstacle !== undefined) return { state: 'blocked', reason: obstacle }
+  return { state: 'waiting', reason: 'its tasks have not started' }
+}
+
+function describeObstacle(node: SwarmNode | undefined): string | null {
+  if (node === undefined) return 'the node with its data was removed'
+  if (node.state === 'down') return `${node.hostname} is down`
+  return node.availability === 'active' ? null : `${node.hostname} is set to ${node.availability}`
+}
+
+const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'

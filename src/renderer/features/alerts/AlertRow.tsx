@@ -1,0 +1,86 @@
+import { Button } from '@mantine/core'
+import { Link } from 'react-router'
+import { isOpenAndUnmuted, UNTIL_RESOLVED, type Alert } from '../../../shared/model/alert.ts'
+import { address } from '../../api/pageUrls.ts'
+import { formatClock, formatExact } from '../../ui/format.ts'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { useNow } from '../../ui/useNow.ts'
+import { useRoleBlock } from '../actions/useDisabledReason.ts'
+import { MuteMenu } from './MuteMenu.tsx'
+import { useMute } from './useAlerts.ts'
+import classes from './Alerts.module.css'
+
+const formatMuteStatus = ({ mutedUntil }: Alert): string =>
+  mutedUntil === null || mutedUntil === UNTIL_RESOLVED
+    ? 'Muted until resolved'
+    : `Muted until ${formatClock(mutedUntil)}`
+
+const LINK_LABELS: Partial<Record<NonNullable<Alert['link']>['kind'], string>> = {
+  stack: 'See the plan',
+  rule: 'See the runs',
+}
+
+function addressOf(connectionId: string, { kind, id, name }: NonNullable<Alert['link']>): string {
+  if (kind === 'backups') return address.backups(connectionId)
+  if (kind === 'rule') return address.rule(connectionId, id)
+  if (kind === 'node') return address.node(connectionId, id)
+  return kind === 'stack' ? address.newestPlan(connectionId, name, true) : address.service(connectionId, name)
+}
+
+export function AlertRow({ alert, onOpen }: { readonly alert: Alert; readonly onOpen?: () => void }) {
+  const mute = useMute()
+  const blocked = useRoleBlock()
+  const now = useNow()
+  const { text, because, remedy, link, connectionId, severity, since } = alert
+  const isMuted = !isOpenAndUnmuted(alert, now)
+  return (
+    <li className={classes.alert} data-muted={isMuted || undefined}>
+      <StatusGlyph status={severity === 'critical' ? 'bad' : 'warn'} size={16} label={severity} />
+      <div className={classes.text}>
+        <strong>{text}</strong>
+        {because !== null && <span>{because}</span>}
+        {remedy !== null && <span>{remedy}</span>}
+        <div className={classes.actions}>
+          {link !== null && (
+            <Button
+              size="xs"
+              variant="default"
+              component={Link}
+              to={addressOf(connectionId, link)}
+              onClick={onOpen}
+            >
+              {LINK_LABELS[link.kind] ?? `Open ${link.name}`}
+            </Button>
+          )}
+          {isMuted ? (
+            <DisabledReason reason={blocked}>
+              <Button size="xs" variant="subtle" onClick={() => mute([alert], null)}>
+                {formatMuteStatus(alert)}: unmute
+              </Button>
+            </DisabledReason>
+          ) : (
+            <MuteMenu alerts={[alert]}>Mute…</MuteMenu>
+          )}
+        </div>
+      </div>
+      <span className={classes.time}>
+        <RelativeTime at={since} />
+      </span>
+    </li>
+  )
+}
+
+export function ResolvedAlert({ alert: { text, since, endedAt } }: { readonly alert: Alert }) {
+  const minutes = Math.max(1, Math.round((Date.parse(endedAt ?? since) - Date.parse(since)) / 60_000))
+  return (
+    <li className={classes.rule}>
+      <StatusGlyph status="done" label="resolved" />
+      <div className={classes.ruleText}>{text}</div>
+      <span className={classes.time}>
+        {formatExact(since)}, for {minutes} min
+      </span>
+    </li>
+  )
+}

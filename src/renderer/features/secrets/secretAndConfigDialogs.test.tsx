@@ -1,0 +1,110 @@
+import { screen, waitFor, within } from '@testing-library/react'
+import userEvent from '@testing-library/user-event'
+import { describe, expect, it } from 'vitest'
+import type { SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
+import {
+  accessibilityFindings,
+  renderCluster,
+  type FakeHandlers,
+} from '../../../testing/renderer/renderCluster.tsx'
+import { operation } from '../../../testing/renderer/clusterFixtures.ts'
+import { preview } from '../../../testing/renderer/previewFixture.ts'
+import { ObjectVersions } from './SecretOrConfigPage.tsx'
+import { openCreate } from './openDialogs.tsx'
+
+const secret = (name: string, ...services: string[]): SwarmObject => ({
+  kind: 'secret',
+  id: `id-${name}`,
+  name,
+  ...versionOf(name),
+  labels: {},
+  stack: null,
+  driver: null,
+  templating: null,
+  bytes: null,
+  users: services.map((service) => ({
+    serviceId: service,
+    service,
+    stack: null,
+    target: 'pw',
+    uid: '0',
+    gid: '0',
+    mode: 0o444,
+    paused: false,
+  })),
+  rollbacks: [],
+  createdAt: '2026-01-01T08:00:00.000Z',
+  updatedAt: '2026-01-01T08:00:00.000Z',
+})
+const versions = (...all: readonly SwarmObject[]) => {
+  const [object = secret('db')] = all
+  return <ObjectVersions connectionId="c1" row={{ object, versions: all }} />
+}
+const responses: FakeHandlers = {
+  'actions.preview': () => preview({ title: 'Move every service to db_v2?', confirm: 'Continue' }),
+  'actions.run': () => operation(),
+}
+
+describe('the list of versions', () => {
+  it('warns if services use different versions, and offers to move them all to one version', async () => {
+    const view = renderCluster(versions(secret('db_v2', 'web'), secret('db', 'api')), { answers: responses })
+    expect(screen.getByText('Services use 2 different versions.')).toBeVisible()
+    expect(await accessibilityFindings()).toEqual([])
+    await userEvent.click(screen.getByRole('button', { name: 'Move every service to db_v2…' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Continue' }))
+    await waitFor(() =>
+      expect(view.inputsOf('actions.run')).toEqual([
+        {
+          connectionId: 'c1',
+          action: {
+            kind: 'secret.rotate',
+            secret: 'db_v2',
+            data: { from: 'version', name: 'db_v2' },
+            keep: 1,
+          },
+        },
+      ]),
+    )
+  })
+
+  it('offers only older versions if every service uses the newest', () => {
+    renderCluster(versions(secret('db_v2', 'web'), secret('db')), { answers: responses })
+    expect(screen.queryByText(/different versions/)).toBeNull()
+    expect(screen.getAllByRole('button').map((each) => each.getAttribute('aria-label'))).toEqual([
+      'Move every service to db…',
+    ])
+  })
+})
+
+describe('a new secret', () => {
+  const open = async () => {
+    const view = renderCluster(versions(secret('db')), { answers: responses })
+    openCreate('c1', 'secret')
+    const dialog = within(await screen.findByRole('dialog'))
+    await userEvent.type(dialog.getByRole('textbox', { name: 'Name' }), 'fresh')
+    return { drawn: view, dialog }
+  }
+
+  it('can be stored by a plugin, in which case no value is sent', async () => {
+    const { drawn: view, dialog } = await open()
+    await userEvent.click(dialog.getByRole('radio', { name: 'Plugin' }))
+    await userEvent.type(dialog.getByRole('textbox', { name: 'Secret driver' }), 'vault:latest')
+    await userEvent.click(await dialog.findByRole('button', { name: 'Continue' }))
+    await waitFor(() =>
+      expect(view.inputsOf('actions.run')).toMatchObject([
+        {
+          action: { kind: 'secret.create', name: 'fresh', data: { from: 'hidden' }, driver: 'vault:latest' },
+        },
+      ]),
+    )
+  })
+
+  it('does not leave its value in the page’s cache', async () => {
+    const { drawn: view, dialog } = await open()
+    await userEvent.type(dialog.getByRole('textbox', { name: 'Value' }), 'correct-horse')
+    await userEvent.click(await dialog.findByRole('button', { name: 'Continue' }))
+    await waitFor(() => expect(view.inputsOf('actions.run')).toHaveLength(1))
+    expect(view.dumpCache()).not.toContain('correct-horse')
+  })
+})

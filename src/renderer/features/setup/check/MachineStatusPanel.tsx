@@ -1,0 +1,209 @@
+// Shows one server in the setup wizard: its details, problems, fixes and password prompts. While the setup is
+// running, shows the server's progress instead of its problems.
+import { Button, SegmentedControl, UnstyledButton } from '@mantine/core'
+import { IconCheck } from '@tabler/icons-react'
+import { useState } from 'react'
+import type { OperationStep } from '../../../../shared/model/operation.ts'
+import type { Repair, SetupMachine } from '../../../../shared/model/setup.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { formatPlural } from '../../../ui/format.ts'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import typography from '../../../ui/typography.module.css'
+import { notifyError } from '../../connections/notifyError.ts'
+import { formatSshAddress } from '../machineNames.ts'
+import { withoutMachine } from '../machines/addMachines.ts'
+import { SshSettingsDialog } from '../machines/SshSettingsDialog.tsx'
+import { planOf, withPlan } from '../serverRoles.ts'
+import { SetupStepList } from '../run/SetupStepList.tsx'
+import { useSetup } from '../setupContext.ts'
+import { formatResources, formatOs } from './formatMachineFacts.ts'
+import { ManualFixRow } from './ManualFixRow.tsx'
+import type { UnknownKey } from './hostKeys.ts'
+import { HostKeyPrompt } from './HostKeyPrompt.tsx'
+import { summarizePassed, groupCheckResults } from './groupCheckResults.ts'
+import { AutomaticFixRow } from './AutomaticFixRow.tsx'
+import type { SecretPrompt } from './credentialPrompts.ts'
+import { CredentialPromptForm } from './CredentialPromptForm.tsx'
+import classes from '../Setup.module.css'
+
+export interface MachineBlockProps {
+  readonly machine: SetupMachine
+  /** The unverified host keys of all servers. */
+  readonly keys: readonly UnknownKey[]
+  readonly prompts: readonly SecretPrompt[]
+  /** The setup steps for this server. Empty until the setup starts. */
+  readonly steps: readonly OperationStep[]
+  /** Resumes the setup without this server. Provided only if this server failed and there are other servers. */
+  readonly onSkip?: () => void
+}
+
+export function MachineStatusPanel({ machine, keys, prompts, steps, onSkip }: MachineBlockProps) {
+  const { setup, names, change } = useSetup()
+  const { id } = machine
+  const state = groupCheckResults(setup, id)
+  const facts = state.check?.facts ?? null
+  const name = names.get(id) ?? id
+  const hasJoined = setup.inside.includes(id)
+  const isRunning = setup.state === 'running'
+  return (
+    <li className={classes.machine} aria-label={name} data-machine={id}>
+      <div className={classes.identity}>
+        <h3>{name}</h3>
+        <span className={classes.login}>{formatSshAddress(machine, setup.choices.shared)}</span>
+        {facts === null ? (
+          <span>{state.isChecking ? 'Checking' : 'Not checked yet'}</span>
+        ) : (
+          <>
+            <span>{formatOs(facts)}</span>
+            <span>{formatResources(facts)}</span>
+          </>
+        )}
+      </div>
+      <div className={classes.findings}>
+        {steps.length > 0 && <SetupStepList steps={steps} subject={name} />}
+        {steps.length === 0 && hasJoined && <StatusLabel status="ok">In the swarm</StatusLabel>}
+        {onSkip !== undefined && (
+          <div className={classes.line}>
+            <Button size="xs" variant="default" onClick={onSkip}>
+              Skip {name}
+            </Button>
+            <span className={typography.note}>Continues the setup without this server.</span>
+          </div>
+        )}
+        {!isRunning && (
+          <Findings
+            machine={machine}
+            state={state}
+            keys={keys}
+            prompts={prompts}
+            steps={steps}
+            hasJoined={hasJoined}
+          />
+        )}
+      </div>
+      <SegmentedControl
+        className={classes.role ?? ''}
+        aria-label={`Role of ${name}`}
+        data={[
+          { value: 'manager', label: 'Manager' },
+          { value: 'worker', label: 'Worker' },
+        ]}
+        value={planOf(setup, id).role}
+        disabled={isRunning || hasJoined}
+        onChange={(role) =>
+          change((current) => withPlan(current, id, { role: role === 'manager' ? 'manager' : 'worker' }))
+        }
+      />
+    </li>
+  )
+}
+
+interface FindingsProps extends Pick<MachineBlockProps, 'machine' | 'keys' | 'prompts' | 'steps'> {
+  readonly state: ReturnType<typeof groupCheckResults>
+  readonly hasJoined: boolean
+}
+
+function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsProps) {
+  const { setup, change } = useSetup()
+  const client = useClient()
+  const [isLoginOpen, setLoginOpen] = useState(false)
+  const { id } = machine
+  const key = keys.find((each) => each.machineIds.includes(id))
+  const prompt = prompts.find((each) => each.machineId === id)
+  const unresolvedFindings = state.open.filter(
+    ({ error }) =>
+      // Hide host key and authentication errors if a prompt to resolve them is already shown.
+      !(key !== undefined && error?.code === 'ssh.hostKeyUnknown') &&
+      !(prompt !== undefined && error !== null && isCoveredByPrompt(prompt, error.code)),
+  )
+  const hasLoginFailed = state.check?.state === 'done' && state.check.facts === null && key === undefined
+  // If setup was interrupted, it may have applied some fixes since the last check. Do not show those fixes as
+  // pending.
+  const isPending = (repair: Repair) =>
+    !steps.some((each) => each.state === 'done' && each.title === repair.title)
+  const recheck = () => void client.setup.check({ id: setup.id, machineIds: [id] }).catch(notifyError)
+  if (state.isChecking)
+    return (
+      <>
+        <StatusLabel status="busy">{state.check?.step || 'Checking'}</StatusLabel>
+        <span className={classes.skeleton} aria-hidden />
+        <span className={classes.skeleton} aria-hidden />
+      </>
+    )
+  return (
+    <>
+      <PassedChecks state={state} />
+      {key !== undefined &&
+        (keys.length === 1 ? (
+          <HostKeyPrompt keys={keys} />
+        ) : (
+          <p className={typography.note}>Verify the host key above to check this server.</p>
+        ))}
+      {prompt !== undefined && (
+        <CredentialPromptForm key={`${prompt.kind} ${prompt.hop}`} prompt={prompt} prompts={prompts} />
+      )}
+      {state.repairs.filter(isPending).map((each) => (
+        <AutomaticFixRow key={each.id} repair={each} />
+      ))}
+      {unresolvedFindings.map((each) => (
+        <ManualFixRow key={each.about} machineId={id} finding={each} />
+      ))}
+      {steps.length === 0 &&
+        state.fixedOnPeer.map((each) => (
+          <StatusLabel key={each.about} status="idle">
+            {each.text}: will be fixed on the other server
+          </StatusLabel>
+        ))}
+      {hasLoginFailed && !hasJoined && (
+        <div className={classes.line}>
+          {prompt === undefined && (
+            <Button size="xs" variant="default" onClick={recheck}>
+              Try again
+            </Button>
+          )}
+          {machine.way.kind !== 'local' && (
+            <Button size="xs" variant="default" onClick={() => setLoginOpen(true)}>
+              Change address or login…
+            </Button>
+          )}
+          <Button
+            size="xs"
+            variant="default"
+            onClick={() => change(({ choices }) => withoutMachine(choices, id))}
+          >
+            Remove
+          </Button>
+        </div>
+      )}
+      {isLoginOpen && <SshSettingsDialog machine={machine} onClose={() => setLoginOpen(false)} />}
+    </>
+  )
+}
+
+const isCoveredByPrompt = ({ kind }: SecretPrompt, code: string): boolean =>
+  kind === 'sudo' ? code === 'host.rootNeeded' : code.startsWith('ssh.')
+
+/** A one-line summary of the checks that passed, with a button that shows the full list. */
+function PassedChecks({ state }: { readonly state: ReturnType<typeof groupCheckResults> }) {
+  const [isOpen, setOpen] = useState(false)
+  const summary = summarizePassed(state)
+  if (summary === '') return null
+  return (
+    <div>
+      <p className={classes.passed}>
+        <IconCheck size={15} stroke={1.8} aria-hidden />
+        <span>{summary}</span>
+        <UnstyledButton className={classes.link} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {formatPlural(state.passed.length, 'check')} passed
+        </UnstyledButton>
+      </p>
+      {isOpen && (
+        <ul className={classes.passedList}>
+          {state.passed.map((each) => (
+            <li key={each.about}>{each.text}</li>
+          ))}
+        </ul>
+      )}
+    </div>
+  )
+}

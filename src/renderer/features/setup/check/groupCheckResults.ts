@@ -1,0 +1,64 @@
+// Sorts a server's check results into three groups: passed, fixable by the wizard, and fixable only by hand.
+import type { Finding, MachineCheck, Repair, Setup } from '../../../../shared/model/setup.ts'
+
+/** Whether the checkbox for a fix is selected. If the user has not changed it, the fix's default applies. */
+export const isRepairSelected = ({ choices }: Setup, { id, chosen }: Repair): boolean =>
+  choices.repairs[id] ?? chosen
+
+/** Returns the entry that is added to `choices.accepted` when the user chooses to ignore a problem. */
+export const getIgnoredProblemKey = (machineId: string, about: Finding['about']): string =>
+  `${machineId}/${about}`
+
+/** Whether `repair` fixes `finding`. The repair may run on a server other than the one with the problem. */
+const fixesFinding = (machineId: string, finding: Finding, repair: Repair): boolean =>
+  (repair.machineId === machineId && repair.finding === finding.text) ||
+  finding.remedies.some((each) => each.machineId === repair.machineId && each.label === repair.label)
+
+export interface MachineState {
+  readonly check: MachineCheck | null
+  readonly isChecking: boolean
+  /** The fixes to run on this server, including fixes that let other servers reach it. */
+  readonly repairs: readonly Repair[]
+  /** Problems that setup cannot fix automatically. */
+  readonly open: readonly Finding[]
+  /** Connectivity problems that were found on this server but need a fix on the destination server. */
+  readonly fixedOnPeer: readonly Finding[]
+  readonly passed: readonly Finding[]
+}
+
+export function groupCheckResults(setup: Setup, id: string): MachineState {
+  const check = setup.checks.find((each) => each.machineId === id) ?? null
+  const repairs = setup.repairs.filter((each) => each.machineId === id)
+  const findings = check?.findings ?? []
+  const problems = findings.filter(({ severity }) => severity !== 'fine')
+  const isFixedLocally = (finding: Finding) => repairs.some((each) => fixesFinding(id, finding, each))
+  const isFixedOnPeer = (finding: Finding) =>
+    setup.repairs.some(
+      (each) => each.machineId !== id && isRepairSelected(setup, each) && fixesFinding(id, finding, each),
+    )
+  const remaining = problems.filter((each) => !isFixedLocally(each))
+  return {
+    check,
+    isChecking: check !== null && check.state !== 'done',
+    repairs,
+    open: remaining.filter((each) => !isFixedOnPeer(each)),
+    fixedOnPeer: remaining.filter(isFixedOnPeer),
+    passed: findings.filter(({ severity }) => severity === 'fine'),
+  }
+}
+
+/** For example, `Logged in as anna; Docker 29.1.3 is running`. Empty until the server is checked. */
+export function summarizePassed({ passed }: MachineState): string {
+  const textOf = (about: Finding['about']) => passed.find((each) => each.about === about)?.text ?? ''
+  return [textOf('ssh'), textOf('docker')].filter((each) => each !== '').join('; ')
+}
+
+/**
+ * Counts the new servers that have been checked. Existing swarm nodes also appear in `checks` but are not
+ * counted.
+ */
+export const countChecked = ({ choices, checks }: Setup): number =>
+  checks.filter(
+    ({ machineId, state, facts }) =>
+      state === 'done' && facts !== null && choices.machines.some(({ id }) => id === machineId),
+  ).length

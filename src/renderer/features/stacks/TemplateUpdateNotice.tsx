@@ -1,0 +1,39 @@
+// Shown when a stack's template has a newer version. Links to the upgrade plan.
+import { useQuery } from '@tanstack/react-query'
+import { Link } from 'react-router'
+import { address } from '../../api/pageUrls.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useOperations } from '../../api/clusterHooks.ts'
+import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import classes from './StackPage.module.css'
+
+export interface NewTemplateNoticeProps {
+  readonly connectionId: string
+  readonly stack: string
+}
+
+export function TemplateUpdateNotice({ connectionId, stack }: NewTemplateNoticeProps) {
+  const client = useClient()
+  // This count is part of the query key, so the template version is checked again after every deploy.
+  const finishedDeploys = useOperations().filter(
+    ({ target, state }) => target.name === stack && state !== 'running',
+  ).length
+  const { data } = useQuery({
+    queryKey: ['c', connectionId, 'newTemplate', stack, finishedDeploys],
+    queryFn: ({ signal }) => client.stacks.newTemplate({ connectionId, stack }, { signal }),
+    retry: false,
+  })
+  if (!data) return null
+  const { name, from, to } = data
+  return (
+    <div className={classes.drift} role="status" aria-label="New template version">
+      <StatusGlyph status="warn" size={14} />
+      <span>
+        {from === to
+          ? `The template ${name} has changed since this stack was created.`
+          : `The template ${name} has a newer version: ${to} instead of ${from}.`}
+      </span>
+      <Link to={address.newestPlan(connectionId, stack)}>See the plan</Link>
+    </div>
+  )
+}

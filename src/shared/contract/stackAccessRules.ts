@@ -1,0 +1,57 @@
+// Common access rules for stack-scoped tokens (`Rules.stacks`).
+import type { SwarmObject } from '../model/secretOrConfig.ts'
+import {
+  isInStackScope,
+  canUseResource,
+  ownersByBase,
+  toStackResources,
+  type TokenStackScope,
+  type StackResource,
+} from '../access/stackScope.ts'
+
+interface OnConnection {
+  readonly connectionId: string
+}
+
+/** For methods that neither reveal nor change any stack. */
+export const stackIndependent = { about: () => [] }
+
+/** For methods whose handler filters the cluster state to the caller's stacks. */
+export const scopedByHandler = { about: () => [] }
+
+/** For methods whose target is in an input field with the same name as `kind`, such as `input.service`. */
+export const scopedByField = <Kind extends StackResource['kind']>(kind: Kind) => ({
+  about: (input: Readonly<Record<Kind, string>>) => toStackResources(kind, input[kind]),
+})
+
+/** For methods whose target is in `input.id`. */
+export const scopedById = (kind: StackResource['kind']) => ({
+  about: ({ id }: { readonly id: string }) => toStackResources(kind, id),
+})
+
+/** For methods that return a list of items with a `stack` field. */
+export const filterByStack = {
+  show: <T extends { readonly stack: string | null }>(all: T[], scope: TokenStackScope): T[] =>
+    all.filter((each) => isInStackScope(scope, each)),
+}
+
+/** Removes other stacks' services from the list of services that use a secret or config. */
+export const filterObjectUsers = (
+  object: SwarmObject,
+  scope: TokenStackScope,
+  { connectionId }: OnConnection,
+): SwarmObject => ({
+  ...object,
+  users: object.users.filter((user) => isInStackScope(scope, user)),
+  rollbacks: object.rollbacks.filter((name) => scope.has(connectionId, toStackResources('service', name))),
+})
+
+/** Keeps only the secrets or configs that the token's stacks created or use. */
+export const filterObjects = {
+  show: (all: SwarmObject[], scope: TokenStackScope, input: OnConnection): SwarmObject[] => {
+    const owners = ownersByBase(all)
+    return all
+      .filter(({ base }) => canUseResource(scope, owners.get(base) ?? [], 'see'))
+      .map((each) => filterObjectUsers(each, scope, input))
+  },
+}
