@@ -104,7 +104,13 @@ function readValue({ text, base64, generate }: Json): unknown {
       field: 'text',
     })
   }
-  if (generate !== true && typeof generate !== 'number' && !z.object({}).safeParse(generate).success) {
+  // Existing scripts may send true as a string.
+  if (
+    generate !== true &&
+    generate !== 'true' &&
+    typeof generate !== 'number' &&
+    !z.object({}).safeParse(generate).success
+  ) {
     throw new AppError('input.invalid', 'Set generate to true, a length or an object with options.', {
       field: 'generate',
     })
