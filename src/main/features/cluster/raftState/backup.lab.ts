@@ -54,6 +54,9 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
         expect(status).toBe('true')
         await setTimeout(500)
       }
+      // The next backup needs every manager to be reachable, not only the restarted manager.
+      const states = await docker('node1', 'node', 'inspect', '--format', format, ...managers)
+      expect(states.split('\n')).toEqual(managers.map(() => 'ready reachable'))
     })
   const expectWebResponds = async (): Promise<void> => {
     const response = await fetch(`http://${lab.address('node1')}:8080/`, {
