@@ -1,6 +1,6 @@
 // Uses the drain plan to predict how a node failure affects each service and the quorum, and suggests fixes.
 import type { Action } from '../../../shared/actions/index.ts'
-import { imageLabelPrefix } from '../../../shared/apps/appStateLabels.ts'
+import { isImageConstraint } from '../../../shared/apps/appStateLabels.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { FailureCause } from '../../../shared/model/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -98,7 +98,7 @@ export function findPlacementCauses(
     const blocking = unmet.length === 0 ? service.constraints : unmet
     // When Swarmdeck deploys an app, it puts this label on the nodes that have the app's image. Do not
     // suggest adding the label manually, because tasks would fail on a node without the image.
-    if (blocking.some((each) => each.startsWith(`node.labels.${imageLabelPrefix}`))) {
+    if (blocking.some(isImageConstraint)) {
       const remedy =
         'Connect another node on the Nodes page, then deploy the app again to copy the image to that node.'
       return [{ kind: 'constraint', text: `Only ${nameOf(node)} has its image.`, remedy, action: null }]
