@@ -196,7 +196,7 @@ export class ClusterNodeLinks {
     }
   }
 
-  /** Connects to each manager that has never been reached, so that a failover knows how to reach it. */
+  /** Finds a working connection to each manager in advance, so that Swarmdeck can fail over to any manager. */
   async verifyManagerRoutes(): Promise<void> {
     const unverified = this.#knownNodes.all().filter(({ manager, way }) => manager && way === null)
     for (const { nodeId } of unverified) {

@@ -66,7 +66,7 @@ export class AllNodeLinks implements NodeLinks {
     return this.#getLinks(connectionId).otherManager(signal)
   }
 
-  /** Connects to each manager that has never been reached, so that a failover knows how to reach it. */
+  /** Finds a working connection to each manager in advance, so that Swarmdeck can fail over to any manager. */
   verifyManagerRoutes(connectionId: string): void {
     this.#runInBackground(this.#getLinks(connectionId).verifyManagerRoutes())
   }

@@ -46,7 +46,7 @@ const PREVIEW_DELAY_MS = 500
 const EAGER_TASKS_MAX_NODES = 50
 /** With this many tasks, loading is assumed to be slow. */
 const LARGE_SWARM_TASKS = 20_000
-/** If more than this fraction of services is unstable, or of nodes is down, all tasks are loaded. */
+/** All tasks are loaded if the fraction of unstable services or the fraction of down nodes exceeds this value. */
 const MAX_UNSTABLE_RATIO = 1 / 4
 /** Tasks are processed in chunks to avoid blocking the event loop. */
 const SERVICES_PER_CHUNK = 500
