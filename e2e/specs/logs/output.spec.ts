@@ -120,7 +120,7 @@ test(
     await logs.pause.click()
     await expect(logs.follow).toBeVisible()
     const pausedText = await logs.lines.innerText()
-    await expect(logs.newLinesButton).toHaveText(/^(\d{3,}|\d,\d{3}) new lines$/, { timeout: 20_000 })
+    await expect(logs.newLinesButton).toHaveText(/^[\d,]{3,} new lines$/, { timeout: 20_000 })
     expect(await logs.lines.innerText()).toBe(pausedText)
 
     await logs.newLinesButton.click()

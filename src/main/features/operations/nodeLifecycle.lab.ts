@@ -309,12 +309,13 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
         detail: expect.stringMatching(/3 on node1.*\b2\b/),
       })
       const started = await lab.run({ ...both, services: [...both.services] })
-      await lab.until(started, ({ steps }) => steps[0]?.state === 'running')
+      const restartsOf = (name: string) =>
+        docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ForceUpdate}}', name)
+      // A step is shown as running before it sends its request, so wait until Docker has accepted the restart.
+      await eventually(() => expect(restartsOf('life-a')).toBe('1'))
       const stopped = await lab.stop(started)
       expect(stopped).toMatchObject({ state: 'stopped', target: { kind: 'cluster' } })
-      expect(docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ForceUpdate}}', 'life-b')).toBe(
-        '0',
-      )
+      expect(restartsOf('life-b')).toBe('0')
       await eventually(() =>
         expect(docker('service', 'inspect', '--format', '{{.UpdateStatus.State}}', 'life-a')).toBe(
           'completed',

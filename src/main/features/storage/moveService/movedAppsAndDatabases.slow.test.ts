@@ -88,7 +88,7 @@ it('a database keeps its dumps, and each of its versions keeps its own volume', 
   await expectLocation(service, 'demo-node2', 'orders-17')
 
   const move = { kind: 'service.move', service, node: 'demo-node3' } as const
-  expect(JSON.stringify(await demo.preview(move))).toMatch(/orders-18, .* will stay on demo-node2.*ACLs/)
+  expect(JSON.stringify(await demo.preview(move))).toMatch(/orders-18 .* will stay on demo-node2.*ACLs/)
   await run(move)
   expect(JSON.stringify(await demo.preview(upgrade))).toContain('orders-18-2 on demo-node3')
   const switchBack = { kind: 'database.switch', service, volume: 'orders-18' } as const
