@@ -174,8 +174,8 @@ export class SetupSession {
   }
 
   /**
-   * Returns the servers that have joined the swarm and therefore cannot be removed from the draft. The
-   * result is empty during an undo, so that the user can remove a dead server.
+   * Returns the servers that have joined the swarm. The user cannot remove them from the draft. During an
+   * undo, the result is empty, so that the user can remove a server that no longer responds.
    */
   #joinedMachines(): ReadonlyMap<string, string> {
     const { scene: spec, begun, isUndoing } = this.state.document

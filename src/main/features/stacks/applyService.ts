@@ -150,6 +150,9 @@ async function readService(engine: Engine, reference: string, signal: AbortSigna
   )
 }
 
-/** Does not match port conflicts, which Docker reports as `is already in use by service …`. */
+/**
+ * Matches Docker's errors for a duplicate name, but not for a port conflict (`is already in use by service
+ * …`).
+ */
 export const isNameTaken = (error: unknown): boolean =>
   /already exists|name conflicts/i.test(getDockerMessage(error))

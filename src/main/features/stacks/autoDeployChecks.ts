@@ -90,7 +90,7 @@ export function checkUnattendedPlan(
   }
 }
 
-/** Whether the update repeats one that was just rolled back, with the same settings and image digest. */
+/** Returns true if an update with the same settings and image digest was just rolled back. */
 function repeatsRollback(
   { name, live, spec, changes }: DesiredService,
   fields: FieldDigests[string] | undefined,
@@ -123,7 +123,7 @@ function repeatsEarlierRollback(
   )
   if (history[index]?.revision.outcome !== 'rolledBack') return false
   // A revision is marked as rolled back if any service in the stack was rolled back. If this service still
-  // runs the revision, a different service caused that outcome.
+  // runs that revision, the rollback was of a different service and can be ignored.
   if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
   const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
   return baseline === undefined || !matches(baseline)

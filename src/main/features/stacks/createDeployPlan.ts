@@ -71,7 +71,10 @@ export interface PlanOptions {
   readonly file: ComposeFile
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
-  /** Whether the files include a secret's value. In a rollback, they do not, because values are not stored. */
+  /**
+   * Whether the files include a secret's value. False in a rollback, because revisions do not store secret
+   * values.
+   */
   readonly hasSecretValue: (name: string) => boolean
   /**
    * Returns true if `data` matches the value that Swarmdeck last deployed, or null if that value is unknown.
@@ -315,9 +318,9 @@ const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string 
 const taskRecord = z.looseObject({ ServiceID: z.string() })
 
 /**
- * Counts tasks that are still starting as running. GET /services reports only a running count, so a service
- * that is starting would look the same as a service whose tasks have exited for good. To save a request,
- * tasks are listed only if a service in the stack is missing replicas.
+ * Adds starting tasks to each service's running count. GET /services counts only running tasks, so a starting
+ * service would look the same as a service whose tasks have exited. To save a request, this function lists
+ * tasks only if a service in the stack is missing replicas.
  */
 async function withStartingTasks(
   engine: Engine,

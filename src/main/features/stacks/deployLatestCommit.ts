@@ -98,7 +98,10 @@ const describeRevertedDrift = ({ items }: StackPlan): string[] =>
     return descriptions.length === 0 ? [] : [`Reverted manual changes to ${name}: ${descriptions.join('; ')}`]
   })
 
-/** The preview is generic. It refreshes every few seconds, which is too often to clone the repository. */
+/**
+ * The preview does not list the actual changes. That would require cloning the repository, which is too slow
+ * for a preview that refreshes every few seconds.
+ */
 export async function deployNewestPreview(
   { stack, from }: DeployNewestAction,
   tools: StackActionTools,

@@ -31,8 +31,9 @@ export function findHiddenDatabaseMounts(
 
 /**
  * Finds CIFS passwords with an unescaped comma, which the kernel treats as the end of the password.
- * @returns the problems found, and a copy of the requests. If a password comes from a variable, its commas
- * are escaped in the copy. Otherwise, masking would stop at the comma and reveal the rest of the password.
+ * Password masking also stops at such a comma and would reveal the rest. This function therefore escapes the
+ * commas in passwords that come from variables.
+ * @returns the problems found, and a copy of the requests with those commas escaped
  */
 export function checkSharePasswords(
   requests: StackRequests,

@@ -45,8 +45,8 @@ export function findPortsInUse({
 }
 
 /**
- * Ignores an ingress port that another service uses. Swarm rejects that conflict, so another check reports
- * it as an error.
+ * An ingress port that another service uses does not count as a conflict here. Swarm rejects such a port, so
+ * a separate check reports it as an error.
  */
 const isConflict = (
   { service }: PortBinding,

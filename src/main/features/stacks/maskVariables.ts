@@ -24,8 +24,8 @@ export function findSecretValues(sources: readonly StackSource[]): string[] {
 }
 
 /**
- * Returns the lines of the stored `.env` file. Each secret was stored as just its name, without `=value`, so a
- * variable is secret if its name is in this set.
+ * Returns the lines of the stored `.env` file, for looking up secret variables by name. A secret variable is
+ * stored as `NAME` instead of `NAME=value`, so its line equals its name.
  */
 function bareNames(source: StackSource): ReadonlySet<string> {
   const lines = new Files(source, null).dotEnv?.text.split('\n') ?? []
@@ -58,8 +58,8 @@ export function maskFields(values: readonly string[], fields: readonly PlanField
       text === null ? null : maskText(values, text),
     )
     if (before === undefined || after === undefined) return field
-    // If the new value contains more known secrets than the old value, hide the old value completely. It may
-    // contain a secret that Swarmdeck does not know, for example from a deploy with the Docker CLI.
+    // If the new value has more masked secrets than the old value, hide the whole old value. The old value
+    // may contain a secret that Swarmdeck does not know, for example from a deploy with the Docker CLI.
     const now =
       before !== null && countNewMasks(field.now, before) < countNewMasks(field.after, after)
         ? MASKED_VALUE

@@ -20,7 +20,10 @@ export interface Planned<T> {
 const noRestart = { restarts: false, tasks: 0 } as const
 
 export interface ObjectLookups {
-  /** Whether the files include a secret's value. In a rollback, they do not, because values are not stored. */
+  /**
+   * Whether the files include a secret's value. False in a rollback, because revisions do not store secret
+   * values.
+   */
   readonly hasValue: (name: string) => boolean
   /** Whether `data` matches the value that Swarmdeck last deployed. Returns null if that value is unknown. */
   readonly isSame: (id: string, data: string) => boolean | null

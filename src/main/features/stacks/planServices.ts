@@ -52,8 +52,8 @@ export function planServices(
     const existing = live.services.find((each) => each.name === name) ?? null
     const image = imageOf(requested)
     const resolveImage = resolveModeFor(name)
-    // Lookups are shared between services with the same image. Use the result only if this service's image
-    // should be resolved.
+    // The lookup may have been made for another service with the same image. Use its result only if this
+    // service also needs its image resolved to a digest.
     const imageLookup = shouldResolveImage(toDockerService(existing), requested, resolveImage)
       ? (imageLookups.get(image) ?? null)
       : null

@@ -7,9 +7,10 @@ import type { LiveService } from './readLiveSwarm.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 
 /**
- * Returns true if the service should keep its current registry credentials, which may be newer than the
- * credentials saved in Swarmdeck (for example, if CI set them). The saved credentials are never sent if the
- * registry rejected them. Otherwise, they are sent in these cases:
+ * Returns true if the service should keep its current registry credentials. They may be newer than the
+ * credentials saved in Swarmdeck, for example if CI set them.
+ * If the registry rejected the saved credentials, the deploy never sends them. In other cases, the deploy
+ * sends them if any of these is true:
  * - The registry accepted them during the image lookup.
  * - The image comes from a different repository than before.
  * - The service is new.

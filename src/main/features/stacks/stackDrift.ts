@@ -37,8 +37,9 @@ export function findStackDrift(
     const fields = serviceRevision.drift.map((name) => ({
       name,
       now: liveFields.get(name)?.shown ?? null,
-      // The deployed value is rebuilt from the revision's files. If its hash does not match, the deploy had
-      // modified the value (for example, by adding an image digest), so the value is unknown.
+      // A revision stores only a hash of the deployed value, so the value is rebuilt from the revision's
+      // files. If the hashes differ, the deployed value is unknown. This happens if the deploy added an image
+      // digest, for example.
       after: digests[name] === deployed[name] ? (deployedFields.get(name)?.shown ?? null) : null,
       drift: true,
     }))

@@ -18,9 +18,9 @@ export function secretFilesOf({ read }: ComposeFile, source: StackSource): strin
 }
 
 /**
- * Prepares stack files for storage by removing the files that contain secrets. Their paths are listed in the
- * result's `kept` field. Unreferenced files are removed too, because such a file may be left over from a
- * secret that is now external. The caller must encrypt the result's `env` before storing it.
+ * Removes the files that contain secrets, and lists their paths in the result's `kept` field. Also removes
+ * unreferenced files, because such a file may hold the value of a secret that is now external. The caller
+ * must encrypt the result's `env` before storing it.
  */
 export function toStoredSource(source: StackSource, file: ComposeFile): StackSource {
   const secretPaths = secretFilesOf(file, source)

@@ -110,8 +110,8 @@ export const describeShareFix = (fix: ShareFix): string =>
     : 'the server exports this path for NFS version 3 only; in version 4, paths are relative to the server’s root export (fsid=0)'
 
 /**
- * The script succeeds if the folder is missing and can be created. A successful mount does not prove write
- * access: NFS 4 also lets clients mount the read-only folders above an export.
+ * The script succeeds if the folder is missing and can be created. It tests write access with `mkdir`,
+ * because NFS 4 also lets clients mount the read-only parent folders of an export.
  */
 const isMissingScript = (folder: string): string =>
   `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`

@@ -13,12 +13,13 @@ export interface NodeRef {
 const TIMEOUT_MS = 12_000
 
 /**
- * Returns the spec of the volume to migrate to. If the request copies no data and sets no options, an existing
- * volume with that name is reused. This lets the user undo a migration by migrating back to the old volume.
+ * Returns the spec of the volume to migrate to. If the request copies no data and sets no options, an
+ * existing volume with that name is reused. This lets the user undo a migration by migrating back to the old
+ * volume.
+ * `copiedOn` lists the nodes on which data will be copied. Connection errors from other nodes are ignored.
  * Throws `input.invalid` for the `name` field in these cases:
  * - Any node has the volume with different options.
  * - A node in `copiedOn` already has the volume.
- * `copiedOn` lists the nodes on which data will be copied. Connection errors from other nodes are ignored.
  */
 export async function checkVolumeName(
   requested: VolumeSpec,

@@ -16,8 +16,8 @@ const script = [
   'from=$1 to=$2 probe=$3 mode=$4',
   // The source and target may be the same share, mounted with different server names or options. cp would
   // then truncate each file before reading it. To detect this, write a probe file to the target and look for
-  // it in the source. Search two levels deep, because copying a share into its own subfolder would fill the
-  // share.
+  // it in the source.
+  // Also look two levels down. If the target is a subfolder of the source, the copy would fill the share.
   'echo "Swarmdeck looks where this shows" >"$to/$probe" || exit 1',
   'shows=',
   'for each in "$from/$probe" "$from"/*/"$probe" "$from"/*/*/"$probe"; do',

@@ -10,8 +10,9 @@ import type { RunSpec } from '../setupDocument.ts'
 import { listNodesWithRetry } from './nodeOperations.ts'
 
 /**
- * A manager is matched by the swarm ID and labels that it reports. A worker reports neither, so it is matched
- * by node ID. The setup must know the ID of either the worker or one of the worker's managers.
+ * Returns true if the server is in the setup's swarm. A manager is identified by its swarm ID or swarm
+ * labels. A worker reports neither, so the setup must recognize the node ID of the worker or of one of its
+ * managers.
  */
 export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boolean {
   if (membership.state === 'inactive') return false
@@ -40,9 +41,9 @@ export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boole
 }
 
 /**
- * Detects an empty, unlabeled, single-node swarm. A server is left in this state if it loses power after
- * Docker creates the swarm but before Docker applies the labels and settings. Callers treat the swarm as the
- * setup's own if the setup has already sent an init request to the server.
+ * Detects an empty, unlabeled, single-node swarm. This happens if a server loses power after Docker creates
+ * the swarm but before Docker applies the labels and settings. If the setup already sent an init request to
+ * that server, callers assume that the setup created the swarm.
  */
 export async function isPartiallyCreated(
   engine: Engine,

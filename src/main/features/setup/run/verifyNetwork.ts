@@ -190,8 +190,8 @@ function createReadinessCheck(
 
 /**
  * Finds servers that can neither send nor receive overlay traffic. The first manager is never included.
- * A daemon becomes isolated if it joins before it knows any other node, because libnetwork joins the
- * gossip cluster only once. Restarting Docker fixes this.
+ * Docker's networking library (libnetwork) tries only once to join the other nodes' gossip cluster. If the
+ * daemon knows no other node at that moment, it stays isolated until Docker is restarted.
  */
 export function findIsolatedMachines(
   pairs: readonly OverlayPair[],

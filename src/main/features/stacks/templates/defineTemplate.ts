@@ -25,8 +25,8 @@ export interface TemplateDefinition {
   readonly memory: string
   readonly storage?: string
   /**
-   * The service that serves the app's website, and its container port. The form suggests `published` as the
-   * published port, or `port` if `published` is not set.
+   * The service that serves the app's website. `port` is the container port. `published` is the published
+   * port that the form suggests, and defaults to `port`.
    */
   readonly site?: {
     readonly service: string

@@ -188,8 +188,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       for (const [name, text] of env.filter(([each]) => /^[A-Za-z_]\w*$/.test(each)))
         environment.set(
           name,
-          // Only values that contain `${…}` are reused from the last deploy. Fixed values come from the template,
-          // so that a template update can change them.
+          // Reuse a value from the last deploy only if its definition contains `${…}`. Fixed values come from
+          // the template, so that a template update can change them.
           (text === '' ? answers.values[name] : undefined) ??
             (text.includes('${') ? previousValues[name] : undefined) ??
             interpolate(applyDefaults(text), environment),
@@ -241,8 +241,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
 }
 
 /**
- * Replaces `${NAME:-default}` with its default. Dokploy writes these values to `.env` and relies on
- * Compose to do this.
+ * Replaces `${NAME:-default}` with its default. Templates use this syntax because Dokploy writes their values
+ * to `.env`, where Compose expands it.
  */
 const applyDefaults = (text: string): string => text.replaceAll(/\$\{\w+:?-([^${}]*)\}/g, '$1')
 
