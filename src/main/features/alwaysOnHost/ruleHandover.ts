@@ -49,8 +49,8 @@ const handoverState = z.object({
       /** The id of an identical rule on the always-on host, which is reused instead of creating a copy. */
       twinId: z.string().optional(),
       /**
-       * True if the always-on host had a rule with this ID before the move. Finding the ID on the host then
-       * does not prove that the rule was transferred.
+       * True if this rule overwrites a rule with the same ID on the always-on host. The ID was on the host
+       * before the transfer, so finding it there does not prove that the transfer succeeded.
        */
       replaces: z.boolean(),
     }),
@@ -143,7 +143,7 @@ export class Handovers {
     return this.#complete({ operationId, connectionId, state })
   }
 
-  /** Finishes the interrupted handover of a cluster, if there is one. */
+  /** Finishes a cluster's interrupted rule transfer, if there is one. */
   async resume(connectionId: string): Promise<Result> {
     const handover = this.#listUnfinished().find(
       (each) => each.connectionId === connectionId && !each.isForeign,
@@ -155,8 +155,8 @@ export class Handovers {
   }
 
   /**
-   * Returns the ids of the clusters whose interrupted rule transfer can be resumed now. Call this after each
-   * check of the always-on host, but not during a move.
+   * Returns the IDs of the clusters whose interrupted rule transfer can be resumed now. Call this after each
+   * check of the always-on host, unless a transfer is in progress.
    * @param error why the host is unreachable, or null if it responded
    */
   review(error: string | null): string[] {
@@ -166,8 +166,8 @@ export class Handovers {
       if (isForeign) return []
       const isCurrentHost = link.chosen()?.name === state.host
       if (isCurrentHost && error === null) return [connectionId]
-      // Give up on the transfer if the user no longer uses this host and has re-enabled or deleted all of the
-      // rules on this computer.
+      // Abandon the transfer if the user no longer uses this host and no local rule is still disabled by the
+      // transfer. That is the case once the user has re-enabled or deleted the rules.
       if (!isCurrentHost && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false)) {
         if (state.followsLabels) rules.followLabels(connectionId, true)
         journal.setRecovery(operationId, null)

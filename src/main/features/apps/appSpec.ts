@@ -30,9 +30,10 @@ import { localImageName } from './distributeImage.ts'
 export type DeployApp = ActionOf<'app.deploy'>
 
 /**
- * Returns the key of the node label that marks which nodes have a version's image. A placement constraint
- * limits the app's tasks to those nodes. The commit is part of the key, because changing the value of a
- * single label would make Docker stop the tasks of the previous version.
+ * Returns the label key for nodes that have a version's image. A placement constraint limits the app's tasks
+ * to nodes with this label.
+ * Each commit gets its own key. If all versions shared one label, changing its value would make Docker stop
+ * the tasks of the previous version.
  */
 export const versionLabelKey = (app: string, commit: string): string => `${imageLabelPrefix}${app}.${commit}`
 const versionConstraint = (app: string, commit: string): string =>
@@ -288,8 +289,8 @@ const publishedPortsSchema = z.looseObject({
 })
 
 /**
- * Writes the published ports that Docker assigned into the spec. Otherwise Docker would assign new ones when
- * a target port changes, and the app's address would change.
+ * Docker chooses a published port if the spec has none. This function writes the chosen ports into the spec.
+ * Otherwise, changing a target port would make Docker choose again, and the app's address would change.
  */
 export function withAssignedPorts({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
   const { Ports: assigned } = publishedPortsSchema.catch({}).parse(endpoint)

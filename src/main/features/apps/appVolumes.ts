@@ -82,8 +82,7 @@ const hostnameConstraint = (hostname: string): string => `node.hostname==${hostn
 /**
  * Replaces the service's volumes and keeps its other mounts. Adds a placement constraint for the node that
  * holds the data, unless the user has already set a node constraint.
- * @param previousHostname the node in the constraint that Swarmdeck added earlier. That constraint is
- * removed.
+ * @param previousHostname the node that Swarmdeck pinned the app to earlier. Its constraint is removed.
  */
 export function withVolumes(
   spec: RawSpec,

@@ -17,8 +17,9 @@ import { portKey } from '../../core/proxy/traefikLabels.ts'
 export const canaryName = (app: string): string => `${app}-next`
 
 /**
- * This canary label lists the mount paths that the new version removed, one per line. Without it, promotion
- * would mistake them for mounts that were added to the live service later, and would restore them.
+ * This label on the canary lists the mount paths that the new version removed, one per line. When the canary
+ * is promoted, it receives the mounts that only the live service has. The label keeps the removed mounts from
+ * being added back at that point.
  */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 

@@ -44,8 +44,8 @@ export class CertificateRetrier {
   /** Domains that have a certificate and are not checked again. */
   readonly #issued = new Set<string>()
   /**
-   * Domains that had no certificate in one check. A retry waits for a second failed check, because Traefik's
-   * first request may still be in progress.
+   * Domains that had no certificate when they were checked. A retry is triggered only if a second check also
+   * finds no certificate, because Traefik's first certificate request may still be in progress.
    */
   readonly #pending = new Set<string>()
 

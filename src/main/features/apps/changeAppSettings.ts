@@ -41,7 +41,8 @@ function recordOf({ app }: ChangeApp, spec: RawSpec): AppRecord {
 const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
   ...record,
   autoDeploy: action.autoDeploy ?? record.autoDeploy,
-  // Turning auto-deploy on clears `skipped`, so that the latest commit can be deployed again.
+  // `skipped` is a commit that auto-deploy ignores. Turning auto-deploy on clears it, so that the commit can
+  // be deployed.
   skipped: action.autoDeploy === true ? undefined : record.skipped,
   before: action.before ?? record.before,
   blueGreen: action.blueGreen ?? record.blueGreen,
@@ -108,8 +109,8 @@ export async function planSettingsChange(
     const record = { ...changedRecord(currentRecord, action), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
     const next = withSettings(spec, { ...action, login }, record, resources)
     const affectsHealthCheck = action.healthCheck !== undefined || action.port !== undefined
-    // The image is not inspected here. Setting `hasCheck` prevents a default health check from being added if
-    // the last build did not add one.
+    // The image is not inspected here. If the service has no health check, assume that the image defines its
+    // own (`hasCheck`), so that a settings change does not add a default health check.
     const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
     const specWithHealthCheck = affectsHealthCheck
       ? withHealthCheck(next, record, capabilities, resources.healthTiming)

@@ -93,8 +93,8 @@ export async function deployApp(
       if (startResult.state === 'stopped') return startResult
       ;({ finding: portProblem } = startResult)
       if (startResult.state === 'failed') throw withStageHint(startResult.error, plan)
-      // Record the new version on the live service. Keep the recorded port, because the old version still
-      // uses it.
+      // Add the canary's version to the app record, which is stored on the live service. Do not change the
+      // port in the record, because the live service still runs the old version.
       const apply = ({ Spec: spec }: { readonly Spec: RawSpec }): RawSpec => {
         const before = readAppRecord(labelsOf(spec))
         return withRecord(spec, {
@@ -302,8 +302,8 @@ function claimCommit(
         },
       )
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(claim) } }
-    // A manual deploy can mark a commit for auto-deploy to skip. An automatic deploy clears that mark, so the
-    // commit can still be deployed if the branch is reset to it later.
+    // A manual deploy can name a commit that auto-deploy must skip. An automatic deploy clears this setting.
+    // The skipped commit can then be deployed if the branch is later reset to that commit.
     return withSkipped(claimed, manual?.skipped)
   }
   return updateServiceSpec(engine, service, { apply }, signal)

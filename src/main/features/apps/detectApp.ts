@@ -76,8 +76,8 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
 export async function detectApp(folder: AppFolder, overrides: AppOverrides = {}): Promise<AppPlan> {
   const procfileCommand = await readProcfileCommand(folder)
   // A detector throws if it finds an invalid file. That file may be unrelated to the app, so the remaining
-  // detectors are still tried. The exception is the static site detector, which would hide the error because
-  // many kinds of app contain an index.html.
+  // detectors still run. However, the static site detector is skipped after an error. It would match any app
+  // that contains an index.html, and the user would never see the error.
   const errors: AppError[] = []
   for (const [type, detect] of detectors) {
     if (type === 'static' && errors.length > 0) break

@@ -276,9 +276,9 @@ async function openTunnelPort(
       return await host.listen?.(TUNNEL_PORT, serve, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
-      // SSH reports the same error if the port is busy or if forwarding is disabled. If the port is free now,
-      // it may have been released a moment ago. Give up only after two refusals in a row while the port is
-      // free.
+      // SSH reports the same error for a busy port and for disabled forwarding, so check whether the port is
+      // in use. A free port may have been released just after the refusal. Therefore, assume that forwarding
+      // is disabled only if a free port is refused twice in a row.
       refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
       return undefined

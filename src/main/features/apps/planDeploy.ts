@@ -55,8 +55,8 @@ export interface DeployPlan {
 }
 
 /**
- * Names the Dockerfile stage in a startup error, because the app may have failed due to the wrong stage being
- * built.
+ * Adds the name of the built Dockerfile stage to a startup error. Building the wrong stage is a possible
+ * cause of the failure.
  */
 export function withStageHint(
   error: AppError,

@@ -6,7 +6,7 @@ import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { AppStore } from '../../core/store/appStore.ts'
 
 interface BuildInfo extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
-  /** A function, because the ports that the app listens on are not known until the deploy finishes. */
+  /** Returns the ports that the app listens on. They are not known until the deploy finishes. */
   readonly listensOn: () => AppBuild['listensOn']
   /**
    * Returns true if the deploy was canceled because Swarmdeck is shutting down. An automatic deploy is then

@@ -30,8 +30,8 @@ export async function switchAppVersion(
   const { spec, id, version } = await findBuiltVersion(engine, app, image, signal)
   const state = await tools.clusterState(signal)
   if (hasCanary(state, app)) throw canaryConflictError(app)
-  // The placement constraints require a node that has this version's image. They can also pin the app to the
-  // node that holds its data.
+  // Find the nodes that can run this version. The placement constraints allow only nodes that are labeled as
+  // having its image, and may also pin the app to the node that holds its data.
   const constraints = withVersion(spec, app, version).TaskTemplate.Placement?.Constraints ?? []
   const allowedNodes = [...state.nodes.values()].filter(
     (node) => node.state === 'ready' && meetsConstraints(node, constraints),

@@ -18,7 +18,10 @@ export interface DeployInfo extends Pick<AppVersion, 'at' | 'by'> {
   readonly login: string
 }
 
-/** @param previousRecord the app's record. Read it after the build, because settings can change meanwhile. */
+/**
+ * @param previousRecord the app's current record. The caller must read it after the build, because the user
+ * can change settings while the build runs.
+ */
 export function buildAppRecord(
   { image }: BuiltVersion,
   { plan, at, by }: DeployInfo,

@@ -254,8 +254,7 @@ export class CommitWatch {
 
 /**
  * Returns the commit to deploy automatically, or null if there is none. Commits that the user skipped are
- * ignored. A commit that was already attempted is returned again only if Swarmdeck exited during that
- * attempt.
+ * ignored. Each commit is deployed only once, unless Swarmdeck exited in the middle of its deploy.
  */
 export function commitToDeploy(
   { app, service, readOnly, isChanging }: Omit<WatchedApp, 'connectionId'>,

@@ -183,7 +183,8 @@ export class Automation {
   failures(connectionId: string): RuleFailure[] {
     const tokens = this.#deps.tokens()
     return this.#deps.ruleStore.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
-      // Use the last completed run, so that the alert keeps firing during a retry and after a missed run.
+      // Use the last run that succeeded or failed. Otherwise a retry in progress or a missed run would clear
+      // the alert.
       const run = rule.on ? this.#deps.ruleStore.lastResult(rule.id) : null
       if (run?.outcome === 'failed') return [{ rule, because: run.detail, hasRun: true }]
       const { problem } = rule

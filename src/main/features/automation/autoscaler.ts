@@ -17,7 +17,7 @@ const SCALE_DOWN_WINDOW_MS = 5 * 60_000
 const MAX_GAP_MS = 150_000
 
 export class Autoscaler {
-  /** The replica count that each sample called for, over the last `SCALE_DOWN_WINDOW_MS`. */
+  /** The recommended replica count for each sample in the last `SCALE_DOWN_WINDOW_MS`. */
   #recommendations: Array<{ readonly at: number; readonly replicas: number }> = []
   readonly #maxGapMs: number
 
@@ -34,8 +34,8 @@ export class Autoscaler {
     const desired = Math.abs(ratio - 1) <= TOLERANCE ? replicas : Math.ceil(replicas * ratio)
     const scaleUpLimit = Math.max(2 * replicas, replicas + 4)
     const needed = Math.min(max, Math.max(min, Math.min(desired, scaleUpLimit)))
-    // The earlier load is unknown on the first sample and after a gap. Restart the waiting period for scaling
-    // down, and use the current replica count as the baseline.
+    // On the first sample and after a gap, the recent load is unknown. Start the history with the current
+    // replica count, so that the service is not scaled down until a full window has passed.
     const last = this.#recommendations.at(-1)
     if (last === undefined || Math.abs(at - last.at) > this.#maxGapMs)
       this.#recommendations = [{ at, replicas }]

@@ -78,8 +78,8 @@ function isRetryDue(
 }
 
 /**
- * Describes how the stack recovered from a failed deploy. Returns null if it has not recovered. Call this
- * only if no commit is waiting to be deployed.
+ * Explains why the last failed deploy no longer matters, for example because someone has since deployed the
+ * stack manually. Returns null otherwise. Call this only if no commit is waiting to be deployed.
  */
 function describeRecovery(
   last: AutomationRun | null,

@@ -41,7 +41,10 @@ export interface AutomationDeps {
   /** Returns the service's current image, or undefined if the cluster is not connected or has no such service. */
   readonly imageOf?: (connectionId: string, service: string) => string | undefined
   readonly newestAlertId: () => number
-  /** Compares a deployed stack with its Git branch. Null if there is currently nothing to compare. */
+  /**
+   * Compares a deployed stack with its Git branch. Returns null if there is no result, for example because
+   * the stack has no services or was redeployed during the comparison.
+   */
   readonly commits: (
     connectionId: string,
     stack: string,

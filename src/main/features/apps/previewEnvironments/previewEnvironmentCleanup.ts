@@ -32,8 +32,8 @@ export function findPreviewVolumes(
 }
 
 /**
- * Creates a step that records on the parent app that this preview was removed. Returns null if no record is
- * needed, because the preview would not be recreated automatically.
+ * Creates a step that keeps a removed preview from being recreated until its next commit. The step sets a
+ * label on the parent app. Returns null if the preview would not be recreated automatically anyway.
  */
 export function createDismissStep(
   { labels }: Service,

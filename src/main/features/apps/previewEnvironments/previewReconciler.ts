@@ -63,8 +63,8 @@ export class PreviewReconciler {
     { readonly commit: string; readonly at: number; readonly why: string }
   >()
   /**
-   * The name of the preview that each app started building most recently. A preview has no service until its
-   * build finishes, so the service list cannot show that a build is in progress.
+   * Maps each app to the name of its most recently started preview. This is used to detect a build in
+   * progress, because a preview has no service until its build finishes.
    */
   readonly #lastStarted = new Map<string, string>()
 

@@ -1,4 +1,5 @@
-// Covers self-hosted servers of unknown type. previews.lab.ts tests against a real Gitea.
+// Tests self-hosted Git servers whose product is not known in advance. previews.lab.ts tests against a real
+// Gitea server.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { expect, it, onTestFinished, vi } from 'vitest'

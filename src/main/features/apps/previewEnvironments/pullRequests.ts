@@ -31,8 +31,8 @@ const gitHubPullRequest = z
   })
   .transform(({ number, title, html_url: url, state, user, head, base }): PullRequest => {
     const ref = `refs/pull/${number}/head`
-    // `head.repo` is missing if the fork was deleted. Gitea pull requests without a branch also count as forks,
-    // because anyone with read access can open them.
+    // `head.repo` is missing if the fork was deleted. On Gitea, anyone with read access can open a pull
+    // request that has no branch. Such a pull request is untrusted, so it also counts as a fork.
     const isFork = !head.repo || head.repo.id !== base.repo?.id || head.ref === ref
     const by = user?.login ?? ''
     return {

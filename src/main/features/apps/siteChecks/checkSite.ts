@@ -45,7 +45,8 @@ const DIAGNOSTICS_TIMEOUT_MS = 10_000
 
 /**
  * Sends a request to the site and diagnoses any problem.
- * @param history is passed only by background checks, which skip the diagnostics if the site works
+ * @param history holds the address at which the site last worked. Only background checks pass this argument.
+ * If it is set and the site works, no diagnostics are collected.
  */
 export async function checkSite(
   target: CheckedSite,
@@ -111,8 +112,8 @@ function describeSite(
 ): Site {
   const all = [...nodes.values()]
   const traefikNodeIds = findRunningNodes(tasks, traefik?.id)
-  // In a large swarm, Traefik's tasks may not be loaded yet. In that case, assume that every node serves
-  // Traefik, as it does if the ports use the routing mesh.
+  // Traefik is reachable on every node if its ports use the routing mesh. Assume the same if Traefik's tasks
+  // are not loaded yet, which can happen in a large swarm.
   const isOnAnyNode =
     traefik !== undefined &&
     traefik.running > 0 &&

@@ -193,8 +193,9 @@ export function diagnoseSite(
   }
 
   const { code, certificate: servedCertificate, isPlain404 } = probe
-  // An unknown address may be a router or load balancer in front of this swarm. If so, the domain serves the
-  // same certificate as this swarm's Traefik.
+  // An unknown address can mean a wrong DNS record, or a router or load balancer in front of this swarm. The
+  // certificate shows which: through a router or load balancer, the domain serves the same certificate as
+  // this swarm's Traefik.
   const isOtherServer =
     isOtherAddress &&
     (diagnostics.matchesOurCertificate === false ||

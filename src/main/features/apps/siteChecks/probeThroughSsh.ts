@@ -21,8 +21,8 @@ export async function probeThroughSsh(
   options: ProbeOptions,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
-  // Resolve the hostname first, so that the address can be validated. That would be impossible if the SSH
-  // server resolved it while forwarding.
+  // Resolve the hostname before connecting, so that the IP address can be validated. If the hostname were
+  // passed to SSH port forwarding, Swarmdeck would never see the address.
   const resolve = async (name: string) => {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
     const output = await host
@@ -33,8 +33,8 @@ export async function probeThroughSsh(
     const address = addresses.find((each) => isIP(each) === 4) ?? addresses[0]
     if (address !== undefined) return { address }
     return (options.resolve ?? resolveLocally)(name).catch((error: unknown) => {
-      // getent exits with 2 if the name does not exist. After any other failure, it is unknown whether the name
-      // exists behind the bastion.
+      // getent exits with 2 if the name does not exist. Report any other failure differently, because the
+      // name may still exist in the manager's network.
       throw output?.code === 2 ? error : new Error('The manager could not resolve the hostname.')
     })
   }

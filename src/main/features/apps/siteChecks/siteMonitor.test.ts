@@ -149,8 +149,8 @@ test.each([
   await monitor.poll(sites, signal)
   network.stallMs = stallMs
   setInterval(() => void monitor.poll(sites, signal), CHECK_INTERVAL_MS / POLLS_PER_INTERVAL)
-  // An alert is due within 180 seconds. Reserve 20 of them for publishing the result, evaluating the alert
-  // rules and grouping the alerts.
+  // The alert must fire within 180 seconds. Allow 160 seconds for the checks, which leaves 20 seconds to
+  // publish the result, evaluate the alert rules and group the alerts.
   await vi.advanceTimersByTimeAsync(160_000)
   expect(siteFindings(read())).toHaveLength(count)
 })

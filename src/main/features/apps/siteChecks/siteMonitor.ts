@@ -17,8 +17,8 @@ const CONCURRENT_CHECKS = 8
  */
 const MAX_SLOT_TIME_MS = 1000
 /**
- * A site is reported as down after this many consecutive failures. The retries take half a check interval, so
- * a task that restarts quickly raises no alert.
+ * A site is reported as down after this many consecutive failures. The retries are spread over half a check
+ * interval, which gives a task time to restart without raising an alert.
  */
 const FAILURES_TO_CONFIRM = 3
 
