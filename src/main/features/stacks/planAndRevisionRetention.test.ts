@@ -126,7 +126,7 @@ describe('revisions', () => {
     const { id } = revisionTable(db).add('w1', newRevision)
     expect(revisionTable(db).get(id)?.revision).toMatchObject({ outcome: 'detached' })
 
-    // Simulate a second Swarmdeck process. The desktop app and the web server can share one database.
+    // Simulate a second Swarmdeck process. The desktop app and the browser host can share one database.
     const first = revisionTable(db)
     const { id: other } = first.add('w1', newRevision)
     db.exec(`UPDATE stack_revisions SET document = json_set(document, '$.program', '1 another')`)

@@ -40,8 +40,9 @@ const isDefaultLocalVolume = ({ driver, options }: VolumeSpec): boolean =>
 
 /**
  * Adds the stack label that `docker stack deploy` would add, so that the next deploy does not restart the
- * service. External volumes get no stack label. A local volume without options or labels counts as external,
- * unless it replaces a volume that belonged to the stack.
+ * service.
+ * External volumes get no stack label. A local volume without options or labels is treated as external,
+ * unless it replaces one of the stack's volumes.
  * @param replaces the name of the volume being replaced
  */
 export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: string): VolumeSpec {

@@ -84,8 +84,8 @@ export function suspendRecovery(
   journal: ReplicaJournal,
 ): () => void {
   for (const { id, name } of stoppedServices) {
-    // The cleanup at shutdown assumes that a service was restarted if its journal entry was deleted. To
-    // prevent that, record an original replica count of 0 before deleting the entry.
+    // The cleanup at shutdown treats a deleted journal entry as a restarted service, unless the entry's
+    // `from` count was 0. These services are still stopped, so set `from` to 0 before deleting the entry.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }

@@ -21,9 +21,9 @@ export function getVolumeLocation({ driver, options }: DriverConfig): string | n
 }
 
 /**
- * Returns `within` if the folder of `to` is inside the folder of `from`, and `around` for the reverse.
- * Volumes that use different names for the same server are reported as `apart`, because detecting that overlap
- * would require mounting both.
+ * Returns `within` if the folder of `to` is inside the folder of `from`, and `around` for the reverse. If the
+ * volumes use different names for the same server, the result is `apart` even if their folders overlap.
+ * Detecting that overlap would require mounting both volumes.
  */
 export function compareLocations(
   from: DriverConfig,

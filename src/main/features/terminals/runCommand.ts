@@ -46,8 +46,9 @@ interface StartedCommand extends CommandOptions {
 }
 
 /**
- * Wraps a shell command in a parent shell. Swarmdeck finds and stops the command by a marker in its
- * environment. The parent keeps that marker even if the command changes its user or environment.
+ * Wraps a shell command in a parent shell. To stop the command, Swarmdeck searches for a process with a
+ * marker in its environment. The parent shell keeps that marker even if the command changes its user or
+ * environment.
  */
 const argumentsOf = (command: ExecAction['command']): readonly string[] =>
   typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command
@@ -104,7 +105,7 @@ async function waitForOutcome(
     interrupt.addEventListener('abort', () => resolve(false), { once: true, signal: detach }),
   )
   if (await Promise.race([readOutput(engine, started, detach), interrupted])) {
-    // Confirm the exit over the same connection, because a dropped connection also ends the output.
+    // The output also ends if the connection drops, so ask Docker whether the command has exited.
     const exitCode = await pollExitCode(engine, started.execId).catch(() => null)
     if (exitCode !== null) return { kind: 'exited', exitCode }
   }

@@ -89,8 +89,8 @@ export const stopCommandScript = (
   onNode?: { readonly pid: number; readonly container: string },
 ): string =>
   [
-    // `has FILE TEXT` replaces grep, which the image may lack. It can search /proc files, because `read` skips
-    // NUL bytes.
+    // The shell function `has FILE TEXT` replaces grep, which the image may lack. It also works on the
+    // NUL-separated files in /proc, because `read` skips NUL bytes.
     'has() (while IFS= read -r l || [ -n "$l" ]; do case $l in *"$2"*) exit 0;; esac; l=; done <"$1"; exit 1)',
     'own=" "',
     onNode === undefined

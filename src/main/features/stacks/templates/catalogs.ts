@@ -91,7 +91,7 @@ export class Catalogs {
   async #save(stored: StoredCatalog): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
     const path = this.#pathOf(stored.url)
-    // Write atomically, because the desktop app and the server may both read this file.
+    // Write atomically, because the desktop app and the browser host may both read this file.
     await writeFile(`${path}.new`, JSON.stringify(stored), { mode: 0o600 })
     await rename(`${path}.new`, path)
     this.#failures.delete(stored.url)

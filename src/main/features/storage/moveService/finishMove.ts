@@ -178,7 +178,8 @@ async function cleanUpTarget(move: Move): Promise<void> {
 
 /**
  * Makes the services' temporary placement constraints permanent, so that no service starts on the leftover
- * copy. Swarmdeck removes only constraints that are in the journal, so deleting their entries is enough.
+ * copy. Swarmdeck removes a temporary constraint only if the journal lists it, so this function just deletes
+ * the journal entries.
  */
 function makePinsPermanent({ record, tools, warnings }: Move, volume: string): void {
   const { pins } = tools.replicaJournal

@@ -26,7 +26,10 @@ export const moveActions = {
 }
 
 interface MoveFeatureDeps {
-  /** Recovery runs repeatedly, so these tools must not retry credentials that a node has rejected. */
+  /**
+   * Provides the action dependencies for recovery. Recovery runs repeatedly, so these dependencies must not
+   * retry a login that a node has rejected.
+   */
   readonly tools: GetTools
   /** Stores the progress of each operation, so that the operation can be finished after a crash. */
   readonly journal: {

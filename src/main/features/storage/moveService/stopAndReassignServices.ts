@@ -57,8 +57,8 @@ export async function* stopServices(move: Move, side: Side, tools: StepTools, si
 }
 
 /**
- * Whether a task may still start a container. Checking containers is not enough: a service in a crash loop
- * may briefly have none, and its next task can start even after the service was asked to stop.
+ * Whether a task may still start a container. It is not enough to check for existing containers. A service in
+ * a crash loop may briefly have no container, and its next task can start even after the stop request.
  */
 async function* hasStartingTask(
   { record }: Move,
@@ -94,9 +94,8 @@ export const isOnTarget = (spec: RawSpec, { constraints }: MovedService): boolea
   )
 
 /**
- * Assigns a stopped service to the source node or the target node. A separate update starts the service
- * later. Using two updates keeps a rollback from returning the service to its old data, because Swarm reverts
- * only the latest update.
+ * Assigns a stopped service to the source node or the target node. A second update starts the service later.
+ * Swarm rolls back only the latest update, so a rollback cannot return the service to its old data.
  */
 export async function* switchService(
   move: Move,

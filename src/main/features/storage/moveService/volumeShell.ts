@@ -75,7 +75,8 @@ export async function* streamScript(
     // BusyBox find can miss files and still exit with 0. Treat a listing as incomplete if it wrote to stderr.
     const isComplete = code === 0 && (name !== 'list' || stderr === '')
     if (diskFull === undefined && code !== null && (isComplete || isLive)) return
-    // Only the end of the message is shown, because file names can be confidential.
+    // Show only the reason at the end of the error message, because the rest can contain confidential file
+    // names.
     const reason = diskFull ?? /: ([\w /-]+)$/m.exec(stderr)?.[1] ?? `exit code ${code ?? 'unknown'}`
     throw new AppError('host.commandFailed', `The copy failed in ${shell.label}: ${reason}.`, {
       hint: 'Check the node’s disk and connection, then try the move again.',

@@ -74,9 +74,10 @@ export class VolumeSync {
     const { isLive, signal } = options
     const files = await listFiles(this.#source, options)
     if (isLive) {
-      // The next pass detects changes by ctime, which is read in whole seconds. Wait for the next second, so
-      // that any later write changes the ctime. Also flush dirty pages, because a write to a memory-mapped
-      // page updates the ctime only if the page is clean.
+      // The next pass detects changes by comparing ctimes in whole seconds. Wait for the next second, so that
+      // any later write changes the ctime.
+      // Also flush dirty pages. A write to a memory-mapped file updates the ctime only if the page has no
+      // unflushed changes.
       await pause(TIMESTAMP_RESOLUTION_MS, signal)
       await runScript(this.#source, { name: 'flush', text: FLUSH_SCRIPT }, signal)
     }
@@ -172,7 +173,7 @@ export class VolumeSync {
     for (const pack of packScripts(small)) await this.#pipe(pack, UNPACK_SCRIPT, options)
   }
 
-  /** Copies the changed blocks of large files. Returns `contents` without the blocks that the target already had. */
+  /** Copies the changed blocks of large files, and returns the blocks that were written. */
   async #copyBlocks(
     contents: BlockSelection,
     sourceHash: HashLookup,

@@ -66,8 +66,8 @@ async function requestStat({ engine, id, name }: TaskContainer, path: string, si
 }
 
 /**
- * Adds the path to a "not found" error. Docker's response to a HEAD request has no body, so it has no
- * message.
+ * Builds a "not found" error that names the path. Docker provides no error message, because a response to a
+ * HEAD request has no body.
  */
 function toPathError(error: unknown, name: string, path: string): AppError {
   const appError = toAppError(error, `${path} in ${name}`)

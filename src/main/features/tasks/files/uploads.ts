@@ -264,8 +264,9 @@ async function putArchive(
 }
 
 /**
- * Uploads an empty test file to detect a tmpfs folder. The container cannot see files that Docker uploads
- * to such a folder.
+ * Throws if the folder is a tmpfs mount. Docker accepts uploads to such a folder, but the container cannot
+ * see the files. To detect this, the function uploads an empty file and tries to remove it inside the
+ * container.
  */
 async function assertUploadVisible(
   container: TaskContainer,
