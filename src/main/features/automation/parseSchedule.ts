@@ -55,15 +55,17 @@ function parseCron(input: string): ParsedSchedule {
     throw invalidSchedule(
       'A rule runs at most once a minute. In the seconds field, use a single number from 0 to 59.',
     )
-  // A `?` in the hour or month position suggests a cron dialect that ends with a year field. Reject it, because
-  // every field would be read one position off.
+  // Some cron dialects end with a year field instead of starting with seconds. Such an expression would be
+  // misread, because every field is shifted by one. A `?` in the hour or month position is a sign of that
+  // shift, so reject the expression.
   if (fields[1] === '?' || fields[3] === '?')
     throw invalidSchedule(
       'Use “?” only in the day-of-month or day-of-week field. With six fields, the first field is the seconds.',
     )
   const maxima = [59, 23, 31, 12, 6]
   const standard = fields.map((field, index) =>
-    // Rewrite `?` and steps such as `5/15`: the cron library misreads `0 3 1 * ?` as daily and rejects `5/15`.
+    // Work around two limits of the cron library. It misreads `0 3 1 * ?` as daily, so replace `?` with `*`.
+    // It rejects steps such as `5/15`, so expand them to a range such as `5-59/15`.
     field === '?' ? '*' : field.replace(/(?<=^|,)(\d+)\//g, `$1-${maxima[index]}/`),
   )
   return { cron: [...(Number(seconds) === 0 ? [] : [seconds]), ...standard].join(' '), words: input }

@@ -1,4 +1,4 @@
-// Stores rules and their runs in the database, which the desktop app and the web server share.
+// Stores rules and their runs in the database, which the desktop app and the browser host share.
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import { z } from 'zod'
 import {

@@ -1,5 +1,5 @@
-// Exports and imports a rule with its run history. This moves the rule from the desktop app to a Swarmdeck
-// server that is always running.
+// Exports and imports a rule with its run history, to move the rule from the desktop app to the always-on
+// host.
 import type { DatabaseSync } from 'node:sqlite'
 import { AppError } from '../../../shared/errors.ts'
 import type { RuleTransfer } from '../alwaysOnHost/index.ts'

@@ -10,14 +10,14 @@ const STOP_TIMEOUT_MS = 10 * 60_000
 
 /**
  * How long an action may run without making progress. The total time is unlimited, so that large backups can
- * finish. Service, stack and node actions get a longer limit because they have their own timeouts. Those
- * timeouts let a job or command run for a day without output.
+ * finish. Service, stack and node actions get 25 hours, because their own timeouts allow a job or command to
+ * run for a day without output.
  */
 const idleLimitHours = ({ kind }: Action): number => (/^(?:service|stack|node)\./.test(kind) ? 25 : 1)
 
 /**
- * To stop the operation, abort `signal` with an AppError. That is not needed on shutdown, which already
- * stops all operations.
+ * To stop the operation, abort `signal` with an AppError as the reason. Other abort reasons do not stop it.
+ * Shutdown needs no AppError, because it already stops all operations.
  */
 export async function runOperation(
   operations: Pick<Operations, 'run' | 'watch' | 'find' | 'detach'>,

@@ -49,7 +49,8 @@ export function getNextTime({ interval, ...timing }: Timing, after: Date): Date 
   }
   const dayOf = (time: Date): number => Date.parse(localDate(time, timing.timeZone)) / DAY_MS
   const startDay = dayOf(new Date(startMs))
-  // Limit the search, because the cron expression may never match a day in the interval.
+  // Find the next cron time that falls on every Nth day from the start date. Limit the search, because there
+  // may be no such time.
   for (let from = after, tries = 0; tries < 100; tries += 1) {
     const next = nextCronTime(timing, from)
     if (next === null) return null

@@ -28,8 +28,8 @@ export function checkSchedule(
   // Fast path: the next run time is unchanged, so no database query is needed.
   if (nextAt !== null && nextAt.getTime() === upcoming?.getTime()) return null
   const next = getNextTime(schedule, notBeforeLastRun(ruleStore, rule, now))
-  // Reschedule if no run time is stored, or if the stored time is too far in the future. The latter happens
-  // when a system clock that was ahead is corrected.
+  // Reschedule if no run time is stored, or if the stored time is later than the schedule's next time. The
+  // stored time can be too late if the system clock was set back.
   if (nextAt === null || (next !== null && nextAt > next)) {
     ruleStore.save(rule, next)
     return null

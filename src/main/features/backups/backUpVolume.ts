@@ -30,7 +30,8 @@ export interface BackupContext {
   readonly tools: BackupTools
   readonly steps: StepTools
   /**
-   * Receives the IDs of the containers that the backup may have paused on a node, whenever that list changes.
+   * Called whenever the backup's list of paused containers on a node changes. `ids` contains every container
+   * that may be paused.
    */
   readonly onPaused: (volume: string, on: NodeVolume, ids: readonly string[]) => void
   readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>

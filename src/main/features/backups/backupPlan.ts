@@ -261,8 +261,8 @@ function planVolume(
 }
 
 /**
- * Returns a node that can read the network share. Returns undefined unless the volume name refers to the
- * same share on all nodes that have the volume.
+ * Returns a node that can read the network share. The volume must point to the same share on every node that
+ * has the volume. Otherwise, returns undefined.
  */
 function anyReaderOfShare(volume: Volume | undefined): NodeVolume | undefined {
   const shares = new Set(volume?.on.map(shareAt))

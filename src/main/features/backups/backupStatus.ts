@@ -57,8 +57,8 @@ export function getBackupStatuses(
   )
   const unreachable = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
   const hostnames = new Set(nodes.map(({ hostname }) => hostname))
-  // A node is lost if it is unreachable or has left the swarm. An empty node list only means that the first
-  // scan has not finished.
+  // A node is lost if it is unreachable or has left the swarm. The node list is empty until the first scan
+  // finishes, so an empty list does not mean that the node has left.
   const isLost = (node: string): boolean =>
     (unreachable.has(node) && !hungNodes.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
   const present = data.map((each): DataWithBackups => {

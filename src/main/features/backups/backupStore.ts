@@ -84,7 +84,8 @@ export function createBackupStore({
       () => destinations.open(name, signal),
       (error) => {
         if (signal.aborted || !/^(?:backup\.destination|ssh\.|host\.)/.test(error.code)) return
-        // Record the error on the destination. It is cleared by the next successful listing, even if writes still fail.
+        // Record the error on the destination. The next successful listing clears the error, even if writes
+        // still fail.
         if (destinations.find(name).problem?.message !== error.message)
           log('warn', 'A backup destination is unavailable', { destination: name, error: error.message })
         destinations.recordProblem(name, error)

@@ -6,8 +6,9 @@ import type { Settings, SettingsRequest } from './clusterDefinitions/readSetting
 export interface BackupTools extends ActionTools {
   readonly copies: ScopedBackups
   /**
-   * Gives access to the cluster definitions of all swarms, not only this swarm. An action that reads or removes a
-   * definition must therefore set `isShared`, which requires the caller to have access to all clusters.
+   * The cluster definitions (configuration backups) of all swarms, not only this swarm. An action that reads
+   * or removes a definition must therefore set `isShared`. That flag requires the caller to have access to
+   * all clusters.
    */
   readonly definitions: DefinitionStore
   readonly readSettings: (request: SettingsRequest) => Settings

@@ -151,8 +151,8 @@ export function openCatalog(
     const unclaimed = backupStore.listCached().filter(({ swarmId }) => swarmId === undefined)
     for (const [name, stored] of Map.groupBy(unclaimed, ({ destination }) => destination)) {
       const claims = claimLegacyBackups(stored, clusters.all())
-      // Read the destination again. Saving a destination triggers a nested call of this function, which may
-      // already have updated `legacyOwners`.
+      // Load the latest stored destination. The `save` call below triggers `claimLegacy` again, and that
+      // nested call may already have updated this destination's `legacyOwners`.
       const saved =
         claims.length === 0 ? undefined : destinationStore.list().find((each) => each.name === name)
       const owners = saved?.legacyOwners ?? []

@@ -28,8 +28,8 @@ export function findDataNodes(
 }
 
 /**
- * Returns the time of each service's least recent volume backup, or null if a volume has no backup.
- *
+ * For each service, finds the latest backup of each volume and returns the oldest of those times. A service's
+ * value is null if any of its volumes has no backup.
  * Volumes with the same name hold different data on each node, so each node needs its own backup. If a
  * service's nodes are unknown, a backup from any node counts.
  */
@@ -48,8 +48,9 @@ export function computeCoverage(
     const ids = [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].map((node) =>
       dataIdOf({ source: { kind: 'volume', volume, node }, name: volume, share: null }),
     )
-    // Also accept a backup of a network share, which has the same data on every node. If the share's volume was
-    // created separately, it looks like a local volume in the service spec.
+    // Also accept a backup of a network share, which has the same data on every node. A share can look like a
+    // local volume here, because the service spec has no driver options for a volume that was created
+    // separately.
     return newest(volume, ({ dataId }) => ids.includes(dataId) || dataId.startsWith('share:'))
   }
   const found = new Map<string, string | null>()

@@ -178,8 +178,8 @@ async function* backUp(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, StoredBackup> {
   let hasStarted = false
-  // A dump reports its start through this callback. The byte count can stay at 0 for a while, because the
-  // compressor on the node buffers its output.
+  // A dump calls `onStart` when it starts. The byte count cannot show the start, because it stays at 0 while
+  // the compressor on the node buffers its output.
   const onStart = (): void => void (hasStarted = true)
   for (let attempt = 1; ; attempt += 1) {
     const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }

@@ -126,8 +126,9 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'export PGAPPNAME="$SWARMDECK_DUMP"',
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
     ),
-    // Stop the dump through SQL instead of killing it. PostgreSQL runs as PID 1, so it adopts orphaned processes.
-    // It mistakes a killed process for a crash of its own, and then drops all sessions.
+    // Stop the dump through SQL instead of killing it. PostgreSQL runs as PID 1, so it adopts orphaned
+    // processes. If an adopted process is killed, PostgreSQL assumes that a server process crashed and drops
+    // all sessions.
     stop: buildScript(
       ...postgresLogin,
       `end() { psql -U "$user" -d template1 -qXc "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '$SWARMDECK_DUMP'"; }`,

@@ -34,7 +34,7 @@ function maskLocation(storage: BackupLocation): BackupLocation {
 export function maskError(error: AppError, { name, place: storage }: BackupDestination): AppError {
   if (storage.kind === 'folder' || error.code === 'cancelled') return error
   const seeDetails = 'An admin can see the details under Storage ▸ Backups ▸ Destinations, or in the log.'
-  // Replace the whole message: SSH errors can contain IP addresses, jump hosts and key files that we cannot predict.
+  // Replace the whole message, because an SSH error can name any IP address, jump host or key file.
   if (!error.code.startsWith('backup.')) {
     // Callers take `host.commandFailed` to mean that the backup is bad, so report a different code.
     const code = error.code === 'host.commandFailed' ? 'backup.destinationRefused' : error.code

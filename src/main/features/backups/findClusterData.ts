@@ -84,8 +84,9 @@ export const isRunningOn = ({ users }: NodeVolume): boolean =>
 export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
 
 /**
- * Returns the volume without the nodes on which it holds a database that is dumped. A node remains only if
- * another running container there uses a local volume with the same name.
+ * If a database dump already covers this volume, removes nodes from the volume's `on` list so that the data
+ * is not backed up twice. A node stays in the list only if the database does not run there and another
+ * running container uses the node's local volume.
  */
 function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)
@@ -183,7 +184,10 @@ export function findUnsupported(
   return [...found].sort(([a], [b]) => a.localeCompare(b)).map(([, mount]) => mount)
 }
 
-/** Whether the mount's data is in a database dump. Only one task is dumped, so this is false with several replicas. */
+/**
+ * Whether a database dump covers the mount's data. Returns false for a service with several replicas, because
+ * only one task is dumped.
+ */
 const isDumped = ({ database, mode }: Service, target: string): boolean =>
   database?.dumped === true && database.mountAt === target && mode.kind === 'replicated' && mode.replicas <= 1
 

@@ -15,7 +15,7 @@ const STEM = String.raw`\d{4}-\d{2}-\d{2}T\d{6}Z(?:-[a-z0-9]+){0,2}`
 const MANIFEST_PATH = new RegExp(String.raw`^[^/]+/[^/]+/${STEM}\.json$`)
 const DATA_NAME = new RegExp(String.raw`^${STEM}\.(?:tar|sql|archive|rdb)\.zst(?:\.age)?$`)
 const MAX_MANIFEST_BYTES = 1024 * 1024
-/** Limits the backups that a passphrase is tested against, because each attempt runs scrypt for about a second. */
+/** The maximum number of backups to test a passphrase against. Each test runs scrypt for about a second. */
 const MAX_PASSPHRASE_TRIES = 8
 
 export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'))

@@ -18,8 +18,8 @@ const dataIdAt = ({ volume, reference }: RecordedMove['source']): string =>
   dataIdOf({ source: { kind: 'volume', volume, node: reference }, name: volume })
 
 /**
- * Returns the manifest with the volume and node that its data has since moved to. The new volume name is
- * needed because rules find backups by name. The new node is needed because the old node may be removed.
+ * Returns a copy of the manifest that names the data's current volume and node. The volume name is updated
+ * because rules find backups by name. The node is updated because the old node may be removed.
  * @param moves oldest first
  */
 export const applyMoves = (

@@ -480,9 +480,9 @@ async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal):
     const engine = await host.engine(signal)
     const names: string[] = []
     for (const container of await listVolumeContainers(engine, volume, signal)) {
-      // `running` is also true for containers that were created but not started. Ignore those, with two
-      // exceptions: a task container may be about to start, and a backup reads the volume through a
-      // container that is never started.
+      // `running` is also true for a container that was created but not started. Such a container blocks the
+      // restore in only two cases. A task's container may be about to start. A backup's temporary container
+      // is never started, but the backup reads the volume through it.
       if (
         container.running &&
         (container.task || isScratch(container) || (await hasStarted(engine, container.id, signal)))

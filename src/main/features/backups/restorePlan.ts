@@ -39,7 +39,7 @@ import type { BackupTools } from './backupTools.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
 
-/** A folder in a service's container that must be backed by `volume` after the restore. */
+/** A folder in a service's container that must be stored in `volume` after the restore. */
 export interface VolumeUse {
   readonly serviceId: string
   readonly volume: string
@@ -81,8 +81,9 @@ type Source = Pick<RestorePlan, 'backup' | 'server' | 'database'>
 type Target = Omit<RestorePlan, keyof Source>
 
 /**
- * Throws `engine.notFound` if the node does not exist, `volume.inUse` if a user of the volume cannot be
- * stopped, and `input.invalid` if the volume is unsuitable. Errors from the destination are passed on.
+ * Throws `engine.notFound` if the node does not exist, and `input.invalid` if the volume is unsuitable.
+ * Throws `volume.inUse` if a service or container that uses the volume cannot be stopped. Errors from the
+ * destination are passed on.
  */
 export async function planRestore(
   { destination, copy: path, into }: RestoreAction,
@@ -279,7 +280,10 @@ async function planShare(
 
 const containerState = z.object({ State: z.object({ Status: text }) })
 
-/** A container that was created but never started has not mounted its volumes. */
+/**
+ * Returns false if the container no longer exists or was never started. Such a container has no mounted
+ * volumes.
+ */
 export async function hasStarted(
   engine: ActionContext['engine'],
   id: string,

@@ -55,9 +55,10 @@ export async function createStaging(host: Host, staging: Staging, signal: AbortS
 export const releaseStaging = ({ staging }: Staging): void => void activeStagingVolumes.delete(staging)
 
 /**
- * Removes the staged backup. The volume that was created for the previous data is removed only if it is empty.
- * Set `needsRepair` if the swap of old and restored data may have been interrupted. The result has
- * `isUntouched` set if the repair found that the target volume still contains its previous data.
+ * Removes the staged backup. The volume that was created for the previous data is removed only if it is
+ * empty.
+ * Set `needsRepair` if the swap of old and restored data may have been interrupted. If the swap turns out
+ * never to have started, the result's `isUntouched` is true.
  */
 export async function removeStaging(
   host: Host,
@@ -113,7 +114,8 @@ export async function removeAbandonedStaging(
   const errors: unknown[] = []
   for (const { Name, Labels } of parseRecord(volumeList, raw, subject).Volumes) {
     const staging = parseStaging(Labels[stagingLabel] ?? '')
-    // Check that the label names this volume, because a backup and restore can copy labels to another volume.
+    // Check that the label names this volume. Backing up and restoring a staging volume can copy its label to
+    // another volume, which must not be removed.
     if (staging?.staging !== Name || activeStagingVolumes.has(Name)) continue
     const isFromThisProcess = Labels[scratchLabel] === scratchLabels()[scratchLabel]
     if (!isFromThisProcess && !isAbandoned(Labels, staging.createdAt)) continue

@@ -99,7 +99,10 @@ export const latestTest = (series: Series): RestoreTest | undefined =>
     .flatMap(({ tested, earlierTest }) => [tested ?? [], earlierTest ?? []].flat())
     .sort((a, b) => b.at.localeCompare(a.at))[0]
 
-/** Returns the fields to copy into the next manifest, so that they survive when retention deletes older manifests. */
+/**
+ * Returns the last test result and the time when a size drop was last accepted. They are copied into the next
+ * manifest, so that they are not lost when retention deletes older manifests.
+ */
 export function getInheritedFields(series: Series): Pick<BackupManifest, 'earlierTest' | 'sizeAcceptedAt'> {
   const earlierTest = latestTest(series)
   const sizeAcceptedAt = acceptedAt(series)

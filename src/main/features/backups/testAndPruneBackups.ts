@@ -12,9 +12,9 @@ import type { BackupTools } from './backupTools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 /**
- * A restore test becomes due this long before its interval has fully passed. A test finishes a little after
- * its backup starts, so the backup one week later starts slightly less than a week after the test. Without
- * this margin, a weekly test would slip by a day.
+ * A restore test becomes due this much early. Without the margin, a weekly test of daily backups would run
+ * only every eight days. The reason is that a test finishes after its backup starts, so slightly less than a
+ * week has passed when the backup starts seven days later.
  */
 const TEST_MARGIN_MS = DAY_MS / 4
 

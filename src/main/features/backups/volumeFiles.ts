@@ -32,7 +32,9 @@ interface ReadOptions {
   readonly logins: RegistryAuthProvider
   /** Shows a message to the user if the containers cannot be unpaused yet, for example after a lost connection. */
   readonly setStatus: (detail: string) => void
-  /** Receives the IDs of the containers that may be paused, each time that list changes. */
+  /**
+   * Called whenever the list of paused containers changes. `ids` contains every container that may be paused.
+   */
   readonly onPaused: (ids: readonly string[]) => void
 }
 
@@ -97,8 +99,9 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
-    // The fallback below is possible only if nothing has been yielded. If the Docker CLI fails immediately,
-    // the compressor still writes a few bytes. Batching holds those bytes back until the error is thrown.
+    // Falling back to the Docker API is possible only if nothing has been yielded. However, the compressor
+    // writes a few bytes even if the Docker CLI fails immediately. `batchChunks` buffers those bytes, so the
+    // error is thrown before they are yielded.
     const compressed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'

@@ -106,8 +106,8 @@ async function deleteKeyIfUnused(
   const reason = await findReasonToKeepKey(engine, signal)
   if (reason !== null)
     return unlockKeys.current(swarmId) === null ? null : `The unlock key remains saved because ${reason}`
-  // Delete the saved key even if this process cannot decrypt it. For example, the web server cannot decrypt a
-  // key that the desktop app saved.
+  // Delete the saved key even if this process cannot decrypt it. For example, the browser host cannot decrypt
+  // a key that the desktop app saved.
   await unlockKeys.retire(swarmId)
   return null
 }

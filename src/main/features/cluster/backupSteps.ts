@@ -223,13 +223,15 @@ export function backupSteps(
     },
   }
 
-  /** Queries each manager directly, because the node list can still show a manager that was just stopped as up. */
+  /**
+   * Queries each manager directly, because the node list takes a while to show that a manager has stopped.
+   */
   async function readRemainingQuorum(tools: StepTools, signal: AbortSignal): Promise<RemainingQuorum> {
     const nodes = await listNodes(await tools.engine(signal), signal)
     return quorumWithout(await probeManagers(nodes, node.id, { nodeHost }, signal), node.id)
   }
 
-  /** Waits until the job on the node reaches a phase. If the job fails, it restarts Docker without our help. */
+  /** Waits until the job on the node reaches a phase. A job that fails restarts Docker automatically. */
   async function* waitForPhase(
     phase: 'changing' | 'starting',
     detail: string,

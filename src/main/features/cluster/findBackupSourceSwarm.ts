@@ -20,9 +20,10 @@ export interface RestoreTarget {
 }
 
 /**
- * Returns the name of another connection on which the backed-up swarm has a leader, or null if there is none.
- * Throws `engine.conflict` if the running swarm still counts the target node as a manager. To detect that
- * case, the other managers known to the current connection are queried too.
+ * Looks for another connection that shows the backed-up swarm running with a leader. Returns that
+ * connection's name, or null if there is none.
+ * Throws `engine.conflict` if the running swarm still counts the target node as a manager. To detect this,
+ * the function also queries the other managers that the current connection knows.
  */
 export async function findRunningSwarm(
   { backup: { swarmId }, membership, advertise }: RestoreTarget,

@@ -196,10 +196,11 @@ export const describeTestRestore = (name: string, reportedBy: string): string[] 
 ]
 
 /**
- * Returns instructions for updating the address of a manager that was restored on another server, or an empty
- * list if the address is unchanged. The Raft state still contains the old address (`known`). A manager that
- * joins is sent to that address, and the swarm loses quorum. Docker updates the address only if the restored
- * manager is demoted and promoted again.
+ * Returns instructions for updating the address of a manager that was restored on another server. Returns an
+ * empty list if the address is unchanged.
+ * The Raft state still contains the old address (`known`). Any manager that joins would try to reach that
+ * address, and the swarm would lose quorum. Docker updates the address only if the restored manager is
+ * demoted and promoted again.
  */
 export function describeOldAddressFix(name: string, known: string, advertise: string): string[] {
   const oldHost = hostOf(known)

@@ -246,10 +246,11 @@ export function restoreSteps(
 }
 
 /**
- * Saves the backup's unlock key as the swarm's current key, because the restored swarm uses that key. If
- * another connection points to the same swarm, the original swarm may still need its current key, so the
- * backup's key is saved only as a fallback. Does nothing if no key is saved for the backup. A failure to save
- * is only logged, because the restore has already succeeded.
+ * Saves the backup's unlock key as the swarm's current key, because the restored swarm uses that key. Does
+ * nothing if no key is saved for the backup.
+ * If another connection has the same swarm ID, the original swarm may still need its current key. In that
+ * case, the backup's key is saved only as a fallback.
+ * Errors are reported as progress instead of being thrown, because the restore has already succeeded.
  */
 export async function* saveRestoredKey(
   backup: Pick<Backup, 'id' | 'swarmId'>,

@@ -6,10 +6,10 @@ const missingCountOf = ({ tested, missingCount }: StoredDefinition): number =>
   tested?.missingCount ?? missingCount
 
 /**
- * Returns the definitions that expire once `added` is stored. The most complete definition never expires, so
- * that incomplete backups cannot replace the last complete backup. If several are equally complete, the
- * newest of them is kept.
- * @param earlier the other definitions of the series, newest first
+ * Returns the definitions that expire once `added` is stored. The definition with the fewest missing items is
+ * always kept, so that incomplete backups cannot replace the last complete backup. In a tie, the newest
+ * definition is kept.
+ * @param earlier the other definitions of the same swarm, stack and backup rule, newest first
  */
 export function findExpiredDefinitions(
   earlier: readonly StoredDefinition[],

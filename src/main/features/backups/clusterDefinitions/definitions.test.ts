@@ -177,7 +177,8 @@ test(
       field: 'passphrase',
     })
 
-    // Older Swarmdeck releases delete files that match these two patterns, so definition files must not match.
+    // Older Swarmdeck releases may delete any file that `isManifestPath` or `isDataPath` accepts, so both
+    // functions must reject definition files.
     const files = [kept.path, contentPath(kept.path)]
     expect(files.filter((path) => isManifestPath(path) || isDataPath(path))).toEqual([])
 

@@ -41,8 +41,8 @@ export function findDataBackupsForDefinition({
     ...plan.excluded.map((name) =>
       noteGap('data', name, `${name} is excluded by label.`, 'Its data cannot be restored from this backup.'),
     ),
-    // Rebuilding the cluster does not require anonymous volumes, because their data is lost whenever a task is
-    // replaced anyway.
+    // An anonymous volume gets only a note and does not count as missing. Its data is lost whenever a task is
+    // replaced, so a rebuilt cluster does not need it.
     ...plan.unsupported.map((mount) =>
       (mount.kind === 'anonymous' ? noteGap : missingGap)(
         'mount',

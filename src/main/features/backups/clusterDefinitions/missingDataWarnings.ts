@@ -20,8 +20,8 @@ export const isMissing = ({ severity }: DefinitionGap): boolean => severity === 
 export const countMissing = (gaps: readonly DefinitionGap[]): number => gaps.filter(isMissing).length
 
 /**
- * Lists the items that a cluster definition lacks. This includes data backups that were lost after the
- * definition was saved. Items marked as missing come first.
+ * Lists the warnings for a cluster definition. This includes warnings about data backups that were lost after
+ * the definition was saved. Warnings about missing items come before informational notes.
  * @param backups the backups at the definition's destination
  */
 export function findGaps(

@@ -82,7 +82,8 @@ export function createFileBackups(folder: string, nameOf: (nodeId: string) => st
         const metadata: Manifest = { ...details, id, ...written }
         await writePrivateFile(`${manifestPath}${partialSuffix}`, [manifestBytes(metadata)], signal)
         signal.throwIfAborted()
-        // Rename the archive last. Without its manifest, it would be mistaken for a file that the user added.
+        // Rename the manifest first. An archive without a manifest would be mistaken for a file that the user
+        // added.
         for (const path of [manifestPath, archive]) await rename(`${path}${partialSuffix}`, path)
         return { ...metadata, path: archive }
       } catch (error) {

@@ -1,4 +1,3 @@
-/** Simulates the OS keychain that the desktop app uses. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,6 +12,7 @@ import { resolveBackupKey } from '../restoreSwarm.ts'
 import { saveRestoredKey } from '../restoreSteps.ts'
 import { createUnlockKeyStore } from './unlockKeyStore.ts'
 
+/** Simulates the OS keychain that the desktop app uses. */
 const keychain: SecretStore = {
   persistent: true,
   reason: null,

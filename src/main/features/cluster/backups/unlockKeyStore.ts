@@ -79,8 +79,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         const previousKey = current(swarmId)
         if (previousKey !== key) await copyKeyToBackups(swarmId)
         if (previousKey !== null && previousKey !== key) await saveFallback(swarmId, previousKey)
-        // Without a keychain, the new key is held only in memory. A key that the desktop app stored is then
-        // left on disk, because it may be the only persistent copy.
+        // If this process has no keychain, it holds the new key only in memory. In that case, any key that
+        // the desktop app saved stays on disk, because that key may be the only persistent copy.
         await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },

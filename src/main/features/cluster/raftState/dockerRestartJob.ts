@@ -39,7 +39,7 @@ export class DockerRestartJob {
   #isCommitted = false
 
   /**
-   * @param machine the node name to use in messages
+   * @param nodeName the node name to use in messages
    * @param shell called for every request, so that a lost connection can be reopened
    */
   constructor(nodeName: string, shell: (signal: AbortSignal) => Promise<Shell>) {
@@ -52,7 +52,10 @@ export class DockerRestartJob {
     return this.#isPending
   }
 
-  /** Warns that Docker may be down or that a rollback is due. Has no final period. Null if `isPending` is false. */
+  /**
+   * A warning that Docker may be down or that the node will roll the change back. The text has no final
+   * period. Null if `isPending` is false.
+   */
   get pendingMessage(): string | null {
     if (!this.#isPending) return null
     if (this.#failedToStart) return `Docker on ${this.machine} is down and must be started manually`

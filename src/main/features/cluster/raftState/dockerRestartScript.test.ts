@@ -1,4 +1,3 @@
-/** The PID and start time of this process, as the job scripts record them. */
 import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,6 +14,7 @@ import { cleanupScript } from './dockerRestartScript.ts'
 import { changes } from './stateChangeScripts.ts'
 import { processFunctions } from './inspectScript.ts'
 
+/** The PID and start time of this process, as the job scripts record them. */
 const ownIdentity = execFileSync('sh', ['-c', `${processFunctions}\nwho ${process.pid}`], {
   encoding: 'utf8',
 })

@@ -9,8 +9,9 @@ export interface ProbedManager extends ManagerDiagnosis {
 }
 
 /**
- * The state of the node that Swarmdeck is connected to. `broken` is a manager that has dropped out of its swarm,
- * and `outside` is not a manager. Unless it is `outside`, the node is first in `RecoveryContext.managers`.
+ * The state of the node that Swarmdeck is connected to. `broken` means that the node is a manager that has
+ * dropped out of its swarm. `outside` means that the node is not a manager. In every state except `outside`,
+ * the node is the first entry in `RecoveryContext.managers`.
  */
 export type ConnectedNodeState = 'manager' | 'locked' | 'broken' | 'outside'
 

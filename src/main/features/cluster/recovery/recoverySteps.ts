@@ -240,7 +240,6 @@ function lastResortSteps(context: RecoveryContext): RecoveryStep[] {
  * Returns the step that rejoins a manager whose certificate has expired. Rejoining discards that manager's
  * state, which is safe because this step is offered only while the swarm has a leader.
  */
-
 function expiredStep(
   { name, nodeId, detail }: ProbedManager,
   index: number,
