@@ -14,7 +14,8 @@ import { version } from './core/version.ts'
 
 const { platform, env } = process
 const options = readDesktopOptions(process.argv)
-// The web server (`swarmdeck serve`) has the same default folder, so it shows the same clusters as this app.
+// The browser host (`swarmdeck serve`) has the same default folder, so it shows the same clusters as this
+// app.
 const dataDir = options.dataDir ?? defaultDataDir({ platform, homeDir: homedir(), env })
 
 const cliOutput = getCliOutput(process.argv.slice(process.defaultApp ? 2 : 1), version)

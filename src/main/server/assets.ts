@@ -28,8 +28,8 @@ const contentTypes: Readonly<Record<string, string>> = {
 
 /**
  * Indexes the renderer's build folder and throws if it has no index.html. By default, the files are loaded
- * into memory, so the server keeps working while an upgrade replaces them. If `lazy` is set, each request
- * reads its file from disk.
+ * into memory, so the browser host keeps working while an upgrade replaces them. If `lazy` is set, each
+ * request reads its file from disk.
  */
 export function loadAssets(folder: string, { lazy = false } = {}): Assets {
   const files = new Map<string, () => Asset>()
@@ -68,7 +68,7 @@ const contentSecurityPolicy = [
   "frame-ancestors 'none'",
 ].join('; ')
 
-/** Sent with every page and asset, by both the desktop app and the web server. */
+/** Sent with every page and asset, by both the desktop app and the browser host. */
 const securityHeaders: Readonly<Record<string, string>> = {
   'content-security-policy': contentSecurityPolicy,
   'x-content-type-options': 'nosniff',

@@ -1,4 +1,4 @@
-// Handles SIGTERM, SIGINT and SIGHUP in the web server. It cancels running work and waits for the cleanup
+// Handles SIGTERM, SIGINT and SIGHUP in the browser host. It cancels running work and waits for the cleanup
 // before exiting.
 import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'

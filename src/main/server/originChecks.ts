@@ -1,6 +1,6 @@
-// Checks the Host and Origin headers of requests to the web server. A malicious website can make a browser
-// send cross-origin requests to this server. It can also point its own domain at this computer (DNS
-// rebinding). These checks block both attacks.
+// Checks the Host and Origin headers of requests to the browser host. A malicious website can make a browser
+// send cross-origin requests to the browser host. The website can also point its own domain at this computer
+// (DNS rebinding). These checks block both attacks.
 import { isIP } from 'node:net'
 
 const loopback = new Set(['127.0.0.1', 'localhost', '::1'])
@@ -8,9 +8,8 @@ const loopback = new Set(['127.0.0.1', 'localhost', '::1'])
 export const isLoopback = (listen: string): boolean => loopback.has(listen) || listen.startsWith('127.')
 
 /**
- * Allows loopback hostnames and the hostnames in `names`. If the server is not bound to loopback, any IP
- * address is allowed too.
- * The port is ignored, because a tunnel may use a different one.
+ * Allows loopback hostnames and the hostnames in `names`. If `listen` is not a loopback address, any IP
+ * address is allowed too. The port is ignored, because a tunnel may use a different port.
  */
 export function isHostAllowed(
   header: string | undefined,

@@ -1,4 +1,4 @@
-// Tests the web server's pages and WebSocket transport over real sockets.
+// Tests the browser host's pages and WebSocket transport over real sockets.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request as httpRequest } from 'node:http'
 import { tmpdir } from 'node:os'

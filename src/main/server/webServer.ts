@@ -1,6 +1,6 @@
-// Swarmdeck's web server. It serves pages, WebSockets, REST and metrics on one port. Every request needs
-// valid Host and Origin headers. Everything except pages also needs a token. Git webhooks are verified by
-// their signature instead.
+// The browser host's HTTP listener. It serves pages, WebSockets, REST and metrics on one port. Every request
+// needs valid Host and Origin headers. Everything except pages also needs a token. Git webhooks are verified
+// by their signature instead.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 import { contract, type Handlers } from '../../shared/contract/index.ts'
@@ -49,7 +49,7 @@ export interface WebHost {
   close(): Promise<void>
 }
 
-/** Resolves once the server is listening. Rejects with errors such as EADDRINUSE or EACCES. */
+/** Resolves once the browser host is listening. Rejects with errors such as EADDRINUSE or EACCES. */
 export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
   const { handlers, token, listen, user, log } = options
   const logInternalError = (method: string, error: unknown): void =>

@@ -109,9 +109,9 @@ function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState
     link: change.link ?? state.link,
     problem: change.problem === undefined ? state.problem : change.problem,
   }
-  // While a snapshot loads, keep showing the earlier data. That is either the previous snapshot or, on the
-  // first load of a large swarm, a service list that was sent ahead. Show the incomplete snapshot only if there
-  // is no earlier data.
+  // While a snapshot loads, keep showing any earlier data instead of the incomplete snapshot. The earlier
+  // data is usually the previous snapshot. On the first load of a large swarm, it is a service list that the
+  // backend sends first.
   const hasPreviousData =
     state.synced || (change.reset ? state.shown.services.length > 0 : state.next !== state.shown)
   if (isLoading && hasPreviousData) return { ...state, ...connectionStatus, next: objects }

@@ -54,8 +54,8 @@ export const createRelayedTransport =
           const data = errorData(error)
           const failure = AppError.fromData(data)
           onError(data)
-          // Report a permanent error as `rpc.forbidden`, which stops the retries. The server could otherwise ban this
-          // computer for repeated failed SSH logins.
+          // Report a permanent error as `rpc.forbidden`, which stops the retries. Repeated failed SSH logins
+          // could get this computer banned from the remote server.
           reject(isTransient(failure) ? failure : new AppError('rpc.forbidden', data.message))
         })
         .finally(close)

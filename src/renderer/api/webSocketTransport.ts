@@ -1,11 +1,11 @@
-// The WebSocket transport to Swarmdeck's web server. The token is sent as a subprotocol, because URLs end
-// up in logs.
+// The WebSocket transport to the browser host. The token is sent as a subprotocol, because URLs end up in
+// logs.
 import { AppError } from '../../shared/errors.ts'
 import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
 
 /**
- * Connects to the origin of `page`. Rejects with `rpc.forbidden` for an invalid token, or `rpc.disconnected` if the server
- * does not respond.
+ * Connects to the origin of `page`. Rejects with `rpc.forbidden` for an invalid token, or `rpc.disconnected`
+ * if the browser host does not respond.
  */
 export function openWebSocketTransport(
   token: string,
@@ -57,7 +57,7 @@ async function diagnoseFailure(token: string, page: string): Promise<AppError> {
       return new AppError('rpc.forbidden', 'Swarmdeck does not recognize this page’s access token.')
     }
   } catch {
-    // Treat an unreachable server as a lost connection.
+    // Treat an unreachable browser host as a lost connection.
   }
   return new AppError('rpc.disconnected', 'Swarmdeck is not responding.')
 }

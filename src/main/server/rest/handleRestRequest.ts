@@ -1,4 +1,4 @@
-// Finds the route for a REST request, runs it and sends the response. The web server has already checked the
+// Finds the route for a REST request, runs it and sends the response. `webServer.ts` has already checked the
 // token and the Host and Origin headers.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Client } from '../../../shared/contract/index.ts'

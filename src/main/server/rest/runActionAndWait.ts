@@ -10,7 +10,7 @@ import { connectionQuery, parseQuery, resolveConnection, type RestRequest } from
 export { operation as operationResult } from '../../../shared/model/operation.ts'
 
 const POLL_INTERVAL_MS = 250
-/** The default for the `wait` parameter on most routes that respond only after their operation finishes. */
+/** The default `wait` for most routes that wait for their operation to finish. */
 export const LONG_WAIT_SECONDS = 120
 
 /** An operation that did not succeed. */

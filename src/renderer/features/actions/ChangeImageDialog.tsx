@@ -28,8 +28,9 @@ const versionOptions = [
 ] as const
 
 /**
- * If no new image was chosen, defaults to the newest build of whichever tag the service has when the action
- * runs. If today's tag were saved in an automation rule, the rule could later undo a newer release.
+ * If no new image was chosen, defaults to the newest build of the service's tag. The tag is read when the
+ * action runs. Otherwise, a saved automation rule could put the service back on an old tag after a newer
+ * release.
  */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action
@@ -39,8 +40,8 @@ function withDefaults(action: ChangeImage): ChangeImage {
 export interface ImageDialogProps {
   readonly connectionId: string
   /**
-   * One action per service. With several services, the user can update the image versions but cannot enter
-   * another image name.
+   * One action per service. If there are several services, the user can update their images but cannot enter
+   * a different image name.
    */
   readonly actions: Actions
   readonly onTitle: (title: string) => void

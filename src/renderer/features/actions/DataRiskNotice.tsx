@@ -24,8 +24,8 @@ export function useDataConsent(
   previewRisks: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // Unlike the preview, an error's list of risks is never refreshed. Remember which risks the user has since
-  // fixed with a placement constraint, so that they can be hidden.
+  // The risks in the preview are refreshed, but the risks in an error are not. If the user fixes a risk by
+  // adding a placement constraint, remember that risk so that it can be hidden.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const errorRisks = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),

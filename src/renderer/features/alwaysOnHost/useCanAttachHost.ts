@@ -1,4 +1,4 @@
-// Only admins can set up an always-on host, and only from a Swarmdeck instance that is not such a host itself.
+// Only admins can set up an always-on host. An always-on host cannot have another always-on host of its own.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery, backgroundQuery } from '../../api/queries.ts'

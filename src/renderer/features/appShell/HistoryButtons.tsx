@@ -35,7 +35,10 @@ export function HistoryButtons() {
   )
 }
 
-/** Saves the index of the last history entry. A push discards all forward entries, so it can lower the index. */
+/**
+ * Saves the highest history index. Opening a new page (a push) discards all forward entries, so the saved
+ * index can decrease.
+ */
 export function rememberPosition(isPush: boolean): void {
   const position = historyPosition()
   if (position === null) return

@@ -99,7 +99,8 @@ function NavItemLink({ item, isNarrow }: { readonly item: NavItem; readonly isNa
       )}
     </NavLink>
   )
-  // A wide sidebar needs no tooltip. Omit it instead of disabling it, because even a disabled one renders slowly.
+  // A wide sidebar needs no tooltip. Omit the Tooltip component, because it is slow to render even if
+  // disabled.
   if (!isNarrow) return link
   return (
     <Tooltip label={item.name} position="right">

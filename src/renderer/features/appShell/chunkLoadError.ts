@@ -1,6 +1,6 @@
-// Reloads the page if a JavaScript chunk fails to load, because browsers cache the failure until then. A chunk
-// can fail if Swarmdeck is updated while a page is open. It can also fail after a network change, which aborts
-// all requests, even to localhost.
+// Reloads the page if a JavaScript chunk fails to load, because browsers do not retry a failed chunk without
+// a reload. A chunk can fail if Swarmdeck is updated while a page is open. It can also fail after a network
+// change, which aborts all requests, even to localhost.
 
 /** Matches the messages of Chromium, Firefox and Safari, and Vite's message for stylesheets. */
 const chunkErrorPattern =

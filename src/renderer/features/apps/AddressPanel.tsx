@@ -146,7 +146,7 @@ function AddressDialog({ connectionId, app, address, hasTraefik, control }: Addr
     >
       <TagsInput
         label="Domains"
-        // Keep the empty dropdown closed. If it were open, the first Escape would close it instead of the dialog.
+        // Keep the empty dropdown closed. Otherwise, Escape would close the dropdown instead of the dialog.
         dropdownOpened={false}
         description={
           hasTraefik

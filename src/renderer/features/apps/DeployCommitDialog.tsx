@@ -65,7 +65,7 @@ function DeployCommitDialog({
       client.apps.look({ ...source, ref: selection?.ref ?? '', type, port }, { signal }),
     enabled: needsInspection,
     retry: false,
-    // The result refers to a build context that the server caches for one hour. Treat the result as stale
+    // The result refers to a build context that the backend caches for one hour. Treat the result as stale
     // well before that cache expires.
     staleTime: 30 * 60_000,
     gcTime: 0,

@@ -20,7 +20,10 @@ import classes from './Apps.module.css'
 import { currentVersion } from './appDisplay.ts'
 import { useAppBuilds, useDeployCommit } from './useApps.ts'
 
-/** How many versions to list whose image has been removed. Older ones appear only in the build history. */
+/**
+ * The list shows at most this many versions that no longer have an image. Older versions appear only in the
+ * build history.
+ */
 const MAX_PRUNED_ROWS = 3
 
 interface VersionsPanelProps {

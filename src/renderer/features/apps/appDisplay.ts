@@ -35,7 +35,7 @@ export const findBuiltVersion = ({ versions }: App, commit: string): AppVersion 
 export interface CommitStatus {
   readonly status: Status
   readonly text: string
-  /** The first 12 characters of the hash of the new commit to deploy, or null if there is no new commit. */
+  /** The new commit to deploy, as a 12-character hash. Null if there is no new commit. */
   readonly commit: string | null
   /** An explanation of the status, or an empty string. */
   readonly detail: string

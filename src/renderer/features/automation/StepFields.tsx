@@ -114,8 +114,8 @@ interface Option {
 }
 
 /**
- * Adds an option for each selected value that has none, so that the select can display it. For example, a
- * saved rule may refer to a deleted service, or to a node by its hostname instead of its ID.
+ * Adds any selected value that is missing from `options`, so that the Select component can display it. For
+ * example, a saved rule may refer to a deleted service, or to a node by its hostname instead of its ID.
  */
 function withSelected(options: readonly Option[], selected: readonly string[]): Option[] {
   const optionValues = new Set(options.map(({ value }) => value))

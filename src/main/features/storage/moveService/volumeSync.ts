@@ -173,7 +173,10 @@ export class VolumeSync {
     for (const pack of packScripts(small)) await this.#pipe(pack, UNPACK_SCRIPT, options)
   }
 
-  /** Copies the changed blocks of large files, and returns the blocks that were written. */
+  /**
+   * Copies the changed blocks of large files. Returns the blocks that this pass wrote, including the single
+   * block of each small file.
+   */
   async #copyBlocks(
     contents: BlockSelection,
     sourceHash: HashLookup,

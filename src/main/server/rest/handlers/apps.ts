@@ -71,7 +71,7 @@ const deployBody = z.object({
     .string()
     .regex(/^[0-9a-f]{7,40}$/, 'A commit hash must have 7 to 40 hexadecimal digits.')
     .optional(),
-  /** How many seconds to wait for the deploy. If omitted, the response is sent within 300 s. */
+  /** How many seconds to wait for the deploy. If omitted, the route waits up to 300 s. */
   wait: z.number().min(0).max(3600).optional(),
   acceptDataLoss,
 })

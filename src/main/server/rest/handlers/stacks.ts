@@ -45,8 +45,8 @@ const deployBody = z.object({
   /** The files that the stack file refers to, as a map from path to text or a list of {path, text, encoding}. */
   files: z.union([z.record(z.string(), z.string()), z.array(stackFile)]).default({}),
   /**
-   * The Compose profiles to enable. If this field is omitted, the `profiles:` key in the stack file is not
-   * supported, which matches `docker stack deploy`.
+   * The Compose profiles to enable. The stack file can use `profiles:` only if the request includes this
+   * field. Without it, the route behaves like `docker stack deploy`, which does not support profiles.
    */
   profiles: z.array(z.string()).optional(),
   /** Relative bind mount paths are resolved against this folder. Defaults to Swarmdeck's working directory. */
@@ -59,7 +59,7 @@ const deployBody = z.object({
   resolveImage: resolveImage.default('always'),
   dryRun: z.boolean().default(false),
   acceptDataLoss,
-  /** Timeout in seconds. If omitted, the response is sent after 30 s at the latest. */
+  /** How many seconds to wait for the deploy. If omitted, the route waits up to 30 s. */
   wait: z.number().min(0).max(3600).optional(),
 })
 

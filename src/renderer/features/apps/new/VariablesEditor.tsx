@@ -158,8 +158,8 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
         {kinds.map((each) => (
           <Menu.Item
             key={each}
-            // For an existing secret, the field holds the secret's name instead of a value. The text would be
-            // meaningless after a switch to or from that kind, so clear it.
+            // For the `secret` kind, the field holds the name of an existing secret instead of a value. Clear
+            // the field when switching to or from that kind.
             onClick={() =>
               onChange({
                 ...variable,
