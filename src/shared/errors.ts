@@ -1,5 +1,5 @@
 // Every error has a code for program logic, a message for the user and a hint with the next step.
-// This file depends only on zod, so the backend, the renderer and the REST host can all share it.
+// This file depends only on zod, so the backend, the renderer and the REST API can all share it.
 import { z } from 'zod'
 
 // Set the default validation messages for both the backend and the renderer.

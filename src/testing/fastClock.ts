@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks'
 import { onTestFinished, vi } from 'vitest'
 
 const IDLE_STEP_MS = 25
-/** The event loop looks idle while it waits for these types of I/O, but the clock must not skip ahead then. */
+/** Types of pending I/O that keep the clock from skipping ahead, even though the event loop looks idle. */
 const EXTERNAL_WORK = /^(?:Process|FSReq|FileHandle|CloseReq|GetAddrInfo|Connect)/
 
 let isRunning = false
@@ -15,12 +15,14 @@ export const isFastClockRunning = (): boolean => isRunning
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 
 /**
- * Fast-forwards time while the process is idle. The clock barely moves while code runs, so a busy machine does
- * not cause timeouts. There are two limits: timers from `node:timers/promises` still use real time, and the
- * process counts as idle while it waits for another thread.
+ * Fast-forwards time while the process is idle. The clock barely moves while code runs, so a busy machine
+ * does not cause timeouts.
  *
- * Returns a function that stops the clock. Use `beforeAll(startFastClock)` before any hook that starts timers, or
- * `onTestFinished(startFastClock())` in a single test.
+ * Timers from `node:timers/promises` still use real time. Waiting for another thread counts as idle, so the
+ * clock skips ahead during that wait.
+ *
+ * Returns a function that stops the clock. Use `beforeAll(startFastClock)` before any hook that starts
+ * timers, or `onTestFinished(startFastClock())` in a single test.
  */
 export function startFastClock(): () => Promise<void> {
   vi.useFakeTimers({

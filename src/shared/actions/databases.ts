@@ -17,7 +17,10 @@ const databaseName = z
   .max(50, 'Use at most 50 characters.')
   .regex(/^[a-z0-9]+(?:-[a-z0-9]+)*$/, 'Use lowercase letters and digits, separated by single hyphens.')
 
-/** How the app receives its credentials. Omitted fields stay unchanged, or use defaults for a new database. */
+/**
+ * How the app receives its credentials. An omitted field keeps its current value. For a new database, an
+ * omitted field gets its default.
+ */
 const accessFields = {
   /** Prefix of the environment variables, such as `DATABASE`. */
   prefix: z

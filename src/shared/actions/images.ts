@@ -4,12 +4,12 @@ import { imageReference } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { describeAction, labelsFor } from './describeAction.ts'
 
-/** The user must type this to include volumes in a prune. */
+/** The word that the user must type to confirm that a prune may remove volumes. */
 export const volumesConfirmation = 'volumes'
 
 /**
- * A wildcard for all nodes that are ready when the action runs. If an alert about specific nodes triggers the
- * prune, the wildcard selects only those nodes.
+ * A wildcard for all nodes that are ready when the action runs. If a rule frees space in response to an alert
+ * about specific nodes, the wildcard selects only those nodes.
  */
 export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>

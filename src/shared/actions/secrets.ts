@@ -7,8 +7,8 @@ import { type ActionLabels, acceptDataLoss, describeAction, labelsFor, reference
 import { objectName, keyValueFlags } from './objectName.ts'
 
 /**
- * The contents of a secret or config. With `generated`, the backend creates the value. With `hidden`, the value
- * has been masked.
+ * The contents of a secret or config. If `from` is `generated`, the backend creates the value. If `from` is
+ * `hidden`, the value has been masked.
  */
 export const objectData = z.discriminatedUnion('from', [
   z.object({ from: z.literal('text'), text: z.string().max(1_024_000) }),
@@ -18,7 +18,7 @@ export const objectData = z.discriminatedUnion('from', [
     length: z.number().int().min(8).max(1024).default(32),
     alphabet: z.enum(['letters', 'hex', 'printable']).default('letters'),
   }),
-  /** An existing version, used to finish an interrupted rotation or to revert one. */
+  /** Switches to a version that already exists, in order to finish or revert a rotation. */
   z.object({ from: z.literal('version'), name: reference }),
   z.object({ from: z.literal('hidden') }),
 ])

@@ -113,8 +113,8 @@ export const changeImage = describeAction(
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
 /**
- * Returns the existing mounts that the user edited. The equivalent Docker command needs a warning for each
- * one, because `--mount-add` drops options that Swarmdeck preserves, such as NFS settings.
+ * Returns the existing mounts that the user edited. The equivalent Docker command shows a warning for each of
+ * these mounts. Unlike Swarmdeck, `--mount-add` drops a mount's other options, such as NFS settings.
  */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'

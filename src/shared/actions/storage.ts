@@ -24,8 +24,8 @@ const volumeFields = {
   options: volumeOptions,
   labels: labels.default({}),
   /**
-   * A saved network share. If the password in `options` is masked (`password=…`), the password of this share
-   * is used.
+   * Identifies a saved network share. If `options` contains a masked password (`password=…`), the share's
+   * saved password is used instead.
    */
   profile: z.string().optional(),
 }

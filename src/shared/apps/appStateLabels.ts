@@ -141,9 +141,8 @@ export function weightsFor(
 const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
- * Returns the repository's latest commit if it needs to be deployed. Returns null if that commit is already
- * running or was the last one built. The commit of an older build still counts as new, because a force push
- * can reset the branch to it.
+ * Returns the repository's latest commit, or null if that commit is already running or was built last.
+ * A commit from an earlier build counts as new, because a force push can reset the branch to that commit.
  */
 export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,

@@ -41,7 +41,7 @@ test('changing settings preserves manually added ACME options', () => {
   const args = [...proxyArgs(production), ...added]
   const next = { ...production, email: 'new@example.com' }
   expect(updateProxyArgs(args, next)).toEqual([...proxyArgs(next), ...added])
-  // Staging needs its own CA server.
+  // Switching to staging replaces the manually added `caServer` with the Let's Encrypt staging server.
   expect(updateProxyArgs(args, settings)).toEqual([...proxyArgs(settings), ...added.slice(0, 2)])
 })
 

@@ -6,7 +6,7 @@ import { serviceDraft, type ServiceDraft } from '../model/serviceSpec.ts'
 
 export const proxyVersion = `Traefik ${pinnedVersion('traefik')}`
 export const proxyImage = pinnedImage('traefik')
-/** This Traefik version requires Docker API 1.40 or later. */
+/** The Traefik image requires Docker API 1.40, which Docker Engine 19.03 introduced. */
 export const minEngineVersion = '19.03'
 export const proxyName = 'traefik'
 export const proxyPorts = [80, 443] as const

@@ -34,8 +34,8 @@ export const appContract = {
     { clusters: 'none', stacks: stackIndependent },
   ),
   /**
-   * Reports which process runs background work, such as recording metrics. The desktop app and Swarmdeck's
-   * web server can share a data folder, but only one of them does this work at a time.
+   * Reports which process runs background work, such as recording metrics. The desktop app and the browser
+   * host can share a data folder, but only one of them does this work at a time.
    */
   background: query(
     z.void(),
@@ -45,8 +45,8 @@ export const appContract = {
       /** True if this process runs the background work. */
       here: z.boolean(),
       /**
-       * The host that runs Swarmdeck as a service. If `here` is true, it is this computer. Otherwise it is
-       * the host that is configured in Settings.
+       * The always-on host, which runs Swarmdeck as a service. If `alwaysOn.here` is true, this computer is
+       * the always-on host. Otherwise, the field describes the host that is configured in Settings.
        */
       alwaysOn: z
         .object({

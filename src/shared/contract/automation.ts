@@ -64,8 +64,8 @@ export const automationContract = {
     }),
     {
       show: (all, access) => {
-        // The fallback is never used. The ID is needed only to filter runs, and a cluster without rules has
-        // no runs.
+        // The ID is needed only to filter runs. A cluster without rules has no runs, so the empty fallback
+        // has no effect.
         const connectionId = all.rules[0]?.connectionId ?? ''
         return {
           ...all,
@@ -100,8 +100,8 @@ export const automationContract = {
         connectionId,
         runs: runs.map((run) => visibleRun(run, access, connectionId)),
       }),
-      // The handler filters the runs by stack before it limits their number. If they were filtered here, the
-      // runs of other stacks could fill the whole list.
+      // The handler filters the runs by stack and then truncates the list. Filtering here would be too late,
+      // because the truncated list might contain only the runs of other stacks.
       stacks: { about: () => [] },
     },
   ),

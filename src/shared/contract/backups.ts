@@ -17,8 +17,8 @@ const admin = { role: 'admin', clusters: 'all' } as const
 
 export const backupsContract = {
   /**
-   * Emits the cached list of backups first, then queries every node and destination once. Emits the full result
-   * after each response, then ends.
+   * Emits the cached list of backups first. It then queries every node and destination once, and emits the
+   * updated list after each response. The stream ends after the last response.
    */
   read: stream('latest', onConnection, backupOverview),
   /**

@@ -13,8 +13,8 @@ interface StackInputRule<I extends Schema> {
   /** Returns the objects that must belong to the token's stacks. */
   about(input: z.output<I>): StackResources
   /**
-   * If true, the call needs permission to change the objects, even though it only reads them. It is then
-   * rejected if a stack outside the token's scope also uses one of the objects.
+   * If true, a read-only call is checked as if it changed the objects, as for an action's preview. The call
+   * is rejected if a stack outside the token's scope also uses one of the objects.
    */
   readonly toChange?: boolean
 }

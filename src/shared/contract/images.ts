@@ -6,8 +6,9 @@ import { stream } from './defineMethod.ts'
 
 export const imagesContract = {
   /**
-   * Queries each node once, emits the full result after each response, then ends. `sizes` also measures volumes,
-   * which is slow if they are large. Unreachable nodes are listed with the reason.
+   * Queries each node once, and emits the updated inventory after each response. The stream ends after the
+   * last response. Unreachable nodes are listed with the reason.
+   * If `sizes` is true, volumes are measured too, which is slow if they are large.
    */
   read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), imageInventory),
   /**

@@ -1,4 +1,4 @@
-// The users and scripts that can access Swarmdeck's web server. Each has its own token.
+// The users and scripts that can access the browser host. Each has its own token.
 import { z } from 'zod'
 import { ownedRule, person, personDraft } from '../model/person.ts'
 import { command, query } from './defineMethod.ts'

@@ -39,7 +39,7 @@ export type StackSummary = z.infer<typeof stackSummary>
 const onStack = onConnection.extend({ stack: z.string().min(1) })
 
 /**
- * Stack files can inherit the variables of an earlier revision. The caller then needs access to that
+ * Returns the revision whose variables the stack files inherit, if any. The caller must have access to that
  * revision.
  */
 const variablesIn = ({ source: { variablesOf } }: { readonly source: StackSource }) =>
@@ -95,7 +95,10 @@ export const stacksContract = {
        * reports a conflict.
        */
       versionObjects: z.boolean().optional(),
-      /** Sends registry credentials to unchanged services too, unless the registry rejects them. */
+      /**
+       * If true, unchanged services also receive the current registry credentials. Credentials that the
+       * registry rejects are not renewed.
+       */
       renewCredentials: z.boolean().optional(),
     }),
     stackPlan,

@@ -92,6 +92,9 @@ export const tasksContract = {
   }),
   /** Resolves when all files are in place. */
   uploadEnd: command(onUpload, z.void(), { ...uploadAccess, stacks: stackIndependent }),
-  /** Cancels the upload. Existing files are left intact if the container has a shell. */
+  /**
+   * Cancels the upload. If the container has a shell, the upload uses temporary file names, so canceling
+   * leaves existing files intact.
+   */
   uploadCancel: command(onUpload, z.void(), { ...uploadAccess, stacks: stackIndependent }),
 }

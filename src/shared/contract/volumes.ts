@@ -24,8 +24,8 @@ import {
 const name = z.string().trim().min(1, 'Enter a name.').max(100)
 
 /**
- * Keeps only the volumes that the token's stacks created or mount. If other services or containers also use
- * those volumes, they are hidden.
+ * Keeps only the volumes that the token's stacks created or mount. Hides any other services and containers
+ * that also use those volumes.
  */
 function filterVolumes(
   all: VolumeInventory,
@@ -47,8 +47,9 @@ function filterVolumes(
 
 export const volumesContract = {
   /**
-   * Queries each node once, emits the full result after each response, then ends. `sizes` also measures the
-   * volumes, which is slow if they are large. Unreachable nodes are listed with the reason.
+   * Queries each node once, and emits the updated inventory after each response. The stream ends after the
+   * last response. Unreachable nodes are listed with the reason.
+   * If `sizes` is true, the volumes are measured too, which is slow if they are large.
    */
   read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), volumeInventory, {
     stacks: { show: filterVolumes },

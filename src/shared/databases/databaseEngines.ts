@@ -11,7 +11,10 @@ interface DatabaseEngineInfo {
   readonly repository: string
   /** Supported tags, newest first. */
   readonly tags: readonly [string, ...string[]]
-  /** How many version components determine the on-disk format: 1 for `17`, 2 for `11.8`. */
+  /**
+   * How many parts of the version number make up the major version, which determines the on-disk format. For
+   * example, `17` has one part and `11.8` has two.
+   */
   readonly majorParts: 1 | 2
   readonly port: number
   readonly scheme: string

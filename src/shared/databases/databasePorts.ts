@@ -1,4 +1,4 @@
-// Recognizes databases and caches, whose ports should stay private and whose replicas do not share data.
+// Recognizes databases and caches. Their ports should stay private, and their replicas do not share data.
 import type { Service } from '../model/service.ts'
 import { databaseKindOf } from './databaseStorage.ts'
 

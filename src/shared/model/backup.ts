@@ -141,8 +141,8 @@ export const isUsable = (backup: Checks): boolean =>
   backup.fileProblem === undefined && backup.tested?.passed !== false
 
 /**
- * `copies` is the number of recent usable backups to keep for each volume or database. `days` additionally
- * keeps every backup that is newer than that many days.
+ * `copies` is the number of recent usable backups to keep for each volume or database. All backups from the
+ * last `days` days are kept as well.
  */
 export const retentionPolicy = z.object({
   copies: z.number().int().min(1).max(1000).default(7),

@@ -22,7 +22,9 @@ export type NodeImageUse = z.infer<typeof imageUse>
 export const stoppedContainer = z.object({
   id: z.string(),
   name: z.string(),
-  /** Null for a standalone container. Standalone containers may be started again, whereas task containers never are. */
+  /**
+   * Null for a standalone container. Unlike a task's container, a standalone container may be started again.
+   */
   service: z.string().nullable(),
   /** Null if unknown. */
   endedAt: z.string().nullable(),

@@ -118,7 +118,7 @@ export const metricsHistory = z.object({
    * For a long crash loop, only one exit per hour is listed.
    */
   exits: z.object({
-    /** The number of exits before those in `list`. */
+    /** The number of exits that occurred before the first entry in `list`. */
     before: z.number().int(),
     list: z.array(
       z.object({

@@ -36,7 +36,10 @@ export const nfsShare = z.object({
     .default('auto')
     .transform((version) => (version === 'auto' ? '4' : version)),
   readOnly: z.boolean().default(false),
-  /** If the server is unreachable, file operations fail with `soft` and block with `hard`. */
+  /**
+   * If the server is unreachable, a `soft` mount makes file operations fail, and a `hard` mount makes them
+   * wait.
+   */
   retry: z.enum(['hard', 'soft']).default('hard'),
   extra,
 })

@@ -1,4 +1,4 @@
-// A user or script that has its own token for Swarmdeck's web server.
+// A user or script that has its own token for the browser host.
 import { z } from 'zod'
 import { role } from '../access/access.ts'
 import { stackName } from './stack.ts'

@@ -19,9 +19,7 @@ export const publishedPort = z.object({
 })
 export type PublishedPort = z.infer<typeof publishedPort>
 
-/**
- * What a node must provide to run a task, apart from matching its constraints and having its host ports free.
- */
+/** What a task requires from a node. Placement constraints and host ports are checked separately. */
 export const taskNeeds = z.object({
   /** Reserved CPU (one core is 10^9) and memory. */
   nanoCpus: z.number(),
@@ -185,8 +183,8 @@ export const service = z.object({
     .optional(),
   mountsDockerSocket: z.boolean().optional(),
   /**
-   * The names of environment variables that hold a plain-text password, although the image could read that
-   * password from a secret.
+   * The names of environment variables that hold a plain-text password. A variable is listed only if the
+   * image can read the password from a secret instead.
    */
   plainPasswords: z.array(z.string()).optional(),
   withoutData: z.array(withoutData),
@@ -219,8 +217,8 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
 /**
- * Marks a regular service that Swarmdeck has run as a job. Swarmdeck first recognizes such a service by its
- * replica count of 0. The first run raises that count, so this label identifies the service from then on.
+ * Marks a regular service that Swarmdeck has run as a job. Before its first run, such a service is recognized
+ * by having 0 replicas. Running it raises the replica count, so the label is needed afterward.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 

@@ -276,7 +276,7 @@ export const planItem = z.object({
   /** The number of tasks that will start or restart. */
   tasks: z.number().int(),
   fields: z.array(planField),
-  /** The total number of fields, including unchanged fields. This is the 41 in `7 of 41 fields`. */
+  /** The total number of fields, including unchanged fields. For `7 of 41 fields`, the value is 41. */
   fieldCount: z.number().int(),
   /** A short explanation, such as why the tasks will restart or what is left unchanged. */
   note: z.string(),
@@ -295,7 +295,9 @@ export const newObjectName = z.object({
 })
 export type NewObjectName = z.infer<typeof newObjectName>
 
-/** A service's key in the Compose file, and some of its container ports. */
+/**
+ * Selects ports of a service. `service` is its key in the Compose file, and `targets` are container ports.
+ */
 export const servicePorts = z.object({
   service: z.string().max(255),
   targets: z.array(z.number().int().min(1).max(65_535)).max(65_535),

@@ -17,7 +17,7 @@ export const webhookDelivery = z.object({
 export type WebhookDelivery = z.infer<typeof webhookDelivery>
 
 /**
- * The public URL of the Swarmdeck server, without a trailing slash. If empty, the address of the page that is
+ * The public URL of the browser host, without a trailing slash. If empty, the address of the page that is
  * open in the browser is used.
  */
 export const publicAddress = z

@@ -86,7 +86,8 @@ export function findRoutes({ name, labels }: Labeled, proxy?: Labeled & ProxyPor
       addRoute(address, router, findRoutePort(entryPoints, routerHasTls, proxy))
   }
   if (managed?.domain && !keys.some((key) => /^traefik\.(?:tcp\.|udp\.|.*\.rule$)/.test(key))) {
-    // The service has no rule of its own, so Traefik's default rule serves it at a subdomain named after it.
+    // The service has no routing rule, so Traefik's default rule applies. That rule uses the service name as
+    // the subdomain.
     const router = name.replaceAll(/[^a-z\d]+/gi, '-')
     addRoute(`${router}.${managed.domain}`, router, findRoutePort(undefined, true, proxy))
   }

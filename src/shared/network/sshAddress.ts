@@ -33,7 +33,10 @@ export interface ParsedAddress extends ParsedHop {
   readonly jump: readonly ParsedHop[]
 }
 
-/** The ssh options that take an argument. The parser needs all of them to tell an argument from the host. */
+/**
+ * The ssh options that take an argument. If an option were missing here, its argument would be parsed as the
+ * host.
+ */
 const optionsWithArgument = 'BbcDEeFIiJLlmOopQRSWw'
 
 /** Parses a target or an `ssh …` command. Returns an error message if the input is neither. */

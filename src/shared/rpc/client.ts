@@ -76,7 +76,8 @@ export function openChannel(transport: RpcTransport): Channel {
 
   const listen: Channel['listen'] = (name, method, input, signal) => ({
     [Symbol.asyncIterator]: () => {
-      // Assigned only when the stream opens, because the server requires increasing IDs.
+      // The server requires IDs to arrive in increasing order, so the ID is not assigned until the stream
+      // opens.
       let id = 0
       return openSubscription({
         start: (receiver) => {

@@ -24,8 +24,8 @@ export function stripResponse({ name, method }: NamedMethod, response: unknown):
 /** Validating this many list items takes about 20 ms. */
 const BATCH_SIZE = 2_000
 /**
- * For each method, remembers the immutable list items that have no extra fields, so that they are not checked
- * again.
+ * For each method, caches the immutable list items that are known to have no undeclared fields. These items
+ * are not checked again.
  */
 const cleanItems = new WeakMap<Method, WeakSet<object>>()
 

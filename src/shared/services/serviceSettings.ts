@@ -117,8 +117,8 @@ export function readSetting(
 }
 
 /**
- * For environment variables and labels, an empty value differs from an unset value. For other settings, the two
- * are equal.
+ * Compares two values of a setting. An empty value counts as unset, except for environment variables and
+ * labels.
  */
 export const isSameSetting = (
   { field }: { readonly field: SettingField },
@@ -297,7 +297,7 @@ function mountOf(raw: unknown): MountSetting[] {
 }
 const optionKeys = { volume: 'VolumeOptions', bind: 'BindOptions', tmpfs: 'TmpfsOptions' } as const
 
-/** @param origin the mount before the edit. Options that do not apply to the new mount type are dropped. */
+/** @param originalMount the mount before the edit. Options that do not apply to the new type are dropped. */
 function rawMount(originalMount: Json, { type, source, target, readOnly, sizeBytes }: MountSetting): Json {
   const key = optionKeys[type]
   const others = without(originalMount, 'Type', 'Source', 'ReadOnly', ...Object.values(optionKeys))

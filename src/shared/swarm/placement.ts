@@ -303,10 +303,10 @@ export function assignTasks(
 }
 
 /**
- * Detects a `start-first` update that would hang. Such an update starts a new task while the old tasks still
- * hold their ports and resources.
- * Returns one failure for each node that would be eligible without the old tasks. Returns null if there is no
- * such node, or if some node can already take the new task.
+ * Detects a `start-first` update that would hang because the old tasks still hold the ports or resources that
+ * the new task needs.
+ * Returns one failure for each node that the old tasks block. Returns null if any node can take the new task,
+ * or if no node could take it even without the old tasks.
  * @param service the new service settings, with the ID of the running service
  */
 export function findStartFirstObstacles(

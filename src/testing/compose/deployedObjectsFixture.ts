@@ -26,7 +26,7 @@ export function liveFromRequests(requests: readonly RecordedRequest[], stack: st
     ],
     secrets: bodies('secrets').map((Spec) => liveFileObject.parse({ ID: `secret-id-of-${Spec.Name}`, Spec })),
     configs: bodies('configs').map((Spec) => liveFileObject.parse({ ID: `config-id-of-${Spec.Name}`, Spec })),
-    // The address pools are empty, so that no subnet is mistaken for a subnet that Docker assigned automatically.
+    // Leave the address pools empty. A subnet inside a pool could be mistaken for one that Docker assigned.
     pools: { ranges: [], size: 24 },
   }
 }

@@ -1,5 +1,5 @@
-// Test helpers that create connection dependencies with an isolated home directory. Also creates hosts that
-// connect to a test SSH server.
+// Creates connection dependencies with an isolated home directory, and hosts that connect to a test SSH
+// server.
 import type { TransportDeps } from '../../main/core/dockerEndpoints/transportDeps.ts'
 import { endpointAt, type SshServer } from './sshServerFixture.ts'
 import type { Host } from '../../main/core/hosts/host.ts'

@@ -116,7 +116,7 @@ export class FakeMachines {
   }
 
   #respond(machine: FakeMachine, { method, path, query, headers, body }: FakeRequest): FakeResponse {
-    // After a simulated crash, the client's code actually keeps running, so its requests must be dropped.
+    // A simulated crash does not stop the client's code, so drop any requests that the client still sends.
     if (this.#senders.get(String(headers[senderHeader]))?.() === false) return { disconnect: true }
     const line = `${method} ${path}`
     this.onRequest(`${machine.name} ${line}`)

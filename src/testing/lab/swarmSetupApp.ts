@@ -26,7 +26,7 @@ export interface SetupInstance extends SetupApp {
 }
 
 /**
- * Reuse the folder of an earlier instance to simulate a restart.
+ * @param folder pass the folder of an earlier instance to simulate a restart
  * @param onStep called synchronously when a step starts (before it sends any request) and when it finishes
  */
 export async function startSetupInstance(

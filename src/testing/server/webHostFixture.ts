@@ -1,4 +1,4 @@
-// Starts Swarmdeck's web server for tests and sends requests to it.
+// Starts the browser host for tests and sends requests to it.
 import { z } from 'zod'
 import type { Handlers } from '../../shared/contract/index.ts'
 import { startWebHost, type WebHost, type WebHostOptions } from '../../main/server/webServer.ts'

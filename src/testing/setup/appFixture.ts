@@ -26,7 +26,10 @@ import { SetupManager } from '../../main/features/setup/setupManager.ts'
 
 export const caller = { via: 'desktop', user: 'ana' } as const
 
-/** Simulates a crash just before or after the setup is saved. `at` selects the save, with 1 being the next save. */
+/**
+ * Simulates a crash just before or after the setup is saved to the database. `at` is 1 for the next save, 2
+ * for the save after that, and so on.
+ */
 export interface CrashPoint {
   readonly at: number
   readonly when: 'before' | 'after'

@@ -135,7 +135,10 @@ function findHealthyTasks(serviceCount: number): string {
   return ids.split('\n').toSorted().join()
 }
 
-/** Requests the URL from node1. Returns null for a page, redirect or login prompt, and an error message otherwise. */
+/**
+ * Sends a request for the URL to node1. Returns null if the response is a page, a redirect or a login prompt.
+ * Otherwise, returns an error message.
+ */
 function checkUrl(url: string): Promise<string | null> {
   const { protocol, host, port, pathname } = new URL(url)
   const options = {

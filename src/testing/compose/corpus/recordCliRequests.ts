@@ -53,7 +53,8 @@ export async function record(cli: DockerCli, options: DeployOptions): Promise<Re
     return {
       cli: cli.version,
       refused,
-      // The CLI may send some requests before it rejects a file. Swarmdeck sends none, so they are discarded.
+      // Discard any requests that the CLI sent before it rejected the file, because Swarmdeck sends no
+      // requests for a rejected file.
       requests: refused === null ? sortRequests(replaceLocalPaths(engine.requests, options.folder)) : [],
     }
   } finally {
