@@ -35,7 +35,8 @@ export async function openApplication(
     keychainSecrets(safeStorage, platform),
     loginShellEnvironment({ platform, env }),
   ])
-  // Set the display name only now, because Electron uses the app name to find the keychain entry (see index.ts).
+  // Rename the app only after the keychain is opened, because Electron finds the keychain entry by the app's
+  // name (see index.ts).
   app.setName('Swarmdeck')
   Object.assign(env, shellEnv)
   const caller: Caller = { via: 'desktop', user: osUser(env) }

@@ -58,7 +58,7 @@ export function acceptIpcTransports(
     if (typeof id !== 'string' || typeof frame !== 'string') {
       return log('warn', 'Refused an IPC frame that is not text')
     }
-    // This frame belongs to a closed transport. Notify the page again, in case it missed the close message.
+    // This message is for a closed transport. The page may have missed the close notice, so send it again.
     if (id === closedId) return send(CLOSED_CHANNEL, id, 'closed')
     const { listeners, served } = session?.id === id ? session : open(id)
     void served.then(() => listeners.emitMessage(frame))

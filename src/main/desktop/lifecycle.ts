@@ -41,8 +41,8 @@ export class Lifecycle {
       event.preventDefault()
       this.#runConfirmation(() => this.#confirmQuit())
     })
-    // Exit without confirmation on a signal or system shutdown. These handlers must be registered after the app
-    // is ready, so that they replace Electron's handlers, which would kill the process on a second signal.
+    // Exit without confirmation on a signal or system shutdown. Electron's own signal handlers would kill the
+    // process on a second signal. To replace them, these handlers must be registered after the app is ready.
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => this.#exitNow())
     powerMonitor.on('shutdown', (event?: Electron.Event) => {
       event?.preventDefault()

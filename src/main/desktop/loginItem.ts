@@ -55,7 +55,8 @@ function macItem({ app, args }: LoginItemDeps): LoginItem {
 }
 
 function windowsItem({ app, executable, args }: LoginItemDeps): LoginItem {
-  // Electron quotes the arguments itself. It parses the path as a command line, so a path with spaces needs quotes.
+  // Quote the path, because Electron parses it as a command line and would split it at spaces. Electron
+  // quotes the arguments itself.
   const command = { path: `"${executable}"`, args: [...args, '--hidden'] }
   return {
     isEnabled() {

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
-/** Describes how to start a script, and how to tell its output from any output of the user's shell profile. */
+/** Describes how to start a script. Its markers separate the script's output from shell profile output. */
 export interface ShellCommand {
   /**
    * Arguments for `/bin/sh`. They contain no single quote, no newline and no `!` before a letter, because
@@ -11,8 +11,8 @@ export interface ShellCommand {
    */
   readonly args: readonly string[]
   /**
-   * The first data written to stdin. If a sudo password is used, it comes first and appears twice: once to
-   * verify it and once to run the script. A random marker line, the script and any text input follow.
+   * The first data written to stdin: the sudo password (if any), a random marker line, the script and any
+   * text input. The password is sent twice, because one sudo process verifies it and another runs the script.
    */
   readonly preface: string
   /**
@@ -48,10 +48,10 @@ const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
   ].join('; ')
 
 /**
- * sudo reads the password from stdin one byte at a time. After a wrong password, it would prompt twice more
- * and read lines of the script as passwords. A separate sudo process therefore verifies the password first.
- * If that process prompts again, it is killed. Merely closing its stdin would count as another failed
- * attempt, and three failed attempts lock the account.
+ * Verifies the password in a separate sudo process before the script runs. sudo reads the password from stdin
+ * one byte at a time. After a wrong password, it would prompt twice more and read script lines as passwords.
+ * If the separate process prompts again, it is killed. Closing its stdin instead would count as another
+ * failed attempt, and three failed attempts lock the account.
  */
 const sudoWithPassword = [
   'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || { (unset p; IFS= read -r p;',

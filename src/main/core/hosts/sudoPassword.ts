@@ -88,7 +88,8 @@ export class SudoPassword {
     const release = await this.#lock.acquire(signal)
     const rejection = this.#getCooldownError()
     try {
-      // A recently rejected password is not sent. Try anyway, because sudo may no longer need a password.
+      // If sudo rejected the password recently, this attempt runs without the password. It can still succeed,
+      // because sudo may no longer require a password.
       if (!this.#isVerified) await attempt()
       this.#isVerified = true
       this.#rejection = null

@@ -6,7 +6,7 @@ type UpgradeLevel = NonNullable<NewerTag['step']>
 interface Version {
   readonly tag: string
   readonly numbers: readonly number[]
-  /** The upgrade level (major, minor or patch) of each version component. Extra components count as patches. */
+  /** `steps[i]` is the kind of upgrade if `numbers[i]` changes. A change in any later number is a patch. */
   readonly steps: readonly UpgradeLevel[]
   /** The tag's format: prefix, component count and variant. Only tags with the same format are compared. */
   readonly kind: string
@@ -39,7 +39,7 @@ function parseVersion(tag: string, path = ''): Version | null {
     tag,
     numbers,
     steps: postgis === null ? (isPostgres ? ['major'] : ['major', 'minor']) : ['major', 'major', 'minor'],
-    // `first >= 1000` separates calendar versions, so that 2024.1 does not count as an upgrade from 3.1.
+    // A first number of 1000 or more is treated as a year, so that 2024.1 is not an upgrade from 3.1.
     kind: `${prefix} ${numbers.length} ${first >= 1000} ${variantPattern}`,
     alpine: toNumbers(ALPINE.exec(variant)?.[0]),
     builds: (variant.match(BUILD_COUNTER) ?? []).map(Number),
@@ -71,8 +71,8 @@ export function findUpgradeTags(
 }
 
 /**
- * Returns the newest patch upgrade, or also minor upgrade if `step` is `minor`. Returns `tag` if there is
- * none.
+ * Returns the newest tag that is a patch upgrade of `tag`. If `step` is `minor`, minor upgrades count too.
+ * Returns `tag` if there is no such upgrade.
  */
 export const findNewestTagWithin = (
   tag: string,

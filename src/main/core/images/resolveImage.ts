@@ -114,7 +114,7 @@ async function lookUp(
   )
   const platforms = (response.Platforms ?? []).map((each) => ({
     // Leave the architecture empty for `arm` images. Nodes report `armv7l`, so the scheduler would find no
-    // node that matches `arm` (swarmkit issue 2294).
+    // node that matches `arm`.
     Architecture: each.architecture?.toLowerCase() === 'arm' ? '' : (each.architecture ?? ''),
     OS: each.os ?? '',
   }))

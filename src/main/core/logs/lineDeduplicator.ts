@@ -17,7 +17,9 @@ export class LineDeduplicator {
     this.#floor = since === null ? '' : toSortKey(since)
   }
 
-  /** Makes the filters drop this task's lines that are older than the given timestamp. */
+  /**
+   * Sets a start time for one task. Filters from `createFilter` drop the task's lines from before that time.
+   */
   setFloor(taskId: string, at: string): void {
     this.#floors.set(taskId, toSortKey(at))
   }

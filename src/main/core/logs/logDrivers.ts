@@ -41,9 +41,9 @@ export const driverOfTask = (raw: unknown): LogDriver | null =>
   taskSchema.safeParse(raw).data?.Spec.LogDriver ?? null
 
 /**
- * Returns the swarm's default log driver (GET /swarm). If the swarm has none, each node uses its own
- * default. Only the connected node's default is known (GET /info), so the result is null unless all tasks run
- * on that node.
+ * Returns the swarm's default log driver (GET /swarm). If the swarm has no default, each node uses its own.
+ * Swarmdeck can read only the connected node's default (GET /info). It returns that driver if all tasks run
+ * on the connected node, and null otherwise.
  */
 export async function getDefaultDriver(
   engine: Engine,

@@ -30,8 +30,8 @@ const SILENCE_THRESHOLD_MS = 30_000
 /** A reopened stream starts this much earlier, because node clocks may differ. Duplicate lines are dropped. */
 const CLOCK_SKEW_MS = 5_000
 /**
- * The `tail` option for a stream that is reopened after a short interruption. Docker finds the last n lines
- * quickly. With only `since`, it would scan the whole log file, which can be gigabytes.
+ * The number of lines to request (`tail`) when a stream is reopened after a short interruption. Without
+ * `tail`, Docker would scan the whole log file to find the `since` time, and the file can be gigabytes.
  */
 const RECENT_TAIL_LINES = 20_000
 /** The longest interruption that `RECENT_TAIL_LINES` is assumed to cover. Longer ones use `tail: 'all'`. */
@@ -40,7 +40,10 @@ const RECENT_GAP_MS = 10_000
 const NODE_DOWN_DELAY_MS = 60_000
 /** If there are too few sockets for one stream per service, each service is polled at this interval instead. */
 const LOG_POLL_INTERVAL_MS = 1_000
-/** A poll first requests this many lines per task, and more only if needed, because large requests are slow. */
+/**
+ * The initial number of lines per task that a poll requests. Large requests are slow, so the poll requests
+ * more only if needed.
+ */
 const POLL_TAIL_LINES = 1_000
 
 export type EngineProvider = (signal: AbortSignal) => Promise<Engine>
@@ -74,10 +77,7 @@ export class LogFollower {
   readonly #streams = new Map<string, FollowedStream>()
   readonly #pendingWork = new Set<Promise<void>>()
   readonly #serviceNamesById = new Map<string, string>()
-  /**
-   * For each task that was reported to the client, whether the task had stopped at that time. Keyed by task
-   * ID.
-   */
+  /** The tasks that were sent to the client, by ID. The value is true if the task was sent as stopped. */
   readonly #reportedTasks = new Map<string, boolean>()
   /** Stopped tasks whose logs do not need to be read again. */
   readonly #fullyReadTaskIds: Set<string>

@@ -22,8 +22,8 @@ export interface LogRequest {
 }
 
 /**
- * Opens the log. `batches` yields the lines with backpressure. Its return value is the line count as Docker's
- * `tail` option counts it: Docker splits long lines and counts each piece.
+ * Opens the log. The `batches` generator yields the lines with backpressure, and finally returns the number
+ * of lines read. As with Docker's `tail` option, each piece of a split long line counts as one line.
  * Opening throws request errors such as `engine.notFound` or `link.lost`. Reading `batches` can also throw
  * `timeout` if no data arrives, or `engine.failed` if Docker reports an error in the stream.
  */
@@ -80,7 +80,10 @@ async function* readBatches(
   return lines.pieces
 }
 
-/** Selects the logs endpoint for a task: the container's if connected directly to its node, else the task's. */
+/**
+ * Uses the container's logs endpoint on a direct connection to the task's node. Otherwise, uses the task's
+ * logs endpoint.
+ */
 export const getLogSource = (task: Task, isDirect: boolean): Pick<LogRequest, 'kind' | 'id' | 'writer'> =>
   isDirect && task.containerId !== null
     ? {

@@ -21,7 +21,8 @@ export interface HistoryRequest {
 /** The limit for sorting in memory. Longer logs are merged as they stream in. */
 const MAX_SORTED_LINES = 200_000
 /**
- * `docker system dial-stdio` uses one SSH session per request. This limit leaves sessions for other requests.
+ * Concurrent reads are limited so that SSH sessions remain for other requests. With
+ * `docker system dial-stdio`, each read needs its own session.
  */
 const MAX_CONCURRENT_READS = 6
 /** A node that sends no data for this long counts as unreachable. Large reads use the longer timeout below. */

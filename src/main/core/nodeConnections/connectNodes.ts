@@ -8,8 +8,8 @@ export function connectNodes(
   links: Pick<AllNodeLinks, 'connectAll'>,
 ): () => void {
   /**
-   * When each cluster last connected. A change means that it has reconnected, so its nodes are connected
-   * again.
+   * The time at which each cluster last connected. A new time means that the cluster has reconnected, so
+   * Swarmdeck connects to its nodes again.
    */
   const lastHandledSince = new Map<string, string>()
   return clusters.onChange(() => {

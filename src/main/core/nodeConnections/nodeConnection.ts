@@ -1,5 +1,5 @@
-// The connection to a single node. It tries the available routes, such as direct SSH or SSH through a manager,
-// and uses the first that works. If that route fails later, it tries them again.
+// The connection to a single node. It tries the available routes, such as direct SSH or SSH through a
+// manager, and uses the first route that works. If that route fails later, all routes are tried again.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeLinkState } from '../../../shared/model/nodeConnection.ts'

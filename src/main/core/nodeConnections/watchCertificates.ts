@@ -146,8 +146,8 @@ async function readDockerRootDir(host: Host, signal: AbortSignal): Promise<strin
 }
 
 /**
- * Reads each node's certificate issuer and trusted root, and compares both with the swarm's. Both are needed,
- * because during a CA rotation the issuer changes before the trusted root does.
+ * Checks whether each node has the same certificate issuer and trusted root as the swarm. The issuer alone is
+ * not enough, because during a CA rotation it changes before the trusted root does.
  */
 async function readIssuers(engine: Engine, signal: AbortSignal): Promise<NodeIssuer[]> {
   const [rawNodes, rawSwarm] = await Promise.all([

@@ -12,8 +12,9 @@ export const endingWithParent = { [MARKER_VARIABLE]: '1' }
 let parentWatch
 
 /**
- * Sends this process SIGTERM when its parent exits or is killed, so that it is not orphaned. Does nothing
- * unless the parent is npm, npx or Swarmdeck, because a shell's background jobs may outlive the shell.
+ * Sends this process SIGTERM when its parent exits or is killed, so that it is not orphaned. This applies
+ * only if the parent is npm, npx or Swarmdeck. A process that was started from a shell may be a background
+ * job that is meant to outlive the shell.
  */
 export function endWithParent() {
   if (process.env[MARKER_VARIABLE] === undefined && process.env.npm_lifecycle_event === undefined) return

@@ -41,7 +41,8 @@ function readShellVariables(options: LoginShellOptions): Promise<Record<string, 
     const id = randomUUID()
     const marker = `<${id}>`
     // Print the environment with awk, which works the same in every shell. A marker separates the variables
-    // from other output. awk assembles the marker, so a shell that echoes this command does not print it.
+    // from other output. awk builds the marker from pieces, so the marker does not appear in the output if
+    // the shell echoes this command.
     const program = `BEGIN { m = "<" "${id}" ">"; for (name in ENVIRON) printf "%s%s=%s", m, name, ENVIRON[name]; print m m }`
     // Pass -i because only an interactive zsh reads .zshrc. csh and tcsh reject -l together with other flags.
     const flags = shell.endsWith('csh') ? ['-i', '-c'] : ['-i', '-l', '-c']

@@ -97,7 +97,8 @@ async function readOptions(
 }
 
 /**
- * Guesses from its paths whether a mount holds Traefik's configuration, rather than a socket or certificates.
+ * Uses the mount's paths to guess whether it holds Traefik's configuration. Other mounts typically hold a
+ * socket or certificates.
  */
 const mayHoldConfigFile = (mount: unknown): boolean =>
   /\btraefik\b[^"]*"|\.(?:ya?ml|toml)"/i.test(JSON.stringify(mount))

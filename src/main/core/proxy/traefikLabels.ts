@@ -30,8 +30,10 @@ export interface Proxy {
 }
 
 /**
- * Which requests Traefik retries. `untaken`: only requests that could not connect to a task. `unanswered`:
- * also requests whose connection broke before the response. `none`: retries are disabled.
+ * Which requests Traefik retries:
+ * - `untaken`: requests that could not connect to a task.
+ * - `unanswered`: the same, plus requests whose connection broke before the response arrived.
+ * - `none`: no requests.
  */
 export type RetryMode = 'untaken' | 'unanswered' | 'none'
 

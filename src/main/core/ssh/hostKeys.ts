@@ -31,7 +31,10 @@ export interface HostKeyRecord {
   verdict(key: HostKey): HostKeyVerdict
   /** Algorithms of known keys come first, so that the server presents a key that can be verified. */
   readonly algorithms: readonly ServerHostKeyAlgorithm[]
-  /** Whether another saved connection has a fingerprint for this host. That key may be of a different type. */
+  /**
+   * Whether another saved connection has a fingerprint for this host. The fingerprint may belong to a host
+   * key of a different type.
+   */
   readonly isPinnedElsewhere: boolean
 }
 
@@ -60,10 +63,10 @@ export interface HostKeyTarget {
 /**
  * Reads the entries for one host from the user, system and Swarmdeck known_hosts files. Missing files count
  * as empty.
- * @param otherPins the fingerprints that other saved connections trust for this host. A key that matches one
- * is trusted. A key that matches none is not treated as changed.
- * @param files the known_hosts files that the SSH config sets for this host. If given, the default files can
- * still confirm a key, but a different key in them is not treated as a change.
+ * @param otherPins the fingerprints that other saved connections trust for this host. A key with one of these
+ * fingerprints is trusted. A mismatch does not cause a "host key changed" error.
+ * @param files the known_hosts files that the SSH config sets for this host. If given, a key in the default
+ * files is still trusted, but a mismatch there does not cause a "host key changed" error.
  */
 export async function readHostKeyRecord(
   target: HostKeyTarget,
@@ -79,7 +82,10 @@ export async function readHostKeyRecord(
   return buildHostKeyRecord(entries, target, otherPins, fallbackEntries)
 }
 
-/** @param fallbackEntries entries that can confirm a key, but never cause a key to be reported as changed */
+/**
+ * @param fallbackEntries additional trusted keys. A mismatch with these entries does not cause a "host key
+ * changed" error.
+ */
 export function buildHostKeyRecord(
   entries: readonly KnownHost[],
   { host, port, gate = null }: HostKeyTarget,
@@ -91,8 +97,8 @@ export function buildHostKeyRecord(
   const matching = entries.filter(
     (entry) => entry.matches(name) || (jumpScopedName !== null && entry.matches(jumpScopedName)),
   )
-  // Like ssh, also trust a key that known_hosts lists for this host without a port. If such an entry has a
-  // different key, the key does not count as changed.
+  // Like ssh, also trust a key that known_hosts lists for this host without a port. A mismatch with such an
+  // entry does not cause a "host key changed" error.
   const portlessEntries =
     port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
   const types = [...matching, ...portlessEntries]

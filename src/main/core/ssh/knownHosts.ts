@@ -60,8 +60,8 @@ function createHashMatcher(field: string): (name: string) => boolean {
 }
 
 /**
- * Matches comma-separated patterns. If a pattern with `!` matches, the name is rejected regardless of the
- * rest.
+ * Matches a name against comma-separated patterns. If a negated pattern (`!`) matches, the name is rejected
+ * even if other patterns match.
  */
 function createPatternMatcher(field: string): (name: string) => boolean {
   const patterns = field.split(',').map((pattern) => {

@@ -84,8 +84,8 @@ export class SharedLogin {
     } catch (error) {
       if (this.#attempt.signal.aborted) this.#joinedSession?.release()
       else if (this.#joinedSession) return this.#joinedSession
-      // This login failed while another connection was prompting the user, either because this login could not
-      // prompt or because the server timed out. Wait for the other connection and use its session.
+      // This login failed while another connection was prompting the user, so wait for that connection and
+      // use its session. Such a failure occurs if this login cannot prompt or if the server times out.
       else if (this.#settlePrompt === null && pendingPrompts.has(this.#key)) {
         const sharedSession = await this.#join(false)
         if (sharedSession) return sharedSession
@@ -106,9 +106,10 @@ export class SharedLogin {
 
   /**
    * Returns another connection's session, or null if there is none. Waits if that connection is still
-   * prompting the user. Throws `cancelled` if the user dismisses the prompt, or the reason if the attempt
-   * aborts.
-   * @param claim pass true if this connection is about to prompt the user. Other connections then wait for it.
+   * prompting the user. Throws `cancelled` if the user dismisses the prompt, or the abort reason if this
+   * connection attempt is aborted.
+   * @param claim pass true if this connection is about to prompt the user. Other connections then wait for
+   * it.
    */
   async #join(claim: boolean): Promise<SshSession | null> {
     for (;;) {

@@ -45,8 +45,8 @@ export interface SystemSshFallback {
   readonly settings: SshSettings
   readonly ask: PromptUser | null
   /**
-   * True if the ssh command may show login prompts. This is allowed only if the server requires a key first. In
-   * that case, any prompt asks for a second factor and not for an alternative to the key.
+   * Whether the ssh command may show login prompts. True only if the server requires a key first, because a
+   * prompt then asks for a second factor and cannot replace the key.
    */
   readonly asksNext: boolean
 }
@@ -281,7 +281,8 @@ function createLogin(
     return { type: 'password', username: hop.user, password: enteredPassword }
   }
 
-  // If a key lacks its passphrase, do not prompt for a password. Failing makes the UI ask for the passphrase.
+  // If a key needs a passphrase, do not prompt for a password. The login then fails, and the UI asks for the
+  // passphrase.
   const promptsAsLastResort =
     hop.auth.kind === 'auto' && context.ask !== null && keyError?.code !== 'ssh.passphraseNeeded'
 
@@ -345,9 +346,9 @@ function createLogin(
       // Try the `none` method first. The server rejects it with a list of the supported methods, and does not
       // count it as a failed login.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // ssh2 does not report partial success for agent keys. If authentication continues after the server
-      // accepted a key, a second factor is needed. Assume that it is keyboard-interactive. If it is not, the
-      // server replies with the methods it supports.
+      // If authentication continues after the server accepted an agent key, the server needs a second factor.
+      // ssh2 does not report this for agent keys. Try keyboard-interactive next. If the server needs another
+      // method, it replies with the methods it supports.
       const wasAgentKeyAccepted = offered?.agentKey?.hasSigned === true
       offered = null
       needsSecondFactor ||= partial || wasAgentKeyAccepted

@@ -58,7 +58,7 @@ export async function openChain(
       // Logins to jump hosts are throttled, because connections to many servers may use one jump host at once.
       const isJumpHost = at < remaining.length - 1 || hop.proxyCommand !== null
       session = await shared.open(() => (isJumpHost ? throttleLogin(hop, open, attempt) : open()))
-      // If another connection's session was reused, it already has a tunnel, so this jump host is not needed.
+      // A session reused from another connection has its own tunnel, so release the previous hop.
       if (session !== newSession) previous?.release()
     }
   } catch (error) {

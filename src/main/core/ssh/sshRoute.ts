@@ -27,9 +27,8 @@ export interface RouteHop extends Address {
 
 export interface KnownAs extends Address {
   /**
-   * Identifies the first jump host or proxy command that leads to this host, because the same address can
-   * belong to different servers in different networks. Null if the host is reached directly or has a
-   * HostKeyAlias.
+   * Identifies the first jump host or proxy command on the route to this host. It tells apart servers that
+   * have the same address in different networks. Null if the host is reached directly or has a HostKeyAlias.
    */
   readonly gate: string | null
 }

@@ -285,8 +285,8 @@ export class ClusterFeed {
   }
 
   /**
-   * This setter and the following setters add the results of Swarmdeck's own checks to the state. Docker does
-   * not report these values, so they are also stored in fields and reapplied after each full sync.
+   * The setters below add the results of Swarmdeck's own checks to the state. A full sync would discard these
+   * values, because they do not come from Docker. They are therefore also stored in fields and reapplied.
    */
   setGoneAddress(gone: LostAddress | null): void {
     if ((this.state.goneAddress ?? null) === gone) return
@@ -426,21 +426,22 @@ export class ClusterFeed {
     }
   }
 
-  /** Whether the error may only mean that Docker is restarting on a manager. */
+  /** Whether the error could be a temporary result of Docker restarting on a manager. */
   #mayBeRestarting(problem: AppError): boolean {
     if (!this.#wasManager) return false
     if (problem.code === 'swarm.locked') this.#connection.doubt?.(problem)
     if (!mayIndicateRestart(problem)) return false
     this.#connection.doubt?.(problem)
     this.#restartingSince ??= performance.now()
-    // Use a shorter grace period before the first sync. Docker has just accepted the connection, so it cannot be
-    // shutting down. It may be starting, but that takes less time.
+    // The grace period is shorter before the first sync. Docker has just accepted the connection, so it may
+    // be starting but cannot be shutting down. Starting takes less time than a full restart.
     const graceMs = this.state.synced ? this.#restartMs : this.#restartMs / 3
     if (performance.now() - this.#restartingSince >= graceMs) {
       this.#wasManager = false
       return false
     }
-    // Report the restart only if a state was loaded earlier. The report warns that this state is now stale.
+    // The restart error warns that the displayed state is stale, so report it only if a state has been
+    // loaded.
     if (this.state.synced) this.#publishProblem(restartingError(this.state.info?.nodeName))
     // Docker should be back soon, so callers of `synced` keep waiting instead of receiving this error.
     this.#isProblemCurrent = false

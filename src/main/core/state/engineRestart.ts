@@ -3,8 +3,8 @@
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 
 /**
- * How long a swarm error may be blamed on a Docker restart. A stopping daemon reports for up to 15 s that it
- * is not in a swarm, and a starting daemon briefly reports that it is not a manager.
+ * For this long, a swarm error is assumed to be caused by a Docker restart. A stopping daemon reports for up
+ * to 15 s that it is not in a swarm. A starting daemon briefly reports that it is not a manager.
  */
 export const RESTART_GRACE_MS = 16_000
 

@@ -56,8 +56,8 @@ export const chooseAdvertiseAddress = (
 ): string | null => requested ?? (localAddresses.includes(before) ? before : (localAddresses[0] ?? null))
 
 /**
- * If the saved listen address does not belong to this host, the result listens on all interfaces, on the same
- * port.
+ * Adapts the saved addresses to this host. If the host does not have the saved listen address, that address
+ * is replaced with 0.0.0.0 and the port stays the same.
  */
 export function adaptAddresses(
   stored: SavedAddresses,

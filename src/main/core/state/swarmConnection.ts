@@ -56,8 +56,8 @@ export const failoverTiming = {
    */
   stableMs: 15_000,
   /**
-   * The upper limit for the `stableMs` delay. The delay doubles each time the saved manager fails again
-   * within `flapWindowMs` of a switch back.
+   * If the saved manager fails again within `flapWindowMs` after the connection switched back to it, the
+   * `stableMs` delay doubles, up to this limit.
    */
   maxStableMs: 300_000,
   flapWindowMs: 600_000,
@@ -195,7 +195,8 @@ export class SwarmConnection {
   #onSavedState(state: LinkState): void {
     switch (state.state) {
       case 'connected':
-        // A latency update also emits `connected`, so stop searching for a fallback only after a real reconnect.
+        // Stop searching for a fallback only if the saved manager has actually reconnected. The `connected`
+        // state is also emitted for each latency update.
         if (this.#wasDisconnected) this.#endSearch()
         this.#wasDisconnected = false
         if (this.#fallback !== null && this.#checks === null) void this.#checkSaved()

@@ -1,5 +1,5 @@
-// The desktop app and the web server can share a data folder, but some work must run in only one process.
-// A lease is a lock in the database that expires unless it is renewed. The process that holds the lease does
+// The desktop app and the browser host can share a data folder, but some work must run in only one process. A
+// lease is a lock in the database that expires unless it is renewed. The process that holds the lease does
 // the work. If that process exits, another process soon takes over.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'

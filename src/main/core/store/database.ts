@@ -20,8 +20,8 @@ export function openDatabase(dataDir: string): DatabaseSync {
   preparePrivateFile(path)
   let database: DatabaseSync | undefined
   try {
-    // The desktop app and the web server may share this file. The timeout lets one process wait while the other
-    // holds the write lock.
+    // The desktop app and the browser host may share this file. The timeout lets one process wait while the
+    // other holds the write lock.
     database = new DatabaseSync(path, { timeout: 3000 })
     assertSupportedVersion(database, path)
     if (!passesIntegrityCheck(database)) throw new Error('the integrity check failed')

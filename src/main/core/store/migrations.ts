@@ -70,8 +70,9 @@ const steps: readonly string[] = [
     swarm_id TEXT NOT NULL
   ) STRICT;
   `,
-  // Stack revisions are keyed by swarm, so they survive re-adding a connection. Registry passwords are stored in `secrets`
-  // (owner `registry:SERVER`). `second_tasks` records the temporary replicas that a drain adds, for recovery after a crash.
+  // Stack revisions are keyed by swarm, so they survive if a connection is removed and added again.
+  // Registry passwords are stored in `secrets` under the owner `registry:SERVER`.
+  // `second_tasks` records the temporary replicas that a node drain adds, for recovery after a crash.
   `
   CREATE TABLE stack_revisions (
     id TEXT PRIMARY KEY,
@@ -180,7 +181,8 @@ const steps: readonly string[] = [
   `ALTER TABLE alerts ADD COLUMN told TEXT NOT NULL DEFAULT '{}';`,
   // Connections that the user disconnected stay disconnected after a restart.
   `ALTER TABLE connections ADD COLUMN disconnected INTEGER NOT NULL DEFAULT 0;`,
-  // The desktop app encrypts with the keychain and the browser host with a key file, so each needs its own row per secret.
+  // Store each secret once per encryption method. The desktop app uses the keychain, and the browser host
+  // uses a key file.
   `
   CREATE TABLE sealed_before AS SELECT owner, hop, sealed FROM secrets;
   DROP TABLE secrets;
@@ -319,7 +321,8 @@ const steps: readonly string[] = [
     UNIQUE (connection_id, repository)
   ) STRICT;
   `,
-  // Where a service last ran, and the temporary constraints that keep it there; both JSON.
+  // The location where a service last ran, and the temporary constraints that keep the service there. Both
+  // are stored as JSON.
   `
   CREATE TABLE service_locations (
     connection_id TEXT NOT NULL REFERENCES connections (id) ON DELETE CASCADE,

@@ -5,8 +5,8 @@ import { randomUUID } from 'node:crypto'
 export const createInstanceId = (): string => `${process.pid} ${randomUUID()}`
 
 /**
- * A row older than this counts as abandoned. If a process with the row's PID still exists, the PID was
- * probably reused.
+ * A row older than this counts as abandoned even if its PID is still in use, because the PID probably belongs
+ * to a different process by then.
  */
 const MAX_AGE_MS = 24 * 60 * 60_000
 

@@ -18,9 +18,10 @@ interface CachedSecret {
 const row = z.object({ owner: z.string(), hop: z.number(), sealed: z.instanceof(Uint8Array) })
 
 /**
- * Builds the keys ("owners") under which secrets are stored. A connection uses its ID as its key. A key can
- * hold several secrets in numbered slots. The slots are called hops, because an SSH connection stores one
- * secret per hop. A single secret is stored as hop 0.
+ * Builds owner names. An owner is the lookup key under which secrets are stored. For a connection, the owner
+ * is the connection ID.
+ * An owner can have several numbered secrets. The number is called `hop`, because an SSH connection has one
+ * secret per hop. An owner with a single secret uses hop 0.
  */
 export const owners = {
   /** The credentials for a node that has custom connection settings (model/nodeConnection.ts). */
@@ -174,8 +175,8 @@ export class Secrets {
 
   /**
    * Encrypts and saves a secret. If encryption is unavailable, the secret lasts only for this session. The
-   * desktop app encrypts with the keychain, and the web server encrypts with a key file. They store separate
-   * copies, so neither overwrites the other.
+   * desktop app encrypts with the keychain, and the browser host encrypts with a key file. They store
+   * separate copies, so neither overwrites the other.
    * Throws `store.failed` if the database write fails.
    */
   async save(owner: string, hop: number, secret: string): Promise<void> {
@@ -195,8 +196,8 @@ export class Secrets {
   }
 
   /**
-   * Copies the encrypted secrets of owner `from` to owner `to`, for both the desktop app and the web server.
-   * Does nothing if `to` already has secrets.
+   * Copies the encrypted secrets of owner `from` to owner `to`, for both the desktop app and the browser
+   * host. Does nothing if `to` already has secrets.
    */
   copy(from: string, to: string): void {
     withStoreErrors('copy the secrets', () => {
@@ -216,7 +217,7 @@ export class Secrets {
     )
   }
 
-  /** Deletes the secrets of all owners with this prefix, for both the desktop app and the web server. */
+  /** Deletes the secrets of all owners with this prefix, for both the desktop app and the browser host. */
   forgetByPrefix(prefix: string): void {
     for (const owner of this.#cache.keys()) if (owner.startsWith(prefix)) this.#cache.delete(owner)
     withStoreErrors('remove the secrets', () =>
@@ -247,8 +248,8 @@ export class Secrets {
   }
 
   /**
-   * Re-encrypts a weakly encrypted secret, which requires a keyring. If there is no keyring and the user can
-   * enter the secret again, deletes the secret from the database instead.
+   * Re-encrypts a weakly encrypted secret with the keyring. Without a keyring, the secret is deleted from the
+   * database, but only if the user can enter it again.
    */
   async #replaceWeakSecret(owner: string, hop: number, secret: string): Promise<void> {
     if (this.#secretStore.persistent) {

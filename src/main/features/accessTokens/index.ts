@@ -1,4 +1,4 @@
-// Creates, lists and revokes the named access tokens for Swarmdeck's web server.
+// Creates, lists and revokes the named access tokens for the browser host.
 import {
   highestRole,
   type FindRequirement,
@@ -33,7 +33,7 @@ export type ResourceResolvers = Readonly<
 interface TokenRules {
   /** Returns the enabled automation rules, grouped by the ID of the token that owns them. */
   readonly byToken: () => ReadonlyMap<string, OwnedRule[]>
-  /** Disables the automation rules whose owner's token was revoked or has expired. */
+  /** Disables the automation rules that belong to a revoked or expired token. */
   readonly disableOrphaned: (caller: Caller) => void
 }
 

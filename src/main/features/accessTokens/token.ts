@@ -1,5 +1,4 @@
-// Helpers for access tokens. Anyone with the token for Swarmdeck's web server has root access to every
-// connected cluster.
+// Helpers for access tokens. Anyone with the browser host's token has root access to every connected cluster.
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
 
 /** 256 random bits, safe to use in a header, a WebSocket subprotocol and a URL. */

@@ -1,6 +1,6 @@
-// Stores hashes of the named access tokens for Swarmdeck's web server, and tracks their sessions. Each open
-// page or running request is a session. A session is closed when its token expires or is revoked, even if
-// another Swarmdeck process with the same data folder revoked it.
+// Stores hashes of the browser host's named access tokens, and tracks their sessions. Each open page or
+// running request is a session. A session is closed when its token expires or is revoked, even if another
+// Swarmdeck process with the same data folder revoked it.
 import { createHash, randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'

@@ -212,8 +212,8 @@ export function recordClusterActivity({
         nodeName: (nodeId) => feed.state.nodes.get(nodeId)?.hostname,
       })
     }
-    // Some exits are too recent to record. Check again on a timer, because the next change of the cluster
-    // state, which would also trigger a check, may be a long time away.
+    // Some exits are too recent to record, so check again on a timer. A change of the cluster state also
+    // triggers a check, but there may be no change for a long time.
     if (hasPending && !signal.aborted)
       exitTimer ??= setTimeout(() => {
         exitTimer = null

@@ -23,8 +23,8 @@ export interface AlertNotification {
 }
 
 /**
- * Discord has the lowest limit on message length. Telegram allows 4,096 characters, Mattermost up to 16,383
- * and Slack 40,000.
+ * This is Discord's message length limit, the lowest of the supported chat services. Telegram allows 4,096
+ * characters, Mattermost up to 16,383 and Slack 40,000.
  */
 export const MAX_TEXT_LENGTH = 2_000
 /** The length limit per alert, in a message that lists several alerts. */

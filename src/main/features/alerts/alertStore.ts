@@ -1,4 +1,4 @@
-// Stores alerts, alert rules and channels in the database, which the desktop app and the web server share.
+// Stores alerts, alert rules and channels in the database, which the desktop app and the browser host share.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import {
@@ -131,9 +131,9 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // Save the default rules if this is a new installation, which has no connections yet. `readSettings` can
-  // then treat missing settings as a sign of an upgraded installation. In that case it gives the default
-  // rules their old names, because the alert history refers to those names.
+  // Save the default rules on a new installation, which is recognized by having no connections. Settings can
+  // then be missing only after an upgrade. In that case, `readSettings` gives the default rules their old
+  // names, because the alert history refers to those names.
   write(
     'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),

@@ -51,7 +51,8 @@ export const defaultAlertRules: AlertRule[] = [
 ]
 
 /**
- * The default rules of the first release, whose saved settings did not yet record which rules had been added.
+ * The default rules of the first release. That release did not record which default rules it had added, so
+ * this list is assumed for its saved settings.
  */
 export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)
 

@@ -32,7 +32,7 @@ interface DueMessage {
 interface Backoff {
   readonly until: number
   readonly attempts: number
-  /** Null if the channel is only rate limited. */
+  /** Null if the channel is rate limited but has not failed. */
   readonly failure: { readonly clusterId: string; readonly error: AppError } | null
 }
 export type Channel = Omit<AlertChannel, 'usable'>

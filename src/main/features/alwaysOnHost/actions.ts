@@ -77,8 +77,8 @@ export class Moves {
         throw new AppError('engine.conflict', `An earlier move is not finished. ${unresolved}.`, {
           hint: 'The earlier move will finish automatically when the host responds. Try again after that.',
         })
-      // Require the same Swarmdeck version on the always-on host, because another version could drop rule
-      // state.
+      // Require the same Swarmdeck version on the always-on host, because a different version could lose part
+      // of the rules' state during the move.
       const host = await this.#connection.use((remote) => this.#connection.requireSameVersion(remote))
       const options = { heartbeat: action.heartbeat, operationId: () => operationId, signal }
       return prepareMove(connection, host, deps, options)

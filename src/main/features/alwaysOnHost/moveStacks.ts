@@ -26,8 +26,8 @@ export interface PlannedStacks {
   /** The newest local revision of each stack. */
   readonly newest: ReadonlyMap<string, StoredRevision>
   /**
-   * The URL of the Git repository that each stack tracks. It cannot be taken from the newest revision, which
-   * may refer to a different repository after a rollback.
+   * The URL of the Git repository that each stack tracks. After a rollback, the newest revision may refer to
+   * a different repository, so the URL cannot be read from that revision.
    */
   readonly repositories: ReadonlyMap<string, string>
   /**

@@ -50,7 +50,7 @@ export function withServices(
 /**
  * Applies the polled tasks of some services and reevaluates their health.
  * @param now the current time in milliseconds
- * @param all the current tasks of all services, if the snapshot does not have them yet
+ * @param all the tasks of every service. Pass it if `polledTasks` is only one chunk of a larger poll result.
  */
 export function withTasks(
   snapshot: FeedSnapshot,

@@ -19,8 +19,8 @@ const UNWATCHED_POLL_MS = 8_000
 const POLL_MS_PER_SERVICE = 0.5
 const MAX_POLL_MS = 15_000
 /**
- * After a slow poll, the next poll is delayed. The cap on that delay starts at this value and grows with the
- * size of the swarm, because large polls put more load on the manager.
+ * A slow poll delays the next poll. This is the maximum delay for a small swarm. Larger swarms have a higher
+ * maximum, because their polls put more load on the manager.
  */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5
@@ -54,8 +54,8 @@ export interface SyncClusterStateDeps {
 }
 
 /**
- * Syncs until the signal aborts. It also returns if only some tasks are loaded and all are now needed, so that
- * the caller can start a full sync.
+ * Syncs until the signal aborts. Returns early if only some tasks are loaded but all tasks are now needed.
+ * The caller then starts a full sync.
  * @throws AppError such as `link.lost`, `swarm.*` or `timeout`
  */
 export async function syncClusterState(

@@ -128,8 +128,8 @@ const newestFirst = (tasks: readonly Task[]): readonly Task[] =>
   [...tasks].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
 
 /**
- * Returns true if a scale-down removed this slot. A slot on a node that is down does not count, because
- * Docker replaces its task.
+ * Returns true if a scale-down removed this slot. Returns false if the slot's node is merely down, because
+ * Docker then replaces the task.
  */
 const isScaledAway = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
 
@@ -162,7 +162,8 @@ function isOverdue(slotTasks: readonly Task[], service: Service, { now }: Evalua
   )
   const attempts = lastGood < 0 ? slotTasks : slotTasks.slice(0, lastGood)
   const startedAt = Date.parse((attempts.at(-1) ?? newest).createdAt)
-  // If the last task started successfully, the replica has been missing since that task exited.
+  // The wait begins with the first attempt to start a replacement. If there is no attempt yet, it begins when
+  // the last task exited.
   const waitedMs = now - (attempts.length === 0 ? Date.parse(newest.since) : startedAt)
   if (newest.phase === 'pending' && newest.error !== null) return waitedMs > PLACEMENT_GRACE_MS
   if (attempts.filter(({ phase }) => phase === 'failed' || phase === 'complete').length >= MAX_START_FAILURES)

@@ -120,7 +120,10 @@ export const describeExpiry = (days: number): string =>
       ? 'expires today'
       : `expires in ${days} ${days === 1 ? 'day' : 'days'}`
 
-/** Returns null if the node or service is gone, and for `lost` and `noMesh`, which health.ts reports. */
+/**
+ * Returns null if the node or service no longer exists. Also returns null for the kinds `lost` and `noMesh`,
+ * because health.ts reports them.
+ */
 export function describePressure(
   pressure: ResourcePressure,
   { nodes, services }: Pick<ClusterState, 'nodes' | 'services'>,

@@ -250,8 +250,8 @@ export const countRestarts = (slots: ReturnType<typeof getCurrentExits>): Count 
 
 const MINUTE_MS = 60_000
 /**
- * A service is crash looping after three exits within this period. This is also the longest that a service
- * must run without an exit to count as recovered.
+ * A service is crash looping after three exits within this period. The period also caps `recoveryMs` in
+ * `isLoop`.
  */
 const LOOP_WINDOW_MS = 10 * MINUTE_MS
 const MIN_LOOP_EXITS = 3
@@ -292,8 +292,8 @@ function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const isDense = exits.some(
     (exit, index) => exit.at - (exits[index + MIN_LOOP_EXITS - 1]?.at ?? -Infinity) <= LOOP_WINDOW_MS,
   )
-  // A service has recovered after `recoveryMs` without an exit. This period is four times the longest run of
-  // a failed task, clamped to between 1 and 10 minutes.
+  // A service has recovered after `recoveryMs` without an exit. To get `recoveryMs`, multiply the lifetime of
+  // the longest-lived failed task by four, and clamp the result to between 1 and 10 minutes.
   const longestRunMs = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
   const recoveryMs = Math.min(LOOP_WINDOW_MS, Math.max(MINUTE_MS, 4 * longestRunMs))
   return isDense && now - last.at < recoveryMs

@@ -118,8 +118,8 @@ export function parseMounts(output: string): Mount[] {
 
 /**
  * Probes each share with `stat -f`, which always contacts the server. `stat` runs in the background, because
- * it may hang and be impossible to kill. It holds a lock on the volume's folder, so that later checks do not
- * add more hung processes.
+ * it may hang and be impossible to kill. Each probe locks the volume's folder, so later checks do not start
+ * another `stat` while one is hanging.
  */
 const statScript = (mounts: readonly Mount[], seconds: number): string =>
   [
