@@ -1,7 +1,9 @@
-// Builds three bundles: main, preload and renderer. Main contains the CLI, the Electron shell, the browser host and
-// the workers for metrics history, large stack files and encryption. All packages are bundled, so an installed
-// Swarmdeck has no dependencies. Minification is explicit, because electron-vite skips it for main and preload by
-// default. The preload is CommonJS (`.cjs`), because a sandboxed preload cannot be an ES module.
+// Builds three bundles: main, preload and renderer. All packages are bundled, so an installed Swarmdeck has
+// no dependencies.
+// The main bundle contains the CLI, the Electron shell and the browser host. It also contains the workers for
+// metrics history, large stack files and encryption.
+// `minify` is set explicitly, because electron-vite does not minify main and preload by default.
+// The preload is CommonJS (`.cjs`), because a sandboxed preload cannot be an ES module.
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import react from '@vitejs/plugin-react'
@@ -15,8 +17,8 @@ const fromRoot = (path: string) => resolve(import.meta.dirname, path)
 const baseAtRoot = { name: 'base-at-root', config: () => ({ base: '/' }) }
 
 /**
- * A `*::before` rule makes Chromium compute two extra styles for every element, which is a third of the time to
- * render a table row. This limits the rule in Mantine's reset to Mantine's elements.
+ * Restricts the `*::before` and `*::after` rules in Mantine's CSS reset to Mantine's own elements. Otherwise,
+ * Chromium computes two extra styles for every element. That takes a third of a table row's render time.
  */
 const scopeMantineReset = {
   name: 'pseudo-elements-of-mantine',
@@ -28,8 +30,8 @@ const scopeMantineReset = {
 }
 
 /**
- * dockerode always loads gRPC and ssh2, for BuildKit sessions and an SSH transport that Swarmdeck replaces with its own. Without
- * these modules, both libraries load only when Swarmdeck needs them.
+ * Replaces dockerode's BuildKit and SSH modules with stubs, because Swarmdeck does not use them. The real
+ * modules would load gRPC and ssh2 along with dockerode. With the stubs, these libraries load only if needed.
  */
 const withoutUnusedDockerodeModules = {
   name: 'without-unused-dockerode-modules',
@@ -51,7 +53,7 @@ const windowIcon: Plugin = {
   },
 }
 
-/** Also served by `npm run dev`. */
+/** The renderer's Vite configuration. `npm run dev` uses it too. */
 export const renderer = {
   root: 'src/renderer',
   plugins: [react(), baseAtRoot, scopeMantineReset, windowIcon, manualPlugin(fromRoot('.'))],

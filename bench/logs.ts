@@ -92,10 +92,10 @@ async function createLoggingService(lab: Lab, name: string, program: string): Pr
 }
 
 /**
- * Sets the CPU priority (nice value) of the test node's processes. The test node runs on this machine and
- * competes with the benchmark for CPU time, which a real node would not do.
- * Linux divides CPU time between sessions (autogroups) first, so the priority is set per session. The session
- * that runs this command is skipped, because the benchmark belongs to the same session.
+ * Sets the CPU priority (nice value) of the test node's processes. Unlike a real node, the test node runs on
+ * this machine and competes with the benchmark for CPU time.
+ * Linux schedules the processes of a session as one group (an autogroup), so this sets the priority of each
+ * group. The benchmark's own group is skipped.
  */
 const setNodePriority = (lab: Lab, nice: number): Promise<string> =>
   lab.exec(

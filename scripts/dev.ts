@@ -1,5 +1,6 @@
-// `npm run dev [-- --port 7781 --data DIR]`: runs Swarmdeck from source as a web server, with the demo swarm.
-// Renderer changes are hot-reloaded. A change to the main process restarts the server, and the page reconnects.
+// `npm run dev [-- --port 7781 --data DIR]`: runs the browser host from source, with the demo swarm.
+// Renderer changes are hot-reloaded. A change to the main process code restarts the browser host, and the
+// page reconnects.
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { createServer as createSocketServer } from 'node:net'
@@ -71,7 +72,7 @@ createInterface({ input: hostProcess.stdout }).on('line', (line) => {
   else void printUrl()
 })
 
-/** Prints the URL to open in a browser. Its path comes from the redirect that the server returns for `/`. */
+/** Prints the URL to open in a browser. The path is the browser host's redirect target for `/`. */
 async function printUrl(): Promise<void> {
   const { headers } = await fetch(host, { redirect: 'manual' })
   const route = headers.get('location') ?? '/'

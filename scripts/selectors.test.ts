@@ -1,5 +1,5 @@
-// Rejects CSS selectors that slow down long lists anywhere in the app. Chromium uses the last part of a selector
-// to decide which elements to restyle, so starting the selector with a class does not limit the cost.
+// Rejects CSS selectors that slow down long lists. Chromium decides which elements to restyle from the last
+// part of a selector. A selector such as `.card div + div` therefore affects the whole app, not only `.card`.
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

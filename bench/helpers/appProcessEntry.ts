@@ -1,4 +1,4 @@
-// Runs Swarmdeck and its web server in their own process, so that the demo engine's work is not measured.
+// Runs the browser host in its own process, so that the demo engine's work is not measured.
 // Start this file with `fork`. The first argument is a comma-separated list of engine sockets, one per
 // connection. The optional second argument is the folder of the built renderer.
 // The process sends its address to the parent. It then replies to each message with its resource usage.

@@ -16,7 +16,7 @@ export interface LargeSwarm {
   /** The demo engine's socket path. */
   readonly socket: string
   readonly app: ChildProcess
-  /** The URL of the application's web server. */
+  /** The URL of the browser host. */
   readonly address: string
   readonly close: () => Promise<void>
 }
@@ -69,8 +69,8 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   }
   try {
     await once(createInterface(engine.stdout!), 'line')
-    // Wait until the demo engine responds to a ping. It first has to simulate the time that passed while it was
-    // starting.
+    // Wait until the demo engine responds to a ping. Before it responds, the simulation must catch up with
+    // the time that passed during startup.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
     // A real manager runs on another machine, so the demo engine should not take CPU time from the browser.
     if (pages !== undefined && engine.pid !== undefined) lowerPriority(engine.pid)

@@ -12,7 +12,10 @@ export interface PageTimesOptions {
   readonly profileDir: string | null
 }
 
-/** Identifies content on the page: the given attribute of all matching elements, or by default their text. */
+/**
+ * The page content to watch: the text of all elements that match `selector`. If `attribute` is set, that
+ * attribute is watched instead of the text.
+ */
 interface WatchedContent {
   readonly selector: string
   readonly attribute?: string
@@ -116,7 +119,7 @@ export interface StepTimes extends Stats {
   readonly first?: number
 }
 
-// The slow speed is about the fastest at which a user can still read the rows.
+// At the slow speed, a user can just barely read the rows.
 const FAST_SCROLL_PX_PER_SECOND = 4_000
 const SLOW_SCROLL_PX_PER_SECOND = 1_000
 

@@ -35,7 +35,10 @@ export const actionKindNames = actionKinds.map(({ kind }) => kind)
 
 const FAILURE_PERCENT = 50
 
-/** Actions and failures are drawn like cards from a deck, so that a short run still covers every kind. */
+/**
+ * Shuffles the lists of actions and failures, and uses each list completely before shuffling it again. A
+ * short run therefore still covers every kind.
+ */
 export function* planSteps(seed: number): Generator<Step, never> {
   const actions = deal(
     new Random(`${seed}/actions`),

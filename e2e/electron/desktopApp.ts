@@ -142,8 +142,8 @@ export class DesktopApp {
   }
 
   /**
-   * Links Chromium's code cache to a folder that all app instances in the session share. Together with the
-   * caches that `#env` shares, this cuts the CPU time for startup by 25%.
+   * Links Chromium's code cache to a folder that all app instances in the session share. `#env` shares other
+   * caches in the same way. Together, these caches cut the CPU time for startup by 25%.
    */
   #shareCodeCache(): void {
     const shared = join(this.session.cacheDir, 'chromium')

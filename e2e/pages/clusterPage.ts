@@ -31,7 +31,7 @@ export class ClusterPage {
     return this.#screen.dialog.getByText(/^SWMKEY-1-/)
   }
 
-  /** Returns the clipboard text. It is read by pasting into the command palette, where pasting changes nothing. */
+  /** Reads the clipboard by pasting it into the command palette. Pasting there has no side effects. */
   async clipboard(): Promise<string> {
     const { page } = this.#screen
     await page.keyboard.press('Control+k')

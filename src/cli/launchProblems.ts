@@ -25,9 +25,10 @@ export function explainLaunchFailure(electron: string, stderr: string): string |
 }
 
 /**
- * Chromium's sandbox needs user namespaces or a setuid root helper. AppArmor can restrict user namespaces.
- * If AppArmor has a profile for Electron, the sandbox is assumed to work. The only way to find out whether
- * the profile applies is to start Electron.
+ * Chromium's sandbox needs either user namespaces or a setuid root helper. AppArmor can restrict user
+ * namespaces, unless a profile allows them.
+ * This check assumes that any AppArmor profile for Electron allows them, because it cannot test a profile
+ * without starting Electron.
  * @param root the file system root, which is `/` except in tests
  */
 export function isSandboxBlocked(electron: string, root: string): boolean {

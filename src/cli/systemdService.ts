@@ -1,5 +1,5 @@
-// `swarmdeck service` installs Swarmdeck's web server as a systemd service. Every change to the system is
-// described as a `Step`, so that `--dry-run` can print the change instead of making it.
+// `swarmdeck service` installs the browser host as a systemd service. Every change to the system is described
+// as a `Step`, so that `--dry-run` can print the change instead of making it.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
 import { hostname, userInfo } from 'node:os'

@@ -1,4 +1,4 @@
-// Tests the backend directly, without Electron or the web server, using the demo swarm.
+// Tests the backend directly against the demo swarm, without Electron or the browser host.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

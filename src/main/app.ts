@@ -1,5 +1,5 @@
-// Creates all features in dependency order and combines them into the backend. The desktop app and the web
-// server both use this backend.
+// Creates all features in dependency order and combines them into the backend. The desktop app and the
+// browser host both use this backend.
 import { contract, type Handlers } from '../shared/contract/index.ts'
 import { NO_CLUSTER } from '../shared/model/alert.ts'
 import type { Volume } from '../shared/model/volume.ts'

@@ -199,8 +199,8 @@ async function readStatus(swarmdeck: Swarmdeck) {
     .find(({ name }) => name === RULE)?.last
   const open = alerts.parse(await swarmdeck.data('GET', '/api/alerts?state=open'))
   const alert = open.find(({ link }) => link?.kind === 'stack' && link.name === STACK)
-  // An alert about an earlier commit stays open until Swarmdeck evaluates the alerts again. Accept the alert
-  // only if it contains the error of the latest run.
+  // An open alert may still be about an earlier commit, because Swarmdeck has not reevaluated its alerts yet.
+  // Accept the alert only if it contains the error from the rule's latest run.
   return {
     last,
     alert: last?.outcome === 'failed' && alert?.because?.includes(last.detail) ? last.detail : undefined,

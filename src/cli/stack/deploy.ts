@@ -111,8 +111,9 @@ async function waitForDeploy(
 }
 
 /**
- * A deploy does not monitor an unchanged service whose tasks are running. A crash-looping service also has
- * running tasks between crashes, so the health of unchanged services is checked separately.
+ * Returns a message for each unhealthy service that the deploy did not change. The deploy itself does not
+ * monitor an unchanged service if its tasks are running. It can therefore miss a crash loop, because the
+ * tasks run briefly between crashes.
  */
 async function checkUnchangedServices(
   { client, connectionId, options }: Session,

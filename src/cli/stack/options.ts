@@ -148,8 +148,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     prune: isOn('prune'),
     withRegistryAuth: isOn('with-registry-auth'),
     /**
-     * Docker does not return stored credentials, so resending them always counts as a change. `plan` never
-     * renews credentials, because it would then report changes on every run.
+     * Always false for `plan`, which would otherwise report changes on every run. Docker does not return the
+     * stored registry credentials, so Swarmdeck cannot compare them and counts every renewal as a change.
      */
     renewCredentials: verb === 'deploy' && isOn('with-registry-auth'),
     exitCode: isOn('exit-code'),

@@ -96,8 +96,8 @@ function seedNodeEvents(cluster: Cluster, addEvent: AddEvent): void {
   }
   const from = minutesAgo(cluster, nodePause.ago)
   const until = minutesAgo(cluster, nodePause.ago - nodePause.took)
-  // The seeded history pauses one node. A paused node cannot receive tasks, so pick a node that has no task
-  // from that period.
+  // In the seeded history, one node was paused for a while. A paused node gets no new tasks, so pick a node
+  // that has no task created during the pause.
   const pausedNode = cluster.nodeList.find(
     (node) =>
       node !== last &&

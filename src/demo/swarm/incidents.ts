@@ -5,7 +5,10 @@ import type { Cluster } from './cluster.ts'
 import { failTask } from './taskLifecycle.ts'
 import type { Orchestrator } from './orchestrator.ts'
 
-/** The services that crash (with their exit codes), fail health checks, or rerun as jobs, by name. */
+/**
+ * The names of the services that crash, fail health checks or rerun as jobs. `crashes` maps each name to an
+ * exit code.
+ */
 export interface IncidentConfig {
   readonly crashes: ReadonlyMap<string, number>
   readonly unhealthy: readonly string[]

@@ -139,8 +139,8 @@ const nameOf = (cluster: Cluster, { serviceId }: DemoTask): string =>
   cluster.services.get(serviceId)?.Spec.Name ?? serviceId
 
 /**
- * Returns the task's memory usage in bytes at `at`, in Unix seconds. For a time before the task started,
- * the value stands for an earlier task in the same slot.
+ * Returns the task's memory usage in bytes at the time `at` (Unix seconds). If the task had not started by
+ * then, returns a simulated value for the slot's previous task.
  */
 function memoryAt(name: string, task: DemoTask, at: number): number {
   const { wave, mib: averageMib } = demandOf(name, task)

@@ -1,4 +1,4 @@
-// The platform-specific dependencies of the app. The desktop app and the browser mode each provide their own.
+// The app's platform-specific dependencies. The desktop app and the browser host each provide their own.
 
 /** Encrypts secrets so that only this OS account can decrypt them. `persistent` is false if encryption is unavailable. */
 export interface SecretStore {

@@ -3,7 +3,10 @@ import type { ActionTable } from './actions/defineAction.ts'
 import type { ActionTools } from './actions/actionTools.ts'
 import type { Lease } from './store/crossProcessLease.ts'
 
-/** Returned by the factory in a feature's `index.ts`, along with any services that other features depend on. */
+/**
+ * The object that the factory in a feature's `index.ts` returns. The factory may add services for other
+ * features to this object.
+ */
 export interface Feature {
   readonly handlers?: Partial<Handlers>
   readonly actions?: Partial<ActionTable>
@@ -23,8 +26,8 @@ export interface Feature {
 }
 
 /**
- * The intersection of one property (`Key`) across all features. It turns a handler, action or tool that no
- * feature provides into a compile error.
+ * Combines the types of one property (`Key`) of all features into an intersection type. The compiler can then
+ * report any handler, action or tool that no feature provides.
  */
 type Merged<Features, Key extends keyof Feature> = Features extends readonly [infer First, ...infer Rest]
   ? (First extends Record<Key, infer Value> ? Result<Value> : unknown) & Merged<Rest, Key>

@@ -54,7 +54,7 @@ export type FollowPlan =
     }
   /**
    * Done when every node has a certificate from the new root CA. `round` is the value of the
-   * CAConfig.ForceRotate counter for this rotation. `issuerBefore` is the certificate issuer before it.
+   * CAConfig.ForceRotate counter for this rotation. `issuerBefore` is the issuer before the rotation.
    */
   | { readonly kind: 'caRotates'; readonly round: number; readonly issuerBefore: string }
   /**

@@ -63,11 +63,14 @@ export interface ActionTools {
     signal: AbortSignal,
     options?: NewestImageOptions,
   ): Promise<string>
-  /** Records temporary replica counts, such as during a drain, so that they can be restored after a crash. */
+  /**
+   * Records temporary changes to replica counts, such as during a drain, so that the original counts can be
+   * restored after a crash.
+   */
   readonly replicaJournal: ReplicaJournal
   /**
-   * Throws `data.atRisk` if the changes put data at risk. An action calls this if its changes are only known
-   * once it runs, and so cannot be checked in advance.
+   * Throws `data.atRisk` if the changes put data at risk. Most actions are checked before they run. An action
+   * must call this itself if it works out its changes only while running.
    */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
   /**

@@ -73,8 +73,8 @@ export async function* runPoller(
     disconnectedSince = null
     last = status
     const { progress, detail, timeoutMs = STALL_TIMEOUT_MS } = status
-    // The timeout is part of the key, so a new timeout restarts the timer. For example, a drain switches to a
-    // shorter timeout once the node's last job has finished.
+    // The stall timer restarts whenever this string has a new value. It includes the timeout, so changing the
+    // timeout also restarts the timer. For example, a drain shortens its timeout after the last job finishes.
     if (stall.check(`${progress?.done}/${timeoutMs}`, Date.now()) >= timeoutMs)
       throw stallError(timeoutMs, detail)
     await pause(POLL_INTERVAL_MS, signal)

@@ -49,7 +49,7 @@ export class StallTimer {
   }
 
   /**
-   * @param state a key for the current state. A key that was not seen before resets the timer, and so does null.
+   * @param state identifies the current state. The timer restarts if it is null or was not seen before.
    * @param tasks the tasks on reachable nodes, used to detect image pulls
    * @returns the milliseconds since the last progress
    */

@@ -1,5 +1,5 @@
-// Decides whether a service change has converged, as `docker service update` does. If Docker reports an
-// update status, that status decides. Otherwise, all tasks with the new spec must stay running for a while.
+// Decides whether a service change has converged, as `docker service update` does. Uses Docker's update
+// status if there is one. Otherwise, all tasks with the new spec must stay running for a while.
 // If the service runs only once, its tasks must complete instead.
 import { isDeepStrictEqual } from 'node:util'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
@@ -297,7 +297,10 @@ function describeConverged(
   return service.mode.kind === 'global' ? `${tasks}, one on each eligible node` : tasks
 }
 
-/** A task stays in `starting` until a health check passes. That can take minutes, so show when the first is due. */
+/**
+ * Returns a suffix that says when the first health check is due. A task stays in `starting` until a health
+ * check passes, which can take minutes.
+ */
 function describeFirstHealthCheck({ tasks, spec, nodes, nowMs }: ServiceSnapshot): string {
   const check = getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
   const [intervalNs, startIntervalNs] = [

@@ -198,8 +198,8 @@ interface QueuedUpdate {
 }
 
 /**
- * Tracks the state of all steps. A step that reports progress waits until the caller of `runSteps` has read the
- * report.
+ * Tracks the state of all steps. After a step reports progress, the step is suspended until the caller of
+ * `runSteps` has read that report.
  */
 class StepTracker {
   readonly #steps: readonly Step[]

@@ -83,8 +83,9 @@ export class JobRun {
     if (last !== undefined) {
       const attempts = failures.filter((task) => getSlotKey(task) === getSlotKey(last)).length
       const failure = `The job failed${attempts > 1 ? ` ${attempts} times, most recently` : ''}${describeExit(last, snapshot)}`
-      // When one task of a job completes, Docker also replaces the job's failed tasks, regardless of the restart
-      // policy. So even with the policy `none`, a job's failure is final only if no task has completed.
+      // With the restart policy `none`, a failed task is normally not replaced. The exception is a job: when
+      // one of its tasks completes, Docker also replaces its failed tasks. A job's failure is therefore final
+      // only if no task has completed.
       const isFinal = service.restart === 'none' && (done.size === 0 || !isJob(service))
       const graceMs = isFinal ? 0 : ABANDONED_AFTER_MS
       if (this.#abandonedSince !== null && nowMs - this.#abandonedSince >= graceMs)

@@ -15,7 +15,7 @@ const PROMOTION_STUCK_AFTER_MS = 120_000
 /**
  * Polls GET /nodes/{id}. If a promotion is stuck for two minutes, reports the likely cause. Docker keeps
  * trying to promote the node.
- * @param connected whether Swarmdeck is connected through this node
+ * @param isConnectedNode whether Swarmdeck is connected through this node
  */
 export function watchRoleChange(nodeId: string, role: Role, isConnectedNode: boolean): ProgressPoller {
   let name = nodeId

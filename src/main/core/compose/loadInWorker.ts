@@ -23,8 +23,8 @@ export interface LoadRequest {
 }
 
 /**
- * Runs `loadStack`, in a worker thread if the files are large. `signal` can cancel only a request that is
- * queued.
+ * Runs `loadStack`, in a worker thread if the files are large. `signal` cancels the request only while it is
+ * waiting for the worker.
  */
 export const loadInWorker = (source: StackSource, signal: AbortSignal): Promise<LoadResult> =>
   load({ source, onlyCheck: false }, signal)

@@ -29,7 +29,7 @@ export const isWorthRetrying = (error: AppError, connectedBefore: boolean): bool
 
 /**
  * Whether the SSH server closed the connection without rejecting the credentials. The credentials may still
- * be valid, because pam_nologin blocks all users except root in this way while a server boots or shuts down.
+ * be valid. While a server boots or shuts down, pam_nologin disconnects all users except root.
  */
 export const isInconclusiveAuthFailure = ({
   code,

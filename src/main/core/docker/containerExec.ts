@@ -81,8 +81,9 @@ export async function* execStream(
   if (input !== undefined) void writeInput(stream, input, signal)
   let stderr = ''
   /**
-   * Docker sends its "executable not found" error as normal output. A first chunk that looks like this error
-   * is held back here until further output or the exit code shows whether the command started.
+   * Holds the first output chunk if it looks like Docker's "executable not found" error, which Docker sends
+   * as normal output. The chunk is yielded once more output or the exit code shows that the command did
+   * start.
    */
   let startError: Buffer | null = null
   let isFirst = true

@@ -46,9 +46,9 @@ interface Scan {
 const scans = new WeakMap<Engine, Map<string, Scan>>()
 
 /**
- * If a scan is already running, its result may miss recent changes. The call therefore waits for a new scan,
- * which all waiting callers share. Docker 20.10 ignores `types` and scans everything.
- * Throws the same errors as `requestJson`.
+ * Reads the disk usage. Never reuses a scan that is already running, because its result may miss recent
+ * changes. Instead, the call queues a new scan and shares it with any other waiting callers.
+ * Docker 20.10 ignores `types` and scans everything. Throws the same errors as `requestJson`.
  */
 export function readDiskUsage(
   engine: Engine,

@@ -21,8 +21,8 @@ export function withHeader(engine: Engine, name: string, value: string): Engine 
 }
 
 /**
- * Unsets DOCKER_HOST while `make` runs. dockerode would prefer it to our options, and throws if it is
- * malformed.
+ * Unsets DOCKER_HOST while `make` runs. Otherwise, dockerode would use that variable instead of our options,
+ * and would throw if its value is malformed.
  */
 function withoutDockerHost<T>(make: () => T): T {
   const saved = process.env['DOCKER_HOST']

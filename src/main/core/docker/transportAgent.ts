@@ -91,8 +91,8 @@ export class TransportAgent extends http.Agent {
   }
 
   /**
-   * Called when the host stops responding (true) or responds again (false). If the host has stopped, pending
-   * read requests fail. In both cases, terminal streams emit a `silent` event with the value.
+   * Call with true when the host stops responding, and with false when it responds again. Passing true fails
+   * all pending read requests. Either value is also emitted on terminal streams as a `silent` event.
    */
   setSilent(isSilent: boolean): void {
     if (isSilent) for (const request of this.#pendingReads) request.destroy(createClosedError())
@@ -103,8 +103,8 @@ export class TransportAgent extends http.Agent {
     for (const request of this.#activeRequests) request.destroy(reason)
   }
 
-  // Docker closes sockets that have been idle for five minutes. That only half-closes an SSH channel, so
-  // destroy the channel to remove it from the pool.
+  // Docker closes a socket after five idle minutes. Over SSH, the channel is then only half-closed and would
+  // stay in the pool, so destroy the channel when it ends.
   override keepSocketAlive(socket: Duplex): void {
     socket.once('end', destroyThis)
     return super.keepSocketAlive(socket)

@@ -35,11 +35,12 @@ export interface AdaptResult {
 }
 
 /**
- * Adapting the result again changes nothing. Invalid YAML is left unchanged, so that validation reports it.
+ * This function is idempotent. It leaves invalid YAML unchanged, so that validation can report the errors.
  *
  * @param stack the stack name, used in image names and paths
  * @param choices the user's choices by adaptation ID
- * @param env variables to interpolate in image names and build arguments. Pass this if `source.env` is incomplete.
+ * @param env variables to interpolate in image names and build arguments. Pass this if `source.env` is
+ * incomplete.
  * @param shares saved network shares that the user can choose as storage for volumes
  * @param nodes the nodes that services can be placed on, with the preferred node first
  * @param managers the subset of `nodes` that are managers

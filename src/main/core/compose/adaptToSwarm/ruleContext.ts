@@ -95,9 +95,7 @@ export interface AdaptContext {
    * templates. The deploy plan still warns about the ports.
    */
   readonly keepsDatabasePorts: boolean
-  /**
-   * The volumes that store their data on a node's disk, rather than on a network share, in the adapted stack.
-   */
+  /** The adapted stack's volumes that are stored on a node's disk instead of a network share. */
   readonly localVolumes: Set<string>
   isChanged: boolean
 }

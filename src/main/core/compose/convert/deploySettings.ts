@@ -123,8 +123,8 @@ const convertGenericResource = ({
       }
 
 /**
- * Converts a value such as `0.5` to billionths of a CPU. For invalid input, returns the end of an error
- * message.
+ * Converts a value such as `0.5` to billionths of a CPU. For invalid input, returns text that completes an
+ * error message, such as `is not a number.`
  */
 export function parseNanoCpus(text: string): number | string {
   if (text === '') return 0
@@ -177,8 +177,8 @@ function convertRestartKey(context: ConvertContext, service: ComposeService): Js
 }
 
 /**
- * Docker rejects a negative retry count. The Docker CLI casts it to uint64, which wraps around, so do the
- * same.
+ * Wraps a negative retry count around to a large number, as the Docker CLI's cast to uint64 does. Docker
+ * would reject the negative value.
  */
 const toUint64 = (count: number): number => (count < 0 ? Math.min(2 ** 64 + count, 2 ** 64 - 2048) : count)
 

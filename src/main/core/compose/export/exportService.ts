@@ -90,8 +90,8 @@ function exportImage({ notes, live }: ExportContext, service: LiveService, conta
 }
 
 /**
- * Returns a mapping. If a variable is set more than once, returns a list, because mapping keys must be
- * unique.
+ * Exports the environment as a mapping. Uses a list instead if a variable is set more than once, because
+ * mapping keys must be unique.
  */
 function exportEnvironment(lines: readonly string[]): Tree | string[] | undefined {
   const entries = lines.map((line): [string, string | null] => {
@@ -294,7 +294,8 @@ export function exportNetworks(
 }
 
 /**
- * Every deploy adds the service name as an alias, so one occurrence of that name is left out of the export.
+ * Removes the service name from the aliases, because every deploy adds it automatically. If the name is
+ * listed more than once, only one entry is removed.
  */
 function exportAliases(aliases: readonly string[], key: string): readonly string[] {
   const index = aliases.lastIndexOf(key)

@@ -21,8 +21,8 @@ export class KeyAllocator {
 
   /**
    * Returns the key for the Docker object called `name`. The key is based on `preferredKey`, or else on the
-   * name without its stack prefix. To give two objects with the same name separate keys, pass a different
-   * `identity`.
+   * name without its stack prefix. If two objects have the same name, give each its own `identity` so that
+   * they get separate keys.
    */
   keyFor(name: string, identity: string = name, preferredKey?: string): string {
     const existing = this.#keys.get(identity)

@@ -7,7 +7,7 @@ import type { Variables } from './variables.ts'
 
 /**
  * Like `docker compose --profile`, keeps services that have no profile or a chosen profile (`*` matches all).
- * Pass the trees before interpolation. Variables that only excluded services use then do not have to be set.
+ * Call this before interpolation, so that the user does not have to set variables for excluded services.
  */
 export function filterByProfile(
   trees: readonly MapTree[],

@@ -15,8 +15,9 @@ export function formatKeyPath(path: Path): string {
 }
 
 /**
- * Problems beyond this limit are dropped. A list this long almost always has a single cause. Errors are
- * counted separately, so that warnings cannot make an invalid file look valid.
+ * Problems beyond this limit are dropped, because so many problems almost always have a single cause. Errors
+ * have their own count. Otherwise, warnings could use up the limit, and an invalid file would report no
+ * errors.
  */
 const MAX_PROBLEMS = 500
 

@@ -10,8 +10,8 @@ import { describeYamlError } from './yamlErrors.ts'
 const MAX_NESTING_DEPTH = 200
 
 /**
- * Control characters that YAML forbids. Env files may contain them. The non-ASCII characters in this set
- * usually appear when a dash or umlaut was encoded as UTF-8 twice.
+ * Control characters that are forbidden in YAML, although they are allowed in env files. The non-ASCII
+ * characters in this set usually come from a dash or umlaut that was encoded as UTF-8 twice.
  */
 // oxlint-disable-next-line no-control-regex -- matching control characters is the purpose
 const forbiddenCharacters = /[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u0084\u0086-\u009F\uFFFE\uFFFF]/

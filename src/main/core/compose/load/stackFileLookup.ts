@@ -49,8 +49,8 @@ export class Files {
   }
 
   /**
-   * Like `resolve`, but a secret's file may be omitted in order to keep the deployed secret. Returns `kept` in
-   * that case.
+   * Like `resolve`, but for a secret's file. Returns `kept` if the file was left out on purpose, so that the
+   * deployed secret keeps its value.
    */
   resolveSecret(path: string, neededBy: string): StackFile | 'kept' | undefined {
     const projectPath = this.#pathOf(path)

@@ -129,8 +129,8 @@ function checkExternal(reader: ValueReader, name: string, tree: Tree, volume: Co
 
 /**
  * Reads secrets or configs, including the content of their files.
- * `replaced` names the secrets or configs that a later Compose file redefines. The files that they refer to
- * here are not read and do not have to exist.
+ * `replaced` names the secrets or configs that a later Compose file redefines. For these objects, the `file`
+ * in this section is not read and does not have to exist.
  */
 export const fileObjectsOf = (
   reader: ValueReader,

@@ -56,8 +56,9 @@ function* tokens(text: string, lines: LineCounter): Generator<CST.Token> {
 }
 
 /**
- * Tokenizes the text as the Docker CLI does. It reads the dashes in `[tar, -, -]` and the colon in `[a:, b]`
- * as plain text, because no space follows them. The `yaml` package would read them as list items and a key.
+ * Tokenizes the text as the Docker CLI does. The CLI treats a dash or colon as plain text if no space follows
+ * it, as in `[tar, -, -]` and `[a:, b]`. The `yaml` package would parse that dash as a list item, and `a:` as
+ * a key.
  */
 function* lexemes(text: string): Generator<string> {
   const allLexemes = [...new Lexer().lex(text)]

@@ -48,8 +48,8 @@ const errorTexts: Readonly<Partial<Record<ErrorCode, ErrorText>>> = {
 }
 
 /**
- * The parser reports an unclosed quote or bracket if a multiline value is not indented enough, so hints
- * mention both.
+ * Appended to the hints for an unclosed quote or bracket. The parser reports the same errors if a multiline
+ * value is not indented enough.
  */
 const indentHint = 'or use spaces to indent the continuation lines more than the key'
 

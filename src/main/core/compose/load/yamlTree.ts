@@ -41,7 +41,7 @@ export interface Leaf {
   /** As in the CLI, an integer that is too large becomes a float. */
   readonly value: Value
   /**
-   * The string that the Docker CLI makes of the value. For example, octal `0440` becomes `288`, and `1.0`
+   * The value as the Docker CLI converts it to a string. For example, octal `0440` becomes `288`, and `1.0`
    * becomes `1`.
    */
   readonly shown: string

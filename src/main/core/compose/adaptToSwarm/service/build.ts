@@ -1,6 +1,6 @@
 // Swarm cannot build images, so `build` is replaced with the name of an image to build and push first.
-// Variables stay as written in the adapted file. They are expanded in the build settings that the adaptation
-// reports, because those settings are sent to the Docker API.
+// The original build settings are returned with the adaptation. Their variables are expanded, because these
+// settings are sent to the Docker API. The adapted file keeps its variables as written.
 import type { Adaptation } from '../../../../../shared/model/stack.ts'
 import { substitute } from '../../load/substituteVariables.ts'
 import type { Lookup } from '../../load/variables.ts'

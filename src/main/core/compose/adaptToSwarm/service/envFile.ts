@@ -30,8 +30,8 @@ const copyHeader = '# For docker stack deploy: all that follows the = is the val
 interface EnvFileCopy {
   readonly item: unknown
   /**
-   * The path of the original env file, as the service refers to it. `written` is the path of the copy in the
-   * same form, and `path` is the path of the copy relative to the project root.
+   * `original` and `written` are the paths of the original env file and its copy, as they appear in
+   * `env_file`. `path` is the copy's path relative to the project root.
    */
   readonly original: string
   readonly written: string
@@ -241,8 +241,8 @@ function rewriteEnv(
   return { text: lines.map((line) => `${line}\n`).join(''), differs, multiline }
 
   /**
-   * Records the variable and returns its `NAME=value` line, or null if the value needs variables or several
-   * lines.
+   * Records the variable and returns its `NAME=value` line. Returns null if the value refers to another
+   * variable or spans several lines.
    */
   function recordVariable(name: string, value: string): string | null {
     values.set(name, value)

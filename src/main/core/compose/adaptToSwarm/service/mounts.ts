@@ -168,7 +168,10 @@ function isGlobal(context: RuleContext): boolean {
   return expandVariables(context, modes.at(-1) ?? '').startsWith('global')
 }
 
-/** A global service that mounts the Docker socket monitors every node, so it must not be restricted to managers. */
+/**
+ * Adds a note for a global service that mounts the Docker socket. Such a service monitors every node, so it
+ * does not get the usual constraint that keeps it on managers.
+ */
 function reportGlobalSocket(context: RuleContext, item: unknown): void {
   context.stack.problems.push({
     severity: 'note',

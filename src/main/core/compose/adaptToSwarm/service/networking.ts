@@ -24,7 +24,10 @@ import {
 import { dropUnsupportedKeys } from './unsupportedKeys.ts'
 import { adaptPort } from './ports.ts'
 
-/** Interpolates the mode. If an unset variable leaves it incomplete, returns it as written, for use in messages. */
+/**
+ * Returns the network mode with its variables expanded. If an unset variable makes the mode incomplete,
+ * returns the original text instead, so that messages can show it.
+ */
 function getNetworkMode(context: RuleContext): string {
   const written = textIn(context.node, 'network_mode') ?? textIn(context.node, 'net') ?? ''
   const mode = expandVariables(context, written)
@@ -176,7 +179,8 @@ const isVpn = ({ stack }: RuleContext, name: string): boolean =>
   (stack.services.get(name) ?? []).some(({ node }) => {
     const settings = JSON.stringify(
       ['cap_add', 'devices', 'image'].map((each) => plainOf(valueOf(node, each))),
-      // Keep the written text too, because a name such as VPN_IMAGE is a clue even if the variable is unset.
+      // Search both the original and the expanded text. A variable name such as VPN_IMAGE suggests a VPN even
+      // if the variable is unset.
       (_, value: unknown) =>
         typeof value === 'string' ? `${value} ${expandVariables({ stack }, value)}` : value,
     )

@@ -22,8 +22,8 @@ import {
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
- * Removes mounts that a later file overrides. Merging normally does this, because the last mount for a target
- * wins. But if one of the two mounts is converted to a config, the merge would keep both.
+ * Removes mounts that a later file overrides. Normally, merging the files keeps only the last mount for each
+ * target. But if one mount is converted to a config, the merged service would have two mounts at that target.
  */
 export function dropOverriddenMounts(context: RuleContext): void {
   const { node } = context
@@ -152,7 +152,8 @@ export function adaptRelativeBind(
     at: item,
   })
   if (!choice.on) return [item]
-  // Return before the choice is recorded for other services, because their images may not contain the files.
+  // `out` removes the mount, because the files are in this service's image. Do not reuse that choice for
+  // other services, because their images may not contain the files.
   if (choice.way === 'out') return []
   if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
   const enteredText = (choice.text ?? '').trim()

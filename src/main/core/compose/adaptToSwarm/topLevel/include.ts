@@ -97,8 +97,8 @@ export function inlineIncludedVariables(context: RuleContext): void {
 }
 
 /**
- * Writes `${NAME:-value}` instead of the plain value, because the loader converts strings to numbers and
- * booleans only as part of interpolation.
+ * Writes `${NAME:-value}` instead of the plain value. The loader converts a string to a number or boolean
+ * only if the string contains a variable, so the variable must stay.
  */
 function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)

@@ -55,9 +55,8 @@ function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', n
 const variablePattern = /\$(?:\$|[A-Za-z_]\w*|\{(?:[^{}]|\{[^{}]*\})*\})/g
 
 /**
- * Interpolates variables as Compose would, because config files are not interpolated at deploy time.
- * Unset variables are not replaced. Neither are stack variables that may hold a secret. Both kinds are
- * returned in `unresolved`.
+ * Interpolates variables as Compose would, because config files are not interpolated at deploy time. Skips
+ * unset variables and stack variables that may hold a secret, and lists them in `unresolved`.
  */
 function interpolateContent(
   { stack }: RuleContext,

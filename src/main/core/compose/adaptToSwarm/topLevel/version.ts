@@ -13,7 +13,10 @@ export function adaptVersions(
   for (const file of files) adaptVersion(file, requiredMinor, isChanged)
 }
 
-/** Returns the x of the lowest file format 3.x that supports all of the service's keys. The minimum is 8. */
+/**
+ * Returns the lowest minor version of file format 3 that supports all of the service's keys, such as 9 for
+ * 3.9. The result is at least 8.
+ */
 function requiredMinorVersion({ node }: RuleContext): number {
   const attachments = mapIn(node, 'networks')?.items ?? []
   if (attachments.some(({ value }) => isMap(value) && hasKey(value, 'driver_opts'))) return 13
