@@ -15,9 +15,9 @@ const idsByName = (objects: LiveSwarm['secrets']) =>
   Object.fromEntries(objects.map(({ id, name }) => [name, id]))
 
 /**
- * Returns a function that builds the step to create one service. Its argument, `unpinned`, is the service's
- * spec before constraints were added to keep the service with its restored data. The step compares that with
- * the final spec, and writes any added constraints to the stack file.
+ * Returns a function that builds the step to create one service. The function takes `unpinned`, the spec
+ * without the constraints that keep the service with its restored data. If the final spec has such
+ * constraints, the step also writes them to the stack file.
  * @param specs the final specs, by service name
  */
 export function createServiceSteps(

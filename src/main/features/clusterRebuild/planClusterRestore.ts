@@ -219,8 +219,8 @@ function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildToo
   const { databases = [], others = [] } = Object.groupBy(services, ({ spec }) =>
     databaseStorage(spec) === null ? 'others' : 'databases',
   )
-  // An existing service with a different ID than in the backup may have been created by an interrupted
-  // restore. That restore may not have verified the service, so verify it now.
+  // If a service exists but its ID is not the one in the backup, an interrupted restore may have created it.
+  // Verify such services now, because that restore may have stopped before verifying them.
   const unchecked = plan.existing.filter(({ Name }) =>
     definition.services.some(
       ({ id, name }) => name === Name && !live.services.some((each) => each.id === id),

@@ -95,9 +95,9 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const volumes = new Map(
     services.flatMap((service) =>
       service.data.localVolumes.map((volume) => {
-        // Prefer a backup that was made on the lost node. There may be none if the volume moved there
-        // recently. Fall back to another node's backup only if no service can be using a volume of this name
-        // elsewhere. Otherwise that backup could be of a new, empty volume.
+        // Prefer a backup from the lost node. If the volume moved there recently, only another node may have
+        // a backup. Use that backup only if no service could be using a volume with this name elsewhere,
+        // because it might otherwise be a backup of a new, empty volume.
         const candidates = findBackups(volume, services)
         const isOnlyCopy =
           isStranded(service) && !other.some(({ data }) => data.localVolumes.includes(volume))

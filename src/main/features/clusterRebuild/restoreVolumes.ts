@@ -104,8 +104,8 @@ export function restoreVolumeStep(
       if (server === null && image !== null) {
         yield { detail: 'Pulling the image' }
         const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
-        // The restore runs in a helper container, and a new node has no image to start that container from. A
-        // failed pull is ignored, because the container can also use any other image on the node.
+        // The restore runs in a helper container, which needs an image, and a new node may have none. Ignore
+        // a failed pull, because any other image on the node also works.
         await pullImage(engine, image, tools.logins, signal).catch(() => signal.throwIfAborted())
       }
       const id = randomUUID()

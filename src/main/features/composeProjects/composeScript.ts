@@ -112,8 +112,8 @@ export function upScript(
 }
 
 /**
- * Builds the script for `compose down`. It uses the files from Swarmdeck's last `compose up` if they
- * exist. Without those files, Compose v2 uses the container labels. Compose v1 needs the files that the
+ * Builds the script for `compose down`. The script uses the Compose files from Swarmdeck's last `compose up`.
+ * If they are missing, Compose v2 finds the containers by label, and Compose v1 is given the files that the
  * project was started from.
  */
 export function downScript(

@@ -80,7 +80,8 @@ export async function createProjectBundle(
     for (const { dockerfile, args } of builds)
       images.push(...findBaseImages(await readDockerfile(context, dockerfile).catch(() => ''), args))
     for (const entry of context.entries) entries.set(entry.path, toUnpackableEntry(entry))
-    // `source.files` includes small bind-mounted files even if .dockerignore excludes them. Remove those here.
+    // `source.files` includes small bind-mounted files even if .dockerignore excludes them. Leave those files
+    // out of the upload.
     const isIgnored = (path: string): boolean =>
       !entries.has(path) &&
       writableFolders.some(

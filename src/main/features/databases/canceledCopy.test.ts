@@ -4,7 +4,7 @@ import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { loadDatabase } from '../backups/index.ts'
 import { createVolume } from '../storage/index.ts'
 
-/** The signal aborts after Docker has received a create request and before Docker responds. */
+/** Creates a fake engine, and a signal that aborts while the engine is handling a create request. */
 async function cancelDuringCreate() {
   const cancel = new AbortController()
   const fake = await fakeEngine(({ method, path }) => {

@@ -105,7 +105,7 @@ export async function* withClientsStopped<T>(
       throw conflictError(initialTasks.filter(isAlive), 'did not stop')
     yield { detail: 'Waiting for clients to stop' }
   }
-  // A cancellation also ends the loop, so clients may still be running.
+  // The loop also ends on cancellation. Throw in that case, because clients may still be running.
   signal.throwIfAborted()
   const knownTaskIds = new Set(initialTasks.map(({ id }) => id))
   const conflict = new AbortController()

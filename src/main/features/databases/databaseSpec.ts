@@ -113,8 +113,8 @@ export const withDatabase = (spec: RawSpec, record: DatabaseRecord): RawSpec => 
 })
 
 /**
- * Mounts the volume at the image's data path and constrains the service to the volume's node. `image` only
- * determines that path, so the caller must still set the image in the spec.
+ * Mounts the volume at the image's data path and constrains the service to the volume's node. This function
+ * uses `image` only to find that path. The caller must set the image in the spec.
  */
 export function withData(
   spec: RawSpec,

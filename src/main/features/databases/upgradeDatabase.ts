@@ -66,8 +66,8 @@ async function planUpgrade(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
-    // Each stored version is identified by its volume name, so these names must not be reused. Checking this
-    // node is not enough: if the database has moved, its older volumes are still on the previous node.
+    // Never reuse the volume name of a stored version, because the name identifies that version. Pass the
+    // names explicitly: if the database has moved, those volumes are on its previous node.
     record.others.map((each) => each.volume),
   )
   const [oldVersion, newVersion] = [

@@ -66,8 +66,8 @@ async function installKey(
     await logIn()
     return false
   } catch (error) {
-    // Rethrow other errors, such as a missing passphrase. They would also prevent verifying the key after it is
-    // installed.
+    // Install the key only if the server rejected it. Any other error, such as a missing passphrase, would
+    // also make the login test after the installation fail.
     if (!(error instanceof AppError) || error.code !== 'ssh.authFailed') throw error
   }
   await shell.runOrThrow(APPEND_KEY_SCRIPT, { signal, input: keyLine })

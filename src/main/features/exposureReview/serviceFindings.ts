@@ -11,7 +11,10 @@ import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import type { Finding } from './clusterFindings.ts'
 
 const MAX_CONCURRENT_REQUESTS = 4
-/** A changed service is a new `Service` object, so this cache fetches the spec again only after a change. */
+/**
+ * Caches the action that unpublishes a service's port. Every change to a service creates a new `Service`
+ * object, so the spec is fetched again only after a change.
+ */
 const actionCache = new WeakMap<Service, Finding['action']>()
 
 export async function findInServices(

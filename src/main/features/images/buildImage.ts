@@ -169,7 +169,8 @@ async function pullBases(
   const isBeforeDocker23 = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
   for (const image of images) {
     const { registry } = parseImage(image)
-    // On older Docker versions, pull only missing images. Newer versions also prefer a local image.
+    // Before Docker 23, pull from a secure registry only if the image is missing. This matches newer Docker
+    // versions, which use a local image if there is one.
     const inspectRequest = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
     const isMissing = (): Promise<boolean> =>
       engineRequest(engine, inspectRequest, signal).then(

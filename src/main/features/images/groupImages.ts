@@ -29,8 +29,8 @@ export interface NodeResult {
 }
 
 /**
- * An image lists the services that need it separately for each node. To limit the response size, these lists
- * share this total number of entries equally.
+ * For each image, the response lists the services that need it on each node. To limit the response size, this
+ * maximum is divided equally among the nodes.
  */
 const MAX_LISTED_SERVICES = 5_000
 const MIN_LISTED_SERVICES_PER_NODE = 10

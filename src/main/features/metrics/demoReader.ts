@@ -1,5 +1,5 @@
-// Reads the metrics of a demo node. The demo engine simulates both the output of the shell script that collects
-// metrics on real nodes and the recorded history.
+// Reads the metrics of a demo node. The demo engine simulates the output of the metrics script that runs on
+// real nodes. It also simulates the metrics history.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'

@@ -53,8 +53,8 @@ const READ_TIMEOUT_MS = 6_000
 /** Metrics count as fresh for this many poll intervals. */
 const MAX_AGE_POLLS = 2
 /**
- * A sample covers the time since the previous sample. If that time exceeds this limit, the history gets a gap
- * instead. For a cluster that is polled slowly, the limit grows to 1.5 poll intervals.
+ * The longest period that one history sample may cover. If the previous sample is older, the history shows a
+ * gap. For a cluster that is polled slowly, the limit grows to 1.5 poll intervals.
  */
 const MAX_SAMPLE_SPAN_MS = 90_000
 /** The time span assigned to the first sample, or to the first sample after a gap. */

@@ -68,9 +68,8 @@ export function readWorkload(context: NodeContext): Work<Workload> {
     const stableIds = ids.filter((id) => state.services.get(id)?.health !== 'crashLooping')
     const expected = new Map(stableIds.map((id) => [id, countRunning(id)]))
     if (isUnfinished(node) && node.availability === 'drain') {
-      // An earlier update attempt already drained the node, so its tasks no longer show which services it
-      // ran. Instead, expect one more task from each global or pending service that is allowed to run on the
-      // node.
+      // An earlier attempt already drained the node, so the node has no tasks that show which services it
+      // ran. Assume that it ran one task of each global or pending service that is allowed on it.
       const pendingServiceIds = new Set(
         drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
       )

@@ -61,8 +61,8 @@ const startDockerScript = `if [ -d /run/systemd/system ] && [ "$(systemctl is-en
 then systemctl start --no-block docker.service; fi`
 
 /**
- * Whether a failed command can be retried. Sudo password errors cannot, because retries could lock the
- * account.
+ * Whether a failed command can be retried. A sudo password error is never retried, because repeated attempts
+ * could lock the account.
  */
 const isCommandError = (error: unknown): boolean =>
   error instanceof AppError &&

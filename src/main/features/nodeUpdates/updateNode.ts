@@ -172,8 +172,8 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
 }
 
 /**
- * Tries to bring the node back into the swarm after a failed installation. Docker may have restarted and
- * locked the manager, which then does not count toward quorum.
+ * Tries to bring the node back into the swarm after a failed installation. If Docker restarted, the manager
+ * may be locked, and a locked manager does not count toward quorum.
  */
 async function* tryRejoin(context: NodeContext, key: string): Work {
   try {

@@ -26,8 +26,9 @@ import { waitForOtherNodesStep } from './waitForNodesToPause.ts'
 import { createTemporaryScaleUp } from './temporaryScaleUp.ts'
 
 /**
- * Sets the node's availability to `drain`. The node may be set to `pause` first. It stays paused until any
- * extra tasks have started and all nodes that are drained with it have stopped accepting tasks.
+ * Sets the node's availability to `drain`. If services are scaled up first or other nodes are drained too,
+ * the node is paused first. The drain then starts once the extra tasks have started and the other nodes have
+ * stopped accepting tasks.
  * Throws `engine.conflict` if the availability no longer matches `from`.
  */
 export async function drainNode(
@@ -152,7 +153,7 @@ async function setAvailability(
 }
 
 /**
- * A step that does no work. It lists a change in the progress view that was made before the steps started.
+ * A step that does no work. It lets the progress view show a change that was made before the steps started.
  */
 const completedStep = (title: string, detail: string): Step => ({
   title,

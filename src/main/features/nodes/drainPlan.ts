@@ -181,9 +181,9 @@ const earlierNodeIds = ({ node, together }: DrainContext): string[] =>
   [...together].filter((id) => id < node.id).sort()
 
 /**
- * Plans the moves of services that run only on this node. To save time, the full simulation is skipped if a
- * service certainly fits elsewhere. That is the case if another node has room for it on top of this node's
- * entire load.
+ * Plans the moves of services that run only on this node. To save time, it skips the full simulation for a
+ * service that is certain to fit on another node. This is certain if that node would still have room after
+ * taking all of this node's tasks.
  */
 export function* planSingleNodeMoves(
   context: DrainContext,
@@ -314,8 +314,9 @@ const findDataLeftBehind = (
 })
 
 /**
- * Mirrors what SwarmKit does with the tasks of a drained node. Job tasks keep running, because SwarmKit
- * ignores drains for jobs. It rechecks the nodes of a global job only when one of the job's tasks finishes.
+ * Predicts what SwarmKit does with the service's tasks when their node is drained. A job's tasks keep
+ * running, because SwarmKit ignores drains for jobs. For a global job, SwarmKit rechecks the nodes only when
+ * one of the job's tasks finishes.
  */
 function fateOf({ mode, restart }: Service): ServiceMove['fate'] {
   if (isJob({ mode })) return 'finishes'

@@ -68,8 +68,8 @@ function restartStep(service: Service, onDone: () => void): Step {
   return {
     title: `Restart ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      // A service that could not be restarted when the rebalance began is skipped, even if that has changed
-      // since.
+      // Check the service as it was when the rebalance started. If there was a reason to skip it then, skip
+      // it even if that reason no longer applies.
       const skipReason = getSkipReason(service)
       if (skipReason !== null) return { state: 'skipped', detail: skipReason }
       const restart = restartOnce(id)

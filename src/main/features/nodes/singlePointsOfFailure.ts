@@ -71,14 +71,14 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
       const impact = impactOf(move, node, placement, false)
       if (impact === null || (impact.outcome !== 'down' && impact.outcome !== 'interrupted')) continue
       const { service } = move
-      // Skip a service that runs on one node only because its other replicas are missing. That problem is
-      // reported separately.
+      // Skip the service if it has fewer tasks than its replica count. The missing replicas are reported as a
+      // separate problem.
       if (service.mode.kind === 'replicated' && move.tasks < service.mode.replicas) continue
       const causes = causesOf(impact, context)
       const losesData = causes[0]?.kind === 'volume'
       const host = nameOf(node)
-      // Loss of quorum affects only this text, not `causes`, because it is listed as a separate point of
-      // failure.
+      // Mention a loss of quorum here, but do not add it to `causes`. The quorum is listed as a separate
+      // point of failure.
       const effect = quorumLost
         ? `If ${host} fails, the service will be down until the node is back, because Docker cannot reschedule tasks without a quorum.`
         : impact.outcome === 'down'

@@ -113,8 +113,8 @@ export async function setLabels(
 }
 
 /**
- * An action cannot contain a label named `__proto__`, so it is filtered out. The node keeps such a label,
- * because only differences between the action's `from` and `labels` are applied.
+ * Filters out a label named `__proto__`, which an action cannot contain. This does not remove the label from
+ * the node, because an action applies only the differences between its `from` and `labels`.
  */
 const withoutProtoKey = (labels: Labels): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => key !== '__proto__'))

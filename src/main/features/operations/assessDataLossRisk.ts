@@ -68,9 +68,8 @@ export async function assessDataLossRisk(
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestartedServices(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // Assess the current specs, so that volumes that the action unmounts are checked too. The restart could
-  // move the service to another node. If the user later mounted the volume again, it would be empty on that
-  // node.
+  // Assess the current specs, so that the check also covers volumes that the action unmounts. If the restart
+  // moved the service to another node, such a volume would be empty when the user mounted it again.
   return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 

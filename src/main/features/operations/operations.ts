@@ -44,9 +44,9 @@ interface OperationsDeps {
 }
 
 /**
- * How long to wait for Docker to accept or reject an action. The timeout is long because Docker may need to
- * contact a registry. Also, the swarm leader can stall for a minute after a manager joins. The change may
- * still be applied, even if the leader steps down (seen with Docker 20.10 on a busy host).
+ * How long to wait for Docker to accept or reject an action. Docker may need to contact a registry, and the
+ * swarm leader can stall for a minute after a manager joins. A stalled change can still be applied, even if
+ * the leader steps down (seen with Docker 20.10 on a busy host).
  */
 const ACCEPT_TIMEOUT_MS = 100_000
 /** How long shutdown waits for Docker to respond to a request that was already sent. */
@@ -293,7 +293,9 @@ export class Operations {
     else this.#tryWrite(() => unfinished.forget(id))
   }
 
-  /** Removes interrupted operations that have the same target as the new operation, which replaces them. */
+  /**
+   * A new operation replaces any interrupted operations on the same target, so remove those from the list.
+   */
   #clearInterrupted({ connectionId, target }: Operation): void {
     const interrupted = this.#list
       .all()

@@ -185,7 +185,7 @@ export class ProgressTracker {
   }
 }
 
-/** Describes the temporary changes that Swarmdeck could not revert automatically after a crash. */
+/** Describes the temporary changes that would not be reverted automatically if Swarmdeck crashed now. */
 export function getUnrevertableChanges({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
   return action.kind === 'node.update' || action.kind === 'backup.restore' ? leftovers?.() : undefined
 }

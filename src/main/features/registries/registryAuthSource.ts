@@ -4,8 +4,8 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 
 /**
- * Docker's `registryAuthFrom` parameter, which selects the spec to take the credentials from. Null if the new
- * image's registry is used by neither the current nor the previous spec.
+ * Docker's `registryAuthFrom` parameter, which selects the spec to take the credentials from. Null if neither
+ * spec uses the new image's registry.
  */
 export type RegistryAuthSource = 'spec' | 'previous-spec' | null
 

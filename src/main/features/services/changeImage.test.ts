@@ -7,7 +7,7 @@ import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 it.each([{}, { ruleId: 'rule' }])(
   'sends no update if the registry never responds (caller: %j)',
   async (caller) => {
-    // Shorten the registry timeout. The fast clock would need two seconds to reach it.
+    // Shorten the 45-second registry timeout, which takes two seconds even on the sped-up test clock.
     const timeout = AbortSignal.timeout.bind(AbortSignal)
     const spy = vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => timeout(ms === 45_000 ? 50 : ms))
     onTestFinished(() => spy.mockRestore())

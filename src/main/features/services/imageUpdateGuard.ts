@@ -129,9 +129,8 @@ export async function findReasonToSkip(
   // An automatic rollback clears the previous spec, so the failed tasks are the only record of the bad image.
   const hasFailed =
     isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
-  // The tag may point to the service's previous image. Do not redeploy that image if a user or a rollback
-  // replaced it. If this rule replaced the image, the publisher must have reverted the tag, so redeploying is
-  // allowed.
+  // The tag may point to the service's previous image. If a user or a rollback replaced that image, do not
+  // deploy it again. If this rule replaced it, the publisher must have moved the tag back, so deploy it.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcluded || hasFailed || wasReplaced) {

@@ -73,9 +73,9 @@ export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
 }
 
 /**
- * Returns the advertise addresses that the previous run used, unless a server no longer has its address.
- * Reusing them keeps a resumed setup consistent. Check results are lost when Swarmdeck restarts, so a new
- * recommendation could be based on only some of the servers and pick different addresses.
+ * Returns the advertise addresses from the previous run, except those that a server no longer has. A resumed
+ * setup reuses them because check results are lost when Swarmdeck restarts. A new recommendation from
+ * incomplete results could pick different addresses.
  */
 function previousAddresses({ choices, localChecks, previous }: AddressInput): ReadonlyMap<string, string> {
   const remaining =
@@ -255,7 +255,8 @@ function createProximityScore(fixed: readonly string[]): (address: string) => nu
 function createNetworkFilter(machines: readonly Machine[]): (address: string) => boolean {
   const publicOf = (addresses: Addresses): Addresses => addresses.filter((each) => !isPrivate(each.address))
   const kinds = [
-    // Unrelated cloud networks all use 10.0.0.0/8, so private addresses must share at least two octets.
+    // Private addresses count as one network only if they share at least two octets, because many unrelated
+    // cloud networks use 10.0.0.0/8.
     { candidates: machines.map(({ addresses }) => privateOf(addresses)), minWidth: 2 },
     // Look for a shared non-private network, such as a VPN, only if the servers are unlikely to reach each
     // other at their private addresses.

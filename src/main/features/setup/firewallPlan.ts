@@ -8,8 +8,8 @@ export const restrictCommands = getRestrictCommands('SECONDS', 'DATA_PORT', ['NO
 export const allowCommand = formatScriptCommand(['allow', 'NODE_ADDRESSES'])
 
 /**
- * The results of the server checks are lost when Swarmdeck restarts. In that case, this reuses the firewall
- * plan from the previous setup attempt.
+ * Falls back to the firewall plan of the previous setup attempt if server check results are missing. Those
+ * results are lost when Swarmdeck restarts.
  */
 export function planFirewall({
   checks,

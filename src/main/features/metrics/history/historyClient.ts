@@ -55,7 +55,7 @@ class HistoryThread implements History {
   readonly #log: Log
   readonly #pendingReads = new Map<number, PendingRead>()
   #worker: Worker | null = null
-  /** If the worker cannot start at all, this keeps the last hour in memory. */
+  /** An in-memory store for the last hour of history, used only if the worker cannot start. */
   #fallbackStore: HistoryStore | null = null
   #startedAt = -Infinity
   #lastRequestId = 0

@@ -37,7 +37,7 @@ const isDamaged = (error: unknown): boolean =>
 function open(path: string, maxBytes: number): OpenBlockFile {
   closeSync(openSync(path, 'a', 0o600))
   chmodSync(path, 0o600)
-  // The desktop app and Swarmdeck's web server may both have the file open, but only one of them writes.
+  // The desktop app and the browser host may both have the file open, but only one of them writes.
   const database = new DatabaseSync(path, { timeout: 3000 })
   try {
     database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;`)
@@ -166,7 +166,7 @@ class SqliteBlockFile implements OpenBlockFile {
   }
 }
 
-/** The SQL equivalent of `belongsTo`. Every condition has two placeholders, which both take the returned value. */
+/** The SQL equivalent of `belongsTo`. Bind the returned value to both of the condition's placeholders. */
 function conditionOf(subject: Subject): readonly [condition: string, value: string] {
   if (subject.kind === 'node')
     return [`kind = 'node' AND name = ? OR kind = 'task' AND node_id = ?`, subject.nodeId]

@@ -80,8 +80,9 @@ export class HistoryStore {
       const series = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, series)
       for (const [grain, { slotMs, keptMs, lasting }] of resolutions.entries()) {
-        // Skip a resolution if the data has already expired for it. Also skip the in-memory resolution if it is
-        // much finer than the poll interval: it would only repeat values, using 100 MB an hour for 10,000 services.
+        // Skip a resolution if the sample is older than its retention period. Also skip the 10-second
+        // resolution if the cluster is polled much less often. It would only repeat values, which takes 100
+        // MB of memory an hour for 10,000 services.
         if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
@@ -194,8 +195,8 @@ export class HistoryStore {
   }
 
   #evictOld(now: number): void {
-    // Evict a block that is saved to disk as soon as its time range ends. Keep an unsaved block for another
-    // hour.
+    // If a block has been saved to disk, evict it when its time range ends. Otherwise, keep it in memory for
+    // another hour.
     const isOld = ({ grain, start, isDirty }: OpenBlock): boolean => {
       const resolution: Resolution | undefined = resolutions[grain]
       if (resolution === undefined) return true

@@ -175,7 +175,7 @@ export class NetworkMonitor {
     return ready.length < 2 ? null : ready.map(({ id, engineVersion }) => `${id} ${engineVersion}`).join()
   }
 
-  /** Broken routes are not errors. Rejects if the test is aborted or its result cannot be stored. */
+  /** Rejects if the test is aborted or its result cannot be stored. Resolves even if routes are broken. */
   #startTest(connectionId: string, isFull: boolean): Promise<void> {
     const running = this.#test(connectionId, isFull).finally(() => this.#running.delete(connectionId))
     this.#running.set(connectionId, running)

@@ -1,5 +1,5 @@
-// Stores each cluster's latest network test and its history in the database, which the desktop app and the
-// server share. Consecutive tests with the same result are merged into one row.
+// Stores each cluster's latest network test and its history. The desktop app and the browser host share this
+// database. Consecutive tests with the same result are merged into one row.
 import type { DatabaseSync } from 'node:sqlite'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'

@@ -1,7 +1,7 @@
-// Checks whether packets get from one node to another. UDP has no replies, so the test watches the receiving
-// kernel's UDP packet counter. Routes are tested in batches in which each node has at most one sender, so
-// that an increase can be attributed to that sender. The counter also includes unrelated traffic, so
-// inconclusive routes are retried with more packets.
+// Checks whether packets get from one node to another. UDP has no replies, so the test watches the UDP packet
+// counter in the receiver's kernel. Only one node sends to each receiver at a time, so the test knows whose
+// packets were counted. Unrelated traffic also increases the counter, so unclear results are retested with
+// more packets.
 import type { Prober } from './prober.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
@@ -196,8 +196,9 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   const refused = routes.filter((route) => results.get(route)?.state === 'refused')
   for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
     const counted = await countKernelRefusals(entries)
-    // The kernel counts refused connections from all senders together. If the total shows that only some
-    // senders got through, retest them one at a time to find out which. Allow the count to be off by one.
+    // The receiver's kernel has one counter of refused connections for all senders. If the count is too low,
+    // a firewall rejected some of the senders, so retest them one at a time to find out which. Allow the
+    // count to be off by one.
     const ambiguousRoutes = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
       const count = counted.get(to) ?? 0
       if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []

@@ -98,8 +98,9 @@ export async function probeServers(
 }
 
 /**
- * Lists a route for every pair of servers and every port. Port 2377 is tested only on managers. The order
- * rotates through the servers, so that neighboring pairs can be tested in parallel.
+ * Lists a route for every pair of servers and every port. Port 2377 is tested only on managers. Each server
+ * sends to the next server first, then to the one after that, and so on. This order lets the servers test in
+ * parallel.
  */
 function planRoutes(servers: readonly ProbeServer[], dataPathPort: number): ServerRoute[] {
   return servers.slice(1).flatMap((_, index) =>

@@ -162,8 +162,8 @@ export class MultiServerChecker {
     const newServers = checks.flatMap(({ machineId: id, facts }): ProbeServer[] => {
       const address = addresses.get(id)
       if (facts === null || address === undefined) return []
-      // Treat a server that is still joining as a member, so that the test does not try to bind its swarm
-      // ports. Docker has already bound them, or is about to.
+      // Treat a server that is still joining as a member, so that the test does not check whether its swarm
+      // ports are free. Docker has already bound them, or is about to.
       const member = facts.swarm.state === 'active' || facts.swarm.state === 'pending'
       const host = this.#deps.host(id)
       return [{ id, name: facts.hostname, host, facts, address, manager: managers.has(id), member }]

@@ -82,7 +82,10 @@ function findReferenceClock(peers: readonly Peer[]): ReferenceClock {
   return best === 0 ? { offsetMs: 0, source: 'here' } : { offsetMs: best, source: 'others' }
 }
 
-/** Drops a comparison result if it would hide a blocking problem that the server has on the same topic. */
+/**
+ * A comparison result replaces the server's own result on the same topic. Drop the comparison result if the
+ * server's own result is a blocking problem.
+ */
 const unlessBlocked = (peer: Peer, finding: Finding | null): Finding[] =>
   finding === null || peer.getFinding(finding.about)?.severity === 'blocking' ? [] : [finding]
 

@@ -47,9 +47,9 @@ export interface Probes {
     context: ComparisonContext,
   ): ReadonlyMap<string, readonly Finding[]>
   /**
-   * Tests the swarm ports between the servers by sending packets to temporary listeners. The ports are
-   * 2377/tcp (managers only), 7946/tcp, 7946/udp and the UDP data path port. Calls `onProbe` when each test
-   * starts and finishes. Throws only if the signal aborts.
+   * Tests the swarm ports between the servers by sending packets to them. The ports are 2377/tcp (managers
+   * only), 7946/tcp, 7946/udp and the UDP data path port. Calls `onProbe` when each test starts and finishes.
+   * Throws only if the signal aborts.
    */
   reach(
     machines: readonly ProbeServer[],

@@ -23,9 +23,7 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
  */
 const JOIN_TIMEOUT_MS = 60_000
 const READY_TIMEOUT_MS = 30_000
-/**
- * How long to wait for a restarted daemon to rejoin its swarm, which it does once enough managers respond.
- */
+/** How long to wait for a restarted daemon to rejoin its swarm. It rejoins once enough managers respond. */
 const REJOIN_TIMEOUT_MS = 20_000
 /** Managers can take this long to reconnect after a network partition. */
 const LEADER_TIMEOUT_MS = 150_000

@@ -47,8 +47,8 @@ export async function recoverPartialJoin(
 }
 
 /**
- * Returns the first manager of a new swarm if `machine` is making another attempt to become the second
- * manager. Returns null in all other cases.
+ * If `machine` is retrying its join as the second manager of a new swarm, returns the first manager.
+ * Otherwise returns null.
  */
 function findOnlyManager({ spec, isRetry }: RunContext, machine: MachineSpec): MachineSpec | null {
   if (spec.kind !== 'new' || !isRetry || machine.role !== 'manager') return null

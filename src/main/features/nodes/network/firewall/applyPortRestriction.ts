@@ -83,7 +83,7 @@ export async function applyPortRestriction(
 }
 
 /**
- * Runs the network test without storing the result. A failure that the temporary firewall rules cause must
+ * Runs the network test. The result is not stored, so that failures caused by the temporary firewall rules do
  * not raise an alert.
  */
 async function runTest(

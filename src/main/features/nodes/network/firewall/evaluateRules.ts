@@ -19,7 +19,7 @@ interface Rule {
   readonly target: string
 }
 interface Chain {
-  /** The default verdict. Only chains that the kernel calls directly for incoming packets have one here. */
+  /** The default verdict. It is set only for chains that the kernel calls directly for incoming packets. */
   policy?: string
   readonly rules: Rule[]
 }

@@ -15,8 +15,8 @@ export function parseInspectionOutput(output: string): MachineReading {
   const snap =
     lines.first('dockerdPath').startsWith('/snap/') || lines.first('dockerPath').startsWith('/snap/')
   const hasDockerCli = lines.has('dockerPath') && !podman
-  // Having the Docker CLI does not prove that the daemon is installed. For the snap package, the CLI is
-  // enough, because the snap's daemon is not on the PATH.
+  // The Docker CLI alone does not prove that the daemon is installed. The exception is the snap package,
+  // which includes the daemon but does not put it on the PATH.
   const installed = lines.has('dockerdPath') || (hasDockerCli && (running || snap))
   const member = parseNodeCertificate(lines.all('certificate'))
   const socket = oneOf(lines.first('socket'), ['usable', 'refused'] as const) ?? 'absent'
