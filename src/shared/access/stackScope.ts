@@ -65,8 +65,8 @@ export function canUseResource(
 }
 
 /**
- * Returns the objects whose `stack` field determines who owns a resource. These are the services that use the
- * resource, plus the resource itself if a stack created it.
+ * Returns the owners of a resource: the services that use it, plus the resource itself if a stack created it.
+ * Access checks compare each owner's `stack` field with the token's stacks.
  */
 export const ownersOf = (
   resource: { readonly stack: string | null },

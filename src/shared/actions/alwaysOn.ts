@@ -8,7 +8,10 @@ import { describeAction, labelsFor } from './describeAction.ts'
 export const moveToHost = describeAction(
   z.object({
     kind: z.literal('alwaysOn.move'),
-    /** Whether the always-on host takes over sending the heartbeat. If false, this computer keeps sending it. */
+    /**
+     * Whether the always-on host takes over the heartbeat, a regular request to an external uptime monitor.
+     * If false, this computer keeps sending the heartbeat.
+     */
     heartbeat: z.boolean().default(true),
     /** If true, only resumes an interrupted transfer of rules. */
     resume: z.boolean().default(false),

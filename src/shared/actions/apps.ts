@@ -73,8 +73,8 @@ const settingsFields = {
     .refine((bytes) => bytes === 0 || bytes >= MIN_MEMORY_BYTES, 'Docker requires a limit of at least 6 MiB.')
     .optional(),
   /**
-   * An HTTP path such as `/healthz`, a command, or the word `port` (the default), which checks that the app's
-   * port is open. An empty string disables the health check.
+   * The health check: an HTTP path such as `/healthz`, a command, or the word `port`. The default is `port`,
+   * which checks that the app's port is open. An empty string disables the health check.
    */
   healthCheck: z
     .string()
@@ -101,8 +101,8 @@ const maskSecretFields = <T extends SecretFields>(request: T): T => ({
 })
 
 /**
- * Builds an image from the files that `apps.look` cloned, distributes the image to the nodes, and creates or
- * updates the app's service.
+ * Builds an image, distributes it to the nodes, and creates or updates the app's service. The repository must
+ * first be cloned with the `apps.look` API call.
  */
 export const deployApp = describeAction(
   z.object({
@@ -203,7 +203,7 @@ export const splitTraffic = describeAction(
     percent: z.number().int().min(0).max(100),
     /** If true, the canary's share of traffic increases automatically every ten minutes. */
     grows: z.boolean().default(false),
-    /** If Swarmdeck changed the traffic split automatically, the reason, such as a failing canary. */
+    /** The reason for an automatic change of the traffic split, such as a failing canary. */
     why: z.string().max(300).default(''),
   }),
   {

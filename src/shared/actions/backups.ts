@@ -7,8 +7,8 @@ import { volumeName } from './storage.ts'
 const onVolume = labelsFor('volume')
 const onService = labelsFor('service')
 /**
- * Identifies one backup. Actions with these fields must set `isShared`, because a backup destination holds
- * the backups of all clusters.
+ * Identifies one backup. A backup destination holds the backups of all clusters. Actions with these fields
+ * must therefore set `isShared`, which rejects tokens that are limited to certain clusters.
  */
 const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
 const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
@@ -22,9 +22,9 @@ export const backUpData = describeAction(
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * The backup report lists any data of these services that cannot be backed up, such as data in
-     * unsupported mounts or on unreachable nodes. This field does not select the data to back up; `sources`
-     * does.
+     * Services to mention in the backup report if some of their data cannot be backed up. Such data may be in
+     * an unsupported mount or on an unreachable node. This field affects only the report: `sources` selects
+     * the data to back up.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,

@@ -133,9 +133,9 @@ export const forceNewCommand = (advertiseAddr: string | undefined): string =>
   ])
 
 /**
- * Returns the commands that force a new cluster on a manager whose certificate has expired. Docker allows
- * this only if the engine is not in a swarm, so the commands first move `docker-state.json` out of the swarm
- * directory. The Raft state stays in place.
+ * Returns the commands that force a new cluster on a manager whose certificate has expired. With an expired
+ * certificate, Docker accepts `--force-new-cluster` only if the engine is not in a swarm. The commands
+ * therefore move `docker-state.json` out of the swarm directory first, but keep the Raft state.
  */
 export const forceExpiredCommands = (advertiseAddr: string | undefined): string[] => [
   stopEngineCommand,

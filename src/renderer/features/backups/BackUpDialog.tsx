@@ -108,8 +108,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       stack: initial?.stack,
       meanwhile: initial?.meanwhile ?? 'run',
       secretValues: initial?.secretValues ?? false,
-      // New backups include images by default. An existing rule, which already has a destination, includes them
-      // only if the user opts in.
+      // Include images by default, unless the user is editing an existing rule. Only an existing rule has an
+      // initial destination.
       images: initial?.images ?? !initial?.destination,
       deletesOlder: false,
       copies: initial?.keep?.copies ?? 7,
@@ -144,8 +144,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? defaultDestination?.name ?? ''
-  // If the destination could not be read, infer encryption from the rule being edited. Otherwise, the rule
-  // would lose the options that require encryption.
+  // If the destination could not be read, assume that it is encrypted if the rule being edited includes
+  // secret values or images. Otherwise, saving the rule would turn off those options.
   const isEncrypted =
     destinations.find(({ name }) => name === destination)?.encrypted ??
     Boolean(initial?.secretValues || initial?.images)

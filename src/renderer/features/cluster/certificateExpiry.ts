@@ -79,7 +79,10 @@ export function soonestFirst(rows: readonly CertificateRow[], limit: number): re
   return [...rows].sort((a, b) => (a.secondsLeft ?? Infinity) - (b.secondsLeft ?? Infinity)).slice(0, limit)
 }
 
-/** Both codes mean that Swarmdeck has no shell on a node, so they count as one error even if the messages differ. */
+/**
+ * Both error codes mean that Swarmdeck cannot run commands on a node. `findCommonError` treats them as the
+ * same error, even if their messages differ.
+ */
 const noAccessCodes: ReadonlySet<string> = new Set(['nodeLink.none', 'host.noShell'])
 
 /** Returns the first error if all rows failed for the same reason, and otherwise null. */

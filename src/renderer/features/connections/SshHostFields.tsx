@@ -55,8 +55,9 @@ export function SshHostFields({
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
   /**
-   * Splits the address into separate fields on blur, unless that would change the username or jump hosts.
-   * Those changes can add or remove fields, which would move the control that the user is clicking.
+   * Splits the address into separate fields on blur. Does nothing if the split would change the username or
+   * the jump hosts. Such a change can add or remove fields, so the form would shift while the user clicks on
+   * it.
    */
   const onHostBlur = () => {
     const parsed = expandHop(hop)

@@ -9,7 +9,10 @@ export const transportLabels: Readonly<Record<LinkVia, string>> = {
   demo: 'in the demo',
 }
 
-/** Transports that are used if the Docker socket cannot be forwarded. The cluster header names only these. */
+/**
+ * Transports that are used if the Docker socket cannot be forwarded over SSH. The cluster header shows the
+ * transport only if it is in this set.
+ */
 const fallbackTransports: ReadonlySet<LinkVia> = new Set<LinkVia>(['ssh-dial-stdio', 'ssh-sudo-dial-stdio'])
 
 /** Returns the label of a `docker system dial-stdio` transport, or null for any other transport. */

@@ -38,7 +38,7 @@ interface ListProps {
   readonly databases: readonly AppDatabase[]
 }
 
-/** Omits the backup details if the user's token is limited to certain stacks, as it cannot read backups. */
+/** A token that is limited to certain stacks cannot read backups, so its user sees no backup details. */
 export const DatabaseList = ({ databases }: ListProps) =>
   useStacksBlock() === null ? (
     <WithBackups databases={databases} />

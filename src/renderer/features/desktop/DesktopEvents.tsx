@@ -77,8 +77,8 @@ function useMenuCommands(): (command: EventOf<'menu'>['command']) => void {
   const navigate = useNavigate()
   const setup = useStartSetup()
   const host = useActiveHost()
-  // Null while the window is connecting to a remote Swarmdeck server (the always-on host), because no pages or
-  // dialogs are mounted yet.
+  // Null while the window is connecting to an always-on host (Swarmdeck running on a server), because the
+  // pages and dialogs are not mounted yet.
   const dialogs = useContext(ConnectionDialogsContext)
   return (command) => {
     if (dialogs === null) {

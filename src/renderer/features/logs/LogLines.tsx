@@ -71,14 +71,17 @@ export function LogLines(props: LogLinesProps) {
    * the number of pixels of that row that are scrolled out of view.
    */
   const topRow = useRef({ key: 0, ms: 0, into: 0 })
-  /** Reaching the end of the log resumes follow mode only if the user scrolled there, not if code did. */
+  /**
+   * True if the user scrolled down or grabbed the scrollbar. Follow mode resumes at the end of the log only
+   * in that case, not after programmatic scrolling.
+   */
   const isUserScrolling = useRef(false)
   /**
    * The keys of the rows in which the text selection starts and ends. These rows stay mounted even when they
    * are off screen, because the browser would otherwise lose the selection.
    */
   const selectionKeys = useRef<readonly number[]>([])
-  /** Used to detect that the rows have changed and follow mode has not yet scrolled to the new end. */
+  /** The rows from the last render. If `rows` differs, follow mode has yet to scroll to the new last row. */
   const lastScrolledRows = useRef(rows)
   const [expandedKeys, setExpanded] = useState<ReadonlySet<number>>(new Set())
   /** The keys of lines whose details are expanded. */

@@ -146,7 +146,10 @@ interface ReadPosition {
 
 const sourceOf = (line: LogLine): string => `${line.taskId} ${line.stream}`
 
-/** Finds the last line received from each task's stdout and stderr. They are separate because node clocks differ. */
+/**
+ * Finds the last line received from each task's stdout and stderr. One position for the whole log would not
+ * work, because the nodes' clocks differ.
+ */
 function getReadPositions(lines: readonly LogLine[]): ReadonlyMap<string, ReadPosition> {
   const positions = new Map<string, { at: string; texts: Set<string> }>()
   for (const line of lines) {
@@ -170,8 +173,8 @@ function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (lin
 }
 
 /**
- * If a task's last line is this much older than the newest line in the log, the task has probably stopped. It
- * is ignored when choosing the time from which to resume the stream.
+ * A task has probably stopped if its last line is this much older than the newest line in the log.
+ * `getResumeTime` ignores such tasks.
  */
 const MAX_CLOCK_SKEW_MS = 300_000
 

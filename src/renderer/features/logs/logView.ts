@@ -15,7 +15,9 @@ export interface LogFilter {
   readonly hidden: ReadonlySet<string>
   /** Folds stack traces and consecutive identical errors or warnings. */
   readonly foldTraces: boolean
-  /** The stack traces and groups of repeated lines that the user expanded. Holds the key of each first line. */
+  /**
+   * Stack traces and groups of repeated lines that the user expanded, identified by their first line's key.
+   */
   readonly opened: ReadonlySet<number>
   /** The time range to show, in epoch milliseconds. Null shows all lines. */
   readonly span: { readonly from: number; readonly to: number } | null

@@ -4,7 +4,10 @@ import type { DisplayLine } from './logBuffer.ts'
 export interface LineFields {
   /** Null if the line has no message field. */
   readonly message: string | null
-  /** The value of a field such as `error` or `reason`. Null if there is none or if the message includes it. */
+  /**
+   * The value of a field such as `error` or `reason`. Null if the line has no such field, or if the message
+   * already contains the value.
+   */
   readonly cause: string | null
   /**
    * All fields except the time, level and message, which have their own columns. Nested keys are flattened, as

@@ -76,6 +76,7 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
       if (frame !== null) cancelAnimationFrame(frame)
     }
   }, [buffer, paused])
-  // If the buffer was just replaced, the snapshot is outdated. Its line keys would clash with the new lines.
+  // Ignore a snapshot of the previous buffer. Line keys are unique only within a buffer, so the old keys
+  // would clash with the keys of the new lines.
   return snapshot.buffer === buffer ? snapshot : EMPTY
 }

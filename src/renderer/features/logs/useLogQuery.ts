@@ -1,5 +1,5 @@
-// Holds the search text and the range of log lines to load. They belong together because searching older logs
-// on the nodes (a history search) makes the search text part of the requested range.
+// Holds the search text and the range of log lines to load. One hook manages both, because a history search
+// (a search through older logs on the nodes) sends the search text as part of the range.
 import { useDebouncedCallback } from '@mantine/hooks'
 import { useState } from 'react'
 import { allLines, DEFAULT_RANGE, DEFAULT_COMBINED_RANGE, type LogRange } from './logRange.ts'

@@ -40,12 +40,12 @@ interface MetricValueProps {
 /**
  * Returns the formatted age of a stale metric, or null if the metric is fresh. A metric is stale after three
  * poll intervals.
- * @param at when the metric was measured, according to the server's clock. Null means the latest sample.
+ * @param at when the metric was measured, according to the backend's clock. Null means the latest sample.
  */
 function useMetricAge(metrics: LiveMetrics, at: string | null): string | null {
   const measuredAt = at === null ? metrics.at : Date.parse(at)
-  // The server's clock may differ from the browser's. Convert the timestamp to browser time, using the arrival
-  // of the latest sample as the reference point.
+  // The backend's clock may differ from the browser's. Convert the timestamp to browser time, using the time
+  // at which the latest sample arrived as the reference point.
   const localTime =
     measuredAt === null || metrics.at === null ? null : metrics.receivedAt - (metrics.at - measuredAt)
   return useNowSelector((now) =>
@@ -223,7 +223,7 @@ export function TaskLoad({
   of: metric,
 }: {
   readonly task: Pick<Task, 'id' | 'nodeId' | 'phase'>
-  /** The service or node that the task belongs to. The cell subscribes to the metrics of all its tasks. */
+  /** The task's service or node. The cell subscribes to the task metrics of that whole service or node. */
   readonly tasksOf: TaskScope | null
   readonly of: LoadKind
 }) {

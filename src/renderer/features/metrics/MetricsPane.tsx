@@ -203,8 +203,8 @@ function Charts({
               marks={marks}
               // All charts have the same markers, so only the first chart's markers are keyboard-focusable.
               hasMarkStops={index === 0}
-              // The restarts chart does not mark gaps in the recorded metrics, because Swarm tracks recent restarts even
-              // while Swarmdeck is closed.
+              // The restarts chart has no gaps, because Swarm keeps track of recent restarts even while
+              // Swarmdeck is closed and records no metrics.
               gaps={chart.id === 'restarts' ? none : gaps}
               cursor={cursor}
               onCursor={setCursor}

@@ -277,10 +277,11 @@ export function historyBetween(history: MetricsHistory, from: number, to: number
 const MAX_REPLICA_ROWS = 8
 
 /**
- * Plots task exits with one row per replica. If there are too many replicas, the chart shows the replicas that
- * failed most often.
+ * Plots task exits with one row per replica. If there are too many replicas, the chart shows the replicas
+ * that failed most often.
  * @param exits the failures that Swarmdeck has recorded
- * @param tasks Swarm's task history, which adds tasks that were replaced and failures that are not recorded yet
+ * @param tasks Swarm's task history. It provides the exits that are missing from `exits`: normal task
+ * replacements, and failures that Swarmdeck has not recorded yet.
  */
 export function restartsView(
   exits: MetricsHistory['exits'],

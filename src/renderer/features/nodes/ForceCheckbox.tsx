@@ -23,8 +23,9 @@ export function ForceCheckbox({ force, onChange, label, consequence }: ForceChec
 }
 
 /**
- * Returns a render function for each position of the force checkbox. The checkbox first appears below the
- * error message. Selecting it can clear the error, in which case it moves up to the other form fields.
+ * Returns render functions for the two places where the force checkbox can appear. While there is an error,
+ * the checkbox is below the error message. If selecting the checkbox clears the error, the checkbox moves up
+ * into the form.
  */
 export function createForceSlots(props: ForceCheckboxProps): {
   readonly inForm: (error: AppErrorData | null) => ReactNode

@@ -76,7 +76,10 @@ function Title({
   )
 }
 
-/** The warning icon on the "If this node fails" tab. Shown if losing the node would leave a service down or without data. */
+/**
+ * The warning icon on the "If this node fails" tab. It appears if a failure of this node would leave a
+ * service down or without its data.
+ */
 export function FailureWarningIcon(props: Props) {
   const { data } = useNodeFailure(props)
   const isBad = data?.findings.some(({ tone }) => tone === 'bad') === true

@@ -65,8 +65,8 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   const spec = useQuery({ ...nodeInspectQuery(client, connectionId, node.id), enabled: tab === 'spec' })
   const runningCount = liveTasks.filter((task) => task.phase === 'running').length
   const health = useClusterSelect((state) => state.health)
-  // Docker also reports a node as down if it has left the swarm. Exclude such nodes, because their containers
-  // are known to have stopped.
+  // Docker also reports a node as down after it has left the swarm. `isDown` is false for such a node,
+  // because its containers have definitely stopped.
   const isDown = node.state === 'down' && !findDepartedNodes(health).has(node.id)
   const allTasks = taskHistory.data === undefined ? null : markDepartedTasksStopped(taskHistory.data, health)
   const possiblyRunning = isDown ? (allTasks?.filter(mayStillRun) ?? null) : null

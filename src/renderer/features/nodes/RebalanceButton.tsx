@@ -13,7 +13,7 @@ import { useDisabledReason } from '../actions/useDisabledReason.ts'
  * on every cluster update would be too slow.
  */
 const MAX_LIVE_CHECK_SERVICES = 500
-/** The limit for one rebalance action. Above it, only the services with the most tasks to move are included. */
+/** If more services than this are unbalanced, the action includes those with the most tasks to move. */
 const MAX_SERVICES_PER_ACTION = 500
 const balancedMessage = 'Already balanced'
 

@@ -19,7 +19,11 @@ const changedKeys = (from: Labels, to: Labels): readonly string[] =>
 
 export const sameLabels = (one: Labels, other: Labels): boolean => changedKeys(one, other).length === 0
 
-/** The user edited the labels `from` into `wanted`. Returns true if `current` already has all these changes. */
+/**
+ * Returns true if `current` already includes the user's edit.
+ * @param from the labels before the edit
+ * @param wanted the labels after the edit
+ */
 export function includesEdit(from: Labels, wanted: Labels, current: Labels): boolean {
   const missing = new Set(changedKeys(current, wanted))
   return changedKeys(from, wanted).every((key) => !missing.has(key))

@@ -99,8 +99,8 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
       id: 'name',
       label: 'Name',
       width: 104,
-      // Reserve two extra characters to avoid truncation, because hostnames often differ only in their last
-      // digits.
+      // Leave room for two extra characters, so that the hostname is not truncated. Hostnames often differ
+      // only in their last digits.
       characters: ({ node }) => node.hostname.length + 2,
       hideable: false,
       sortBy: ({ node }) => node.hostname,

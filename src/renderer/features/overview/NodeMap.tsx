@@ -15,8 +15,8 @@ import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
 /**
- * The grid has room for 40 tiles, and the quorum tile is twice the normal size. If a cluster has more than
- * MAX_TILES nodes, only TRUNCATED_TILES nodes are shown.
+ * The maximum number of node tiles. The grid has 40 cells, and the quorum tile takes two of them. A larger
+ * cluster shows only TRUNCATED_TILES nodes.
  */
 const MAX_TILES = 38
 const TRUNCATED_TILES = 18

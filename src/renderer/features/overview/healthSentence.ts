@@ -71,8 +71,8 @@ export function healthSentence(
 }
 
 /**
- * Reorders the problems so that one of each kind comes first. The headline names only the first few, so many
- * crashing services could otherwise hide a node failure.
+ * Moves the first problem of each kind to the front of the list. The headline names only the first few
+ * problems, so without this step many crashing services could hide a node failure.
  */
 function interleaveByKind(reasons: readonly HealthReason[]): readonly HealthReason[] {
   const groups = [...Map.groupBy(reasons, ({ kind }) => kind).values()]
@@ -106,8 +106,8 @@ export const toneOf = ({ severity, kind }: HealthReason): Tone =>
   severity === 'critical' ? 'bad' : (mutedTones[kind] ?? 'warn')
 
 /**
- * The headline starts with problem counts, such as `2 services down`. Each entry gives a kind of problem, its
- * noun and its description. The counts appear in this order.
+ * The problem counts at the start of the headline, in display order. Each entry has the kind of problem and
+ * the two words of its label, such as `service` and `down` for `2 services down`.
  */
 const countLabels: readonly (readonly [
   HealthReason['kind'],
@@ -200,7 +200,8 @@ function causeOf({ kind, because }: HealthReason): string {
     kind === 'crashLooping' ? because.replace(/^.* restarts in [^,]*(?:, |$)/, '') : because,
   )
   if (clause === '') return ''
-  // For these kinds, the text is a detail and not a cause, so introducing it with "because" would be wrong.
+  // For these kinds of problem, the text is a detail rather than a cause. It goes in parentheses instead of
+  // after "because".
   const isParenthetical =
     kind === 'serviceUpdating' || kind === 'rolledBack' || kind === 'crashLooping' || kind === 'networkBroken'
   return isParenthetical ? ` (${clause})` : ` because ${clause}`

@@ -17,7 +17,8 @@ export const toSearchItem = <T>(value: T, label: string, traits: readonly string
   value,
   label,
   name: label.toLowerCase(),
-  // A node's keywords start with "address". Remove that word, or a query that contains `add` would match every node.
+  // A node's first trait is `address <IP>`. Drop the word "address", so that a search for `add` does not
+  // match every node.
   keywords: traits
     .join('\n')
     .toLowerCase()

@@ -33,8 +33,8 @@ export function openForwardPortDialog(options: OpenPortOptions): void {
 }
 
 /**
- * If the window is connected to a remote Swarmdeck server (the always-on host), asks the user to switch to
- * this computer first. Otherwise, the port would open on that server's loopback interface, which the user
+ * If the window is connected to an always-on host (Swarmdeck running on a server), asks the user to switch to
+ * this computer first. A port forwarded on that host would listen on its loopback interface, which the user
  * cannot reach.
  */
 function LocalOnlyPortForm(props: OpenPortOptions & { readonly onClose: () => void }) {

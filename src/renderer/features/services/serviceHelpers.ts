@@ -49,8 +49,8 @@ export const getRollbackDisabledReason = (service: Pick<Service, 'canRollBack'>)
   service.canRollBack ? null : 'There is no previous version to roll back to'
 
 /**
- * Includes the replica count that the user sees as `from`. The action then fails if someone else scales the
- * service first.
+ * Sets `from` to the current replica count, so that the action fails if someone else scales the service
+ * first.
  */
 export const toScaleAction = (service: Service): ActionInput => {
   const replicas = service.mode.kind === 'replicated' ? service.mode.replicas : 0

@@ -94,8 +94,8 @@ const getFreeMemory = (metrics: LiveMetrics, names: ReadonlyMap<string, string>)
 const MIB = 2 ** 20
 
 /**
- * Suggests twice `limit` by default. If the peak usage exceeds `limit`, suggests the peak plus 25% instead.
- * Such a peak is possible if the service used to have a higher limit.
+ * Suggests doubling `limit`. If the peak usage exceeded `limit` by more than 10%, suggests the peak plus 25%
+ * instead. Such a peak is possible if the service used to have a higher limit.
  * @param memory the usage history of the service's tasks
  */
 export function suggestMemoryLimit(

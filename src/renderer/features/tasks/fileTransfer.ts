@@ -18,7 +18,10 @@ export interface Progress {
 
 export type OnProgress = (progress: Progress) => void
 
-/** Downloaded chunks are merged into blobs of this size, because the browser can move blobs out of memory. */
+/**
+ * Downloaded chunks are merged into blobs of this size. This saves memory, because the browser can store
+ * blobs on disk.
+ */
 const BLOB_BATCH_BYTES = 32 * 2 ** 20
 
 /** Downloads a file or folder from a container. Throws `cancelled` if the signal aborts. */

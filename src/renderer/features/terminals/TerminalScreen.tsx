@@ -232,8 +232,9 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
 }
 
 /**
- * Returns true if xterm should send the key to the shell. This includes Tab, Esc and Ctrl+K. The exceptions are
- * the shortcuts for the dock, font size, search, copy and paste, and all ⌘ shortcuts on a Mac.
+ * Returns true if xterm should send the key to the shell. Almost all keys go to the shell, including Tab, Esc
+ * and Ctrl+K. The exceptions are the shortcuts for the dock, font size, search, copy and paste, and all ⌘
+ * shortcuts on a Mac.
  */
 function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): boolean {
   if (isDockKey(event)) return false

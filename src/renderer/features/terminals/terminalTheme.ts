@@ -3,8 +3,8 @@ import type { ITheme } from '@xterm/xterm'
 import { roles, type Role } from '../../theme/colorRoles.ts'
 
 /**
- * @param isSearching true while the search field is open. xterm selects the current match, so the selection must
- * stay visible even though the search field has focus.
+ * @param isSearching true while the search field is open. xterm marks the current match by selecting it, so
+ * the selection must stay visible while the focus is in the search field.
  */
 export function getTerminalTheme(scheme: 'light' | 'dark', isSearching = false): ITheme {
   const color = (role: Role): string => roles[role][scheme]

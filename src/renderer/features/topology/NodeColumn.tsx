@@ -255,7 +255,7 @@ function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { re
   )
 }
 
-/** Task lists are joined with `noTasks.concat(...)`, which is faster than `flatMap` for zones with many tasks. */
+/** An empty array for joining task lists with `concat`, which is faster than `flatMap` for long lists. */
 const noTasks: readonly Task[] = []
 
 function ZoneHead({

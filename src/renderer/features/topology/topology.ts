@@ -311,8 +311,8 @@ function filterHighlightOf(topology: Topology, filter: Filter): MapHighlight | n
 }
 
 /**
- * Picks a label to group nodes by, such as `zone` or `rack`. At least 80% of the nodes must have the label. It
- * must produce two or more groups, with an average of at least two nodes each.
+ * Picks a label to group nodes by, such as `zone` or `rack`. At least 80% of the nodes must have the label.
+ * The label must have at least two different values, and at most one value for every two nodes.
  */
 function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   const keys = new Map<string, Set<string>>()

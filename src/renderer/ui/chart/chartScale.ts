@@ -95,8 +95,8 @@ export function spreadOut(positions: readonly number[], minGap: number, height: 
 }
 
 /**
- * Returns true if the chart's upper half has no more points near sample `index` than its lower half. Used to
- * place the tooltip where it covers less data.
+ * Returns true if at most half of the points near sample `index` are in the upper half of the chart. The
+ * tooltip uses this to choose the half in which it covers less data.
  */
 export function isUpperHalfFree(
   lines: readonly { readonly values: Values }[],
@@ -138,7 +138,7 @@ export function mergeMarks<Mark extends PositionedMarker>(marks: readonly Mark[]
   })
 }
 
-/** Estimated widths of one character and of the longest label, as percentages of a small chart's width. */
+/** Estimated text widths, as percentages of the width of a small chart. */
 const CHAR_WIDTH_PERCENT = 1.6
 const MAX_LABEL_WIDTH_PERCENT = 26
 

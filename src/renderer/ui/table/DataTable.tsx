@@ -29,7 +29,7 @@ declare module 'react' {
   interface CSSProperties {
     /** The grid template columns of a row. */
     readonly '--tracks'?: string
-    /** The width of the explanation on a row's second line. */
+    /** The width of the second line that an unhealthy row uses to explain its problem. */
     readonly '--reason'?: string
   }
 }

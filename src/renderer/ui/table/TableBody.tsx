@@ -129,8 +129,9 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 
   const overscanPx = (OVERSCAN_ROWS + 1) * rowHeight
-  // During fast scrolling, some cells are left blank to save time. Rows that were already on screen keep all
-  // their cells. So do rows with wrapping text, because blank cells would change the row height.
+  // During fast scrolling, some cells are left blank to save time. Rows that were on screen when the
+  // scrolling started keep all their cells. If any column wraps its text, no cells are left blank, because
+  // that would change the row heights.
   const rendersFully = ({ start }: { readonly start: number }): boolean =>
     fastScrollStart === null ||
     hasWrappingColumn ||
@@ -181,8 +182,8 @@ function getReducedColumns<Row>(columns: readonly Column<Row>[], sortedBy: strin
   const isEssential = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
     index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)
   const last = columns.findLastIndex(isEssential)
-  // The last cell of a row has extra padding, which would shift a right-aligned value.
-  // To prevent the shift, add an empty cell if the last rendered column is right-aligned.
+  // If a right-aligned cell became the last in its row, it would get extra padding and its value would shift.
+  // Keep one empty cell after it to prevent this.
   return columns
     .slice(0, last + (columns[last]?.align === 'right' ? 2 : 1))
     .map((column, index) => (isEssential(column, index) ? column : { ...column, cell: () => null }))

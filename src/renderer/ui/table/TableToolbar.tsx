@@ -29,7 +29,10 @@ export interface TableToolbarProps<Row> {
 /** The number of filter buttons that a button group shows in a narrow toolbar. */
 const DEFAULT_NARROW_OPTIONS = 3
 
-/** The / key focuses the filter field from anywhere on the page. Esc clears the field, or leaves it if empty. */
+/**
+ * Pressing `/` anywhere on the page focuses the filter field. Esc clears the field. If the field is already
+ * empty, Esc moves the focus out of it.
+ */
 export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
   const input = useRef<HTMLInputElement>(null)
   useFilterShortcut(input)

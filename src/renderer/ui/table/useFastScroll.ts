@@ -1,7 +1,7 @@
 // Detects when a list scrolls faster than its rows can render. A single jump in scroll position does not count.
 import { useEffect, useState, type RefObject } from 'react'
 
-/** Fast scrolling can start at this speed. It is about two screens per second, far too fast to read. */
+/** The minimum speed that counts as fast scrolling: about two screens per second, far too fast to read. */
 const FAST_PX_PER_MS = 1.5
 /** Fast scrolling ends below this speed, at which the user can read the rows again. */
 const SLOW_PX_PER_MS = 0.8

@@ -17,8 +17,8 @@ export interface RowKeysInput {
   /** Receives letter keys that the table does not handle itself. */
   readonly onLetter: (key: string, id: string) => void
   /**
-   * Runs only the first action that applies: close the details pane below the table, clear the selection, or
-   * clear the filter.
+   * Called when Escape is pressed. It closes the details pane if the pane is open below the table. Otherwise
+   * it clears the selection or, if nothing is selected, the filter.
    */
   readonly onEscape: () => void
 }

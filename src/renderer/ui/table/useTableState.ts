@@ -52,8 +52,8 @@ export function useTableState(
 ): readonly [TableState, TableStateSetters] {
   const [urlParams, setUrlParams] = useSearchParams()
   const [params, setParams] = useState(() => (inUrl ? urlParams : new URLSearchParams()))
-  // The router updates `urlParams` asynchronously. Each change builds on this ref instead, so that rapid
-  // changes do not overwrite each other.
+  // The router updates `urlParams` asynchronously, so it can be out of date. Each change starts from the
+  // latest value in this ref, so that rapid changes do not overwrite each other.
   const latest = useRef(params)
   const pendingUrls = useRef(new Set<string>())
 

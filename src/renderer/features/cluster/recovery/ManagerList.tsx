@@ -42,8 +42,9 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
 }
 
 /**
- * Opens the saved connection to a manager. If none is saved, the button opens the current connection for
- * editing, prefilled with that manager's address. Adding a connection instead would list the swarm twice.
+ * A button that opens the saved connection to a manager. If there is none, the button lets the user change
+ * the current connection to that manager's address. It does not add a second connection, because the swarm
+ * would then be listed twice.
  */
 export function ConnectToManagerButton({
   connection,

@@ -1,5 +1,6 @@
-// During a restore or `--force-new-cluster`, Docker may briefly report that the host is not in a swarm,
-// although the swarm's data is on disk. Creating a swarm would erase that data, so such actions are disabled.
+// Detects a running restore or `--force-new-cluster`. During either, Docker may briefly report that the host
+// is not in a swarm, although the swarm's data is still on disk. The recovery pages must disable actions such
+// as creating a swarm, which would erase that data.
 import { useSwarmOperations } from '../useSwarmDetails.ts'
 
 /** Describes the running recovery, for use as the tooltip of disabled buttons. Null if none is running. */

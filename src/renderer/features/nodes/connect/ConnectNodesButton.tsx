@@ -9,7 +9,10 @@ import { useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
 export interface ConnectNodesButtonProps extends Pick<ButtonProps, 'size'> {
   readonly connectionId: string
   readonly children?: ReactNode
-  /** Hides the button without unmounting the component, so an open dialog stays open after the last node connects. */
+  /**
+   * Hides the button but not its dialog. Set this instead of unmounting the component, so that the dialog
+   * stays open after the last node connects.
+   */
   readonly hidden?: boolean
   /** Called when the dialog closes, so that the caller can load data from the newly connected nodes. */
   readonly onClosed?: () => void

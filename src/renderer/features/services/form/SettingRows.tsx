@@ -1,4 +1,4 @@
-// Renders a form row for each setting in a section that holds a single value rather than a list.
+// Renders a form row for each single-value setting in a section. List settings are not included.
 // `getSettingRow` provides each setting's label, hint and input type.
 import { NumberInput, Select, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'

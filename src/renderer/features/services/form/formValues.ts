@@ -179,8 +179,9 @@ export function toDraft(
   const errors: Record<string, string> = {}
   const read = createFieldParser(errors)
   /**
-   * Parses all fields with a common prefix, such as `limits` or `restart`. An empty field gets Docker's default.
-   * If there is no default, it becomes null for limits and reservations, and zero otherwise.
+   * Parses all fields with a common prefix, such as `limits` or `restart`. An empty field gets Docker's
+   * default. If Docker has no default, an empty limit or reservation becomes null, and any other empty field
+   * becomes 0.
    */
   const readGroup = (name: string): Record<string, unknown> =>
     Object.fromEntries(

@@ -45,8 +45,8 @@ export function DefaultSshSettingsPanel() {
   const sharedLoginMachines = machines.filter((each) => each.way.kind === 'shared')
   const missingCount = sharedLoginMachines.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [values.login, ...values.jump]
-  // The API never returns secrets, so infer that the password is saved if no server reports it as missing.
-  // This does not work for a key passphrase, which is reported as missing only when the key is first used.
+  // The API never returns secrets. Assume that the password is saved if no server lists it as missing. This
+  // assumption does not hold for a key passphrase, which is listed as missing only once the key is used.
   const isSecretSaved =
     isSaved ||
     (sharedLoginMachines.length > 0 && missingCount === 0 && hops.some((hop) => hop.auth === 'password'))

@@ -45,8 +45,9 @@ export function withConfiguredUsers(
 }
 
 /**
- * Adds servers to the setup. Each server uses the shared SSH settings unless the user typed other settings for it.
- * If the setup has no servers yet and all `hosts` specify the same username, it becomes the shared username.
+ * Adds servers to the setup. A server uses the shared SSH settings unless the user typed different settings.
+ * If these are the first servers and they all have the same username, that username is saved in the shared
+ * settings.
  */
 export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): AddResult {
   const usernames = new Set(hosts.map((each) => each.user))

@@ -1,6 +1,6 @@
 // Groups the steps of a running setup by server.
-// An operation's steps have no server ID, so each step is matched by title to a planned step or fix, which
-// does have a server ID. If nothing matches, the title is searched for a server name.
+// An operation's steps have no server ID, so the ID comes from the planned step or fix with the same title.
+// If there is no such step or fix, the step belongs to the server that its title mentions.
 import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
 import type { Setup } from '../../../../shared/model/setup.ts'
 

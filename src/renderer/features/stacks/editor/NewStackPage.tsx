@@ -297,7 +297,7 @@ interface SourcePanelProps<Values, Data> {
   readonly onSubmit: SubmitHandler<Data>
   /** The credentials form, shown if the repository is private. */
   readonly login?: ReactNode
-  /** If reading fails, the error may list Compose files to choose from. Called when the user picks a file. */
+  /** Called when the user picks one of the Compose files that an error message offers. */
   readonly onChoice?: (path: string) => void
   readonly children: ReactNode
 }

@@ -71,8 +71,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const { data } = sourceQuery
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
-  // Once the draft has been deployed successfully, replace it with the revision that the deploy created. A
-  // saved draft lacks the secret variables, but the revision has them. If the deploy failed, keep the draft.
+  // After a successful deploy, discard the draft and load the new revision. Unlike a stored draft, the
+  // revision includes the secret variables. After a failed deploy, keep the draft if it has edits.
   const isDraftDeployed = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
   useEffect(() => {
     if (!isDraftDeployed) return
@@ -95,8 +95,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     refetchOnWindowFocus: false,
     retry: false,
   })
-  // Replaces the draft with the latest files from Git or the template. If the draft has edits, `discard` lets
-  // the user undo this.
+  // Replaces the draft with the latest files from Git or the template. If the draft has edits, `discard`
+  // shows an Undo button that restores them.
   const replaceFiles = (source: StackSource) => {
     if (draft !== null && !isDraftDeployed && isDirty(draft)) discard(address.editStack(connectionId, stack))
     setDraft({ name: stack, source, begun: '' })

@@ -1,4 +1,5 @@
-// Warns if one of the stack's files defines services but is neither merged nor referenced by another file.
+// Warns about a file that defines services but is not used. A file is used if it is one of the stack's merged
+// Compose files, or if another file refers to it.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { StackSource } from '../../../../shared/model/stack.ts'

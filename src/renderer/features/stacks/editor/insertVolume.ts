@@ -114,7 +114,10 @@ export const withVolume = (text: string, name: string, entry: readonly string[])
     return insertLines(lines, end, declaration(childIndent))
   })
 
-/** Includes mounts inherited through `<<`. Also returns true if the aliases cannot be resolved. */
+/**
+ * Returns true if the service has a `volumes` list, even one inherited through a YAML merge key (`<<`). Also
+ * returns true if the file's aliases cannot be resolved.
+ */
 function mayHaveMounts(text: string, service: string): boolean {
   try {
     return Array.isArray(
@@ -150,7 +153,7 @@ export const withMount = (text: string, service: string, volume: string, target:
       to: serviceBlock.end,
       indent: serviceBlock.child,
     })
-    // A new `volumes` key would replace the inherited mounts.
+    // If the service may inherit its mounts, leave it unchanged. Adding a `volumes` key would replace them.
     if (mounts === null && mayHaveMounts(text, service)) return lines
     if (mounts === null)
       return insertLines(lines, serviceBlock.end, [

@@ -78,7 +78,9 @@ export function deleteDraft(key: string): void {
   sessionStorage.removeItem(storageKey(key))
 }
 
-/** Called when a new stack is first deployed, because its draft is stored under the stack name from then on. */
+/**
+ * Moves a draft to another storage key. After a new stack's first deploy, its key includes the stack name.
+ */
 export function moveDraft(from: string, to: string): void {
   const draft = readDraft(from)
   if (draft !== null && from !== to) saveDraft(to, draft)
@@ -125,7 +127,10 @@ export function isDeployed(
 
 export const isDirty = (draft: StackDraft): boolean => fingerprint(draft.source) !== draft.begun
 
-/** Deliberately broad: a false positive only means that the user must enter the value again after a reload. */
+/**
+ * This check is deliberately broad. If it flags a harmless value, the user only has to enter that value again
+ * after a reload.
+ */
 const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name, value) || /key/i.test(name)
 
 /**

@@ -151,7 +151,10 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
 interface RollBackButtonProps {
   readonly to: string
   readonly number: number
-  /** True if this is the latest revision and its deploy succeeded. Manual changes since then are ignored. */
+  /**
+   * True if this is the latest revision and its deploy succeeded, even if services were changed manually
+   * since.
+   */
   readonly isLive: boolean
 }
 

@@ -40,8 +40,8 @@ export function StackRollbackPage() {
       ? `The editor has undeployed changes to ${stack}. Discard those changes first`
       : null
   const edit = () => {
-    // These files may differ from the latest revision, so the draft must count as edited. An empty `begun` never
-    // matches the hash of the files.
+    // Mark the draft as edited, because these files may differ from the latest revision. A draft counts as
+    // edited if `begun` differs from the hash of its files, which an empty string always does.
     saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }
