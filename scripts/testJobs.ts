@@ -69,7 +69,8 @@ export const packageJob = (run: TestRun): TestJob => ({
   },
 })
 
-export const vmJob: TestJob = { name: 'vm', estimatedSeconds: 2400, run: () => runScript('testVm') }
+/** The VM uses a whole core at a high priority, so fewer other jobs run at the same time. */
+export const vmJob: TestJob = { name: 'vm', estimatedSeconds: 2400, slots: 3, run: () => runScript('testVm') }
 
 async function runScript(script: string): Promise<Outcome> {
   const { code, output, stdout } = await runProgram(process.execPath, ['scripts/run.mjs', script], {

@@ -6,10 +6,14 @@ import { expect, onTestFinished, test } from 'vitest'
 import { zeroCounts } from './testReports.ts'
 import { runQueue } from './testQueue.ts'
 
-test('runs each job once, longest first, on a limited number of workers', async () => {
+function durationsFile() {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-queue-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const durations = join(folder, 'durations.json')
+  return join(folder, 'durations.json')
+}
+
+test('runs each job once, longest first, on a limited number of workers', async () => {
+  const durations = durationsFile()
   writeFileSync(durations, JSON.stringify({ measured: 100 }))
   const started: string[] = []
   let running = 0
@@ -30,3 +34,31 @@ test('runs each job once, longest first, on a limited number of workers', async 
   expect(started).toEqual(['measured 1', 'long 2', 'failing 2', 'short 2'])
   expect(Object.keys(JSON.parse(readFileSync(durations, 'utf8')))).toEqual(['measured', 'long', 'short'])
 })
+
+test.for([
+  { workers: 4, expected: ['vm', 'vm a'] },
+  { workers: 2, expected: ['vm'] },
+])(
+  'a job with three slots leaves the rest of $workers workers to other jobs',
+  async ({ workers, expected }) => {
+    const running = new Set<string>()
+    const combinations: string[] = []
+    const jobs = ['vm', 'a', 'b'].map((name) => ({
+      name,
+      estimatedSeconds: 1,
+      slots: name === 'vm' ? 3 : 1,
+      run: async () => {
+        running.add(name)
+        combinations.push([...running].join(' '))
+        await setImmediate()
+        running.delete(name)
+        return { counts: zeroCounts, output: '' }
+      },
+    }))
+
+    await runQueue({ part: async (_, work) => void (await work()) }, jobs, workers, durationsFile())
+
+    expect(combinations).toHaveLength(3)
+    expect(combinations.filter((each) => each.includes('vm'))).toEqual(expected)
+  },
+)

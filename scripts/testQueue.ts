@@ -12,6 +12,8 @@ export interface TestJob {
   readonly name: string
   /** Used to sort the queue until the job has a recorded duration. */
   readonly estimatedSeconds: number
+  /** How many workers the job occupies. Default: 1. */
+  readonly slots?: number
   readonly run: () => Promise<Outcome>
 }
 
@@ -24,21 +26,27 @@ export async function runQueue(
 ): Promise<void> {
   const durations = readDurations(durationsFile)
   const seconds = (job: TestJob): number => durations[job.name] ?? job.estimatedSeconds
-  // The workers share this iterator, so each job is taken once.
-  const queue = jobs.toSorted((a, b) => seconds(b) - seconds(a)).values()
-  const work = async (): Promise<void> => {
-    for (const job of queue) {
-      await run.part(job.name, async () => {
-        const start = performance.now()
-        const outcome = await job.run()
-        if (outcome.counts.failed === 0) durations[job.name] = (performance.now() - start) / 1000
-        return outcome
-      })
+  const runAndMeasure = async (job: TestJob): Promise<Outcome> => {
+    const start = performance.now()
+    const outcome = await job.run()
+    if (outcome.counts.failed === 0) {
+      durations[job.name] = (performance.now() - start) / 1000
+      mkdirSync(dirname(durationsFile), { recursive: true })
+      writeFileSync(durationsFile, JSON.stringify(durations))
     }
+    return outcome
   }
-  await Promise.all(Array.from({ length: workers }, work))
-  mkdirSync(dirname(durationsFile), { recursive: true })
-  writeFileSync(durationsFile, JSON.stringify(durations))
+  const running = new Map<Promise<void>, number>()
+  const freeSlots = (): number => [...running.values()].reduce((free, slots) => free - slots, workers)
+  for (const job of jobs.toSorted((a, b) => seconds(b) - seconds(a))) {
+    const slots = Math.min(job.slots ?? 1, workers)
+    while (freeSlots() < slots) await Promise.race(running.keys())
+    const done: Promise<void> = run
+      .part(job.name, () => runAndMeasure(job))
+      .finally(() => running.delete(done))
+    running.set(done, slots)
+  }
+  await Promise.all(running.keys())
 }
 
 /** Reads the value of `--labs`, and exits if it is invalid. */

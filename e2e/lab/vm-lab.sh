@@ -129,6 +129,14 @@ while :; do sleep 3600 & wait $!; done
 INIT
 }
 
+# Docker's background work alone uses much of the VM's CPU. With only an equal share of a busy computer, little
+# would be left for the tests. The kernel starts its own session, and Linux shares CPU time by session (autogroup).
+raise_priority() {
+  local kernel
+  kernel=$(pgrep -P "$(cut -d' ' -f1 "$VM/pid")") || return 0
+  { echo -10 >"/proc/$kernel/autogroup"; } 2>/dev/null || true
+}
+
 up() {
   ! running || fail "the VM is already running (run vm-lab.sh down first)"
   [ -e "$VM/base.img" ] && [ "$(cat "$VM/scripts" 2>/dev/null)" = "$(scripts_checksum)" ] || build
@@ -147,6 +155,7 @@ up() {
   identity $! >"$VM/pid"; disown
   [ -z "${VM_OWNER:-}" ] || { identity "$VM_OWNER" >"$VM/owner"; VM=$VM setsid "$HERE/vm-lab.sh" guard </dev/null >/dev/null 2>&1 & disown; }
   for _ in $(seq 450); do
+    raise_priority
     running || fail "the VM exited: $(tail -n 5 "$VM/console.log")"
     # After a panic, the kernel keeps running and uses a whole CPU.
     if grep -q 'Kernel panic' "$VM/console.log"; then
