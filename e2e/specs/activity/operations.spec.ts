@@ -16,8 +16,10 @@ test(
     await dialog.confirm('Restart web')
     await expect(screen.operations.item('Restarting web')).toContainText('of 2')
     await screen.page.reload()
-    await expect(screen.operations.item('Restarting web')).toContainText('of 2')
-    await screen.operations.expectDone('Restarting web')
+    // The restart can finish during the reload. Only the expanded list would then show the operation.
+    await screen.operations.expand()
+    await expect(screen.operations.entry('Restarting web')).toContainText('Done', { timeout: 90_000 })
+    await screen.operations.collapse()
 
     await screen.button('Scale').click()
     await dialog.field('Replicas').fill('1')
