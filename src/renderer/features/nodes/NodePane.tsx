@@ -36,9 +36,7 @@ export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ reado
       facts={`${formatRole(node)}, ${formatCores(nanoCpus)}, ${formatBytes(memoryBytes)}`}
       actions={
         <>
-          <div className={classes.choices}>
-            <MetricsControls kind="node" />
-          </div>
+          <MetricsControls kind="node" />
           <ActionButton action={{ kind: 'image.prune', nodes: [id] }}>Free space…</ActionButton>
         </>
       }
