@@ -4,18 +4,18 @@ CLAIMS=/run/swarmdeck-lab                              # one file per NAME, cont
 # Prints the start time of process $1, or nothing if the process has exited or is a zombie. PIDs are reused, so
 # a process is identified by its PID together with its start time.
 # For speed, this function uses only Bash builtins: it runs for every command that a test sends to a host.
-born() {
+start_time() {
   local stat
   { read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 0
   set -- ${stat##*) }
   [[ $1 = [ZX] ]] || echo "${20}"
 }
-identity() { echo "$1 $(born "$1")"; }
-alive() { local pid start; read -r pid start <<<"$1"; [ -n "$pid" ] && [ -n "$start" ] && [ "$(born "$pid")" = "$start" ]; }
+identity() { echo "$1 $(start_time "$1")"; }
+alive() { local pid start; read -r pid start <<<"$1"; [ -n "$pid" ] && [ -n "$start" ] && [ "$(start_time "$pid")" = "$start" ]; }
 
 # Checks whether the process that owns the lab in folder $1 is still running. The owner is LAB_OWNER if that
 # variable was set, and otherwise the lab's registry process.
-lives() { [ -e "$1/owner" ] && alive "$(<"$1/owner")"; }
+has_owner() { [ -e "$1/owner" ] && alive "$(<"$1/owner")"; }
 
 # Allows only one `up` or `down` at a time on this computer.
 with_lock() {
@@ -32,19 +32,19 @@ claim() {
   [[ $NAME =~ ^[a-z]{1,6}$ ]] || fail "LAB_NAME must be 1 to 6 lowercase letters, not '$NAME'"
   [[ $NET =~ ^[0-9]{1,3}\.[0-9]{1,3}\.[0-9]{1,3}$ ]] || fail "LAB_NET must be the first three octets of an address, such as 10.79.0, not '$NET'"
   [ "$(id -u)" = 0 ] || fail "needs root"
-  ! lives "$LAB" || taken "a lab is already running in $LAB (run LAB=$LAB lab.sh down first)"
+  ! has_owner "$LAB" || fail_in_use "a lab is already running in $LAB (run LAB=$LAB lab.sh down first)"
   if [ -e "$LAB/settings" ]; then (. "$LAB/settings"; SWITCH="$NAME-switch"; sweep); fi
   [ -z "$(ls -A "$LAB" 2>/dev/null)" ] || fail "$LAB is not empty and is not a lab folder; choose another with LAB="
   holder=$(cat "$CLAIMS/$NAME" 2>/dev/null || true)
   if [ -n "$holder" ] && [ "$holder" != "$LAB" ]; then
-    ! lives "$holder" || taken "the names $NAME-… belong to the lab in $holder, which is running; choose others with LAB_NAME="
+    ! has_owner "$holder" || fail_in_use "the names $NAME-… belong to the lab in $holder, which is running; choose others with LAB_NAME="
   fi
   if [ -n "$holder" ]; then (LAB=$holder; [ ! -e "$LAB/settings" ] || . "$LAB/settings"; sweep); fi
   if [ -e "/run/netns/$SWITCH" ] || ip link show "$NAME-up" >/dev/null 2>&1; then
-    taken "something else uses the names $NAME-…; choose others with LAB_NAME="
+    fail_in_use "something else uses the names $NAME-…; choose others with LAB_NAME="
   fi
   device=$(ip -o -4 addr show to "$NET.0/24" | awk '{print $2; exit}')
-  [ -z "$device" ] || taken "the addresses $NET.x are in use by $device; choose others with LAB_NET="
+  [ -z "$device" ] || fail_in_use "the addresses $NET.x are in use by $device; choose others with LAB_NET="
   echo "$LAB" >"$CLAIMS/$NAME"
   mkdir -p "$LAB"
   if has_memory; then mount -t tmpfs -o mode=755 lab "$LAB"; fi
@@ -58,7 +58,7 @@ claim() {
 has_memory() { [ "$(awk '/^MemAvailable/ {print $2}' /proc/meminfo)" -gt $((8 * 1024 * 1024)) ]; }
 
 # If LAB_OWNER is not set, makes the registry process the lab's owner. The lab then runs until `lab.sh down`.
-settle() { [ -n "${LAB_OWNER:-}" ] || cp "$LAB/registry.pid" "$LAB/owner"; }
+assign_default_owner() { [ -n "${LAB_OWNER:-}" ] || cp "$LAB/registry.pid" "$LAB/owner"; }
 
 # Runs in the background and removes the lab when its owner process exits, so that a killed test run leaves
 # nothing behind. Also restarts any host on which `reboot` was run.
@@ -86,7 +86,7 @@ sweep() {
   for pid in "$LAB"/node*/pid "$LAB/registry.pid"; do
     if [ -e "$pid" ] && alive "$(cat "$pid")"; then kill -9 "$(cut -d' ' -f1 "$pid")" 2>/dev/null || true; fi
   done
-  for space in $(spaces); do empty "$space"; ip netns del "$space" 2>/dev/null || true; done
+  for space in $(list_namespaces); do kill_all_in "$space"; ip netns del "$space" 2>/dev/null || true; done
   ip link del "$NAME-up" 2>/dev/null || true
   for _ in $(seq 20); do
     find /sys/fs/cgroup -depth -type d -path "*/$NAME-node[0-9]*" -exec rmdir {} + 2>/dev/null || true
@@ -101,10 +101,10 @@ sweep() {
   if [ "$(cat "$CLAIMS/$NAME" 2>/dev/null)" = "$LAB" ]; then rm -f "$CLAIMS/$NAME"; fi
 }
 
-spaces() { find /run/netns -maxdepth 1 \( -name "$NAME-node[0-9]*" -o -name "$SWITCH" \) -printf '%f\n' 2>/dev/null; }
+list_namespaces() { find /run/netns -maxdepth 1 \( -name "$NAME-node[0-9]*" -o -name "$SWITCH" \) -printf '%f\n' 2>/dev/null; }
 
 # Kills every process in network namespace $1 and waits up to 5 s for them to exit.
-empty() {
+kill_all_in() {
   local pids
   for _ in $(seq 50); do
     pids=$(ip netns pids "$1" 2>/dev/null || true)

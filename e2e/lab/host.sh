@@ -37,14 +37,14 @@ start_host() {
 powered() { [ -e "$LAB/$1/pid" ] && alive "$(<"$LAB/$1/pid")"; }
 
 # Prints the PID of the init process of host $1.
-first_in() {
+init_pid() {
   local outer; read -r outer _ <"$LAB/$1/pid"
   if [ -e "/proc/$outer/task/$outer/children" ]; then echo $(<"/proc/$outer/task/$outer/children"); else pgrep -P "$outer"; fi
 }
 
 stop_host() {
   local node=$1
-  empty "$NAME-$node"
+  kill_all_in "$NAME-$node"
   ip -n "$SWITCH" link del "v${node#node}" 2>/dev/null || true
   ip netns del "$NAME-$node" 2>/dev/null || true
   rm -f "$LAB/$node/pid"

@@ -59,16 +59,16 @@ FORWARD=/run/swarmdeck-lab.forward
 . "$HERE/databases.sh"
 
 fail() { echo "lab: $*" >&2; exit 1; }
-taken() { echo "lab: $*" >&2; exit 3; }                # tells the caller to retry with other names
+fail_in_use() { echo "lab: $*" >&2; exit 3; }                # tells the caller to retry with other names
 base_of() { [ -n "$1" ] && echo "${BASES:-/var/tmp}/lab-base-$1" || echo /; }
 address() { echo "$NET.$((10 + ${1#node}))"; }
 hosts() { find "$LAB" -maxdepth 1 -name 'node*' -printf '%f\n' 2>/dev/null | sort -V; }
-known() { [[ ${1:-} =~ ^node[1-9][0-9]?$ ]] && [ -d "$LAB/$1" ] || fail "no host ${1:-(none given)} in $LAB; available hosts: $(hosts | paste -sd' ')"; }
+require_host() { [[ ${1:-} =~ ^node[1-9][0-9]?$ ]] && [ -d "$LAB/$1" ] || fail "no host ${1:-(none given)} in $LAB; available hosts: $(hosts | paste -sd' ')"; }
 
 # Runs a command inside a host, with the environment of a fresh login rather than the caller's.
 on() {
   local node=$1 init; shift
-  powered "$node" && init=$(first_in "$node") && [ -n "$init" ] || { echo "lab: $node is not running" >&2; return 1; }
+  powered "$node" && init=$(init_pid "$node") && [ -n "$init" ] || { echo "lab: $node is not running" >&2; return 1; }
   nsenter -t "$init" -m -u -n -p -w -- env -i HOME=/root USER=root TERM="${TERM:-dumb}" LANG=C.UTF-8 \
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
 }
@@ -109,7 +109,7 @@ up() {
   for i in $(seq "$count"); do start_host "node$i"; [ "${LAB_PACE:-}" != one ] || wait_engine "node$i"; done
   for i in $(seq "$count"); do wait_engine "node$i"; done
   push_images
-  settle
+  assign_default_owner
   status
 }
 
@@ -224,11 +224,11 @@ case ${1:-help} in
   down) down ;;
   swarm) swarm ;;
   reset) reset ;;
-  exec) known "${2:-}"; shift; on "$@" ;;
-  kill) known "${2:-}"; stop_host "$2" ;;
-  start) known "${2:-}"; start_host "$2"; [ "$(cat "$LAB/$2/base")" = "$(base_of bare)" ] || wait_engine "$2" ;;
-  cut) known "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" down ;;
-  heal) known "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" up ;;
+  exec) require_host "${2:-}"; shift; on "$@" ;;
+  kill) require_host "${2:-}"; stop_host "$2" ;;
+  start) require_host "${2:-}"; start_host "$2"; [ "$(cat "$LAB/$2/base")" = "$(base_of bare)" ] || wait_engine "$2" ;;
+  cut) require_host "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" down ;;
+  heal) require_host "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" up ;;
   registry) registry "${2:-}" ;;
   disk) [ -e "$LAB/settings" ] || fail "no lab in $LAB"; mkdir "$LAB/disk"; mount -t tmpfs -o "size=${2:?disk takes a size}" disk "$LAB/disk" ;;
   status) status ;;

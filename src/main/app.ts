@@ -164,14 +164,14 @@ export async function createApp(deps: AppDeps): Promise<App> {
     tools,
     previewTools,
     onInterrupted: (interrupted) => {
-      recordInterruptedBuilds(interrupted, apps.book)
+      recordInterruptedBuilds(interrupted, apps.store)
       backups.cutOff(interrupted)
     },
   })
   lateBindings.operations.set(operations)
   const alerts = createAlertsFeature(core, {
     metrics: metrics.metrics,
-    commits: (id) => apps.book.commits(id),
+    commits: (id) => apps.store.commits(id),
     failedRules: (id) => [
       ...lateBindings.automation.get().failures(id),
       ...backups.failures(id),
@@ -181,7 +181,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   })
   const automation = createAutomationFeature(core, {
     operations: operations.operations,
-    alerts: alerts.book,
+    alerts: alerts.store,
     metrics: metrics.metrics,
     commits: stacks.news,
   })
@@ -326,8 +326,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
       enabledRules: runsElsewhere
         ? 0
         : sum(connected, (id) => automation.countEnabled(id) + apps.countUnattended(id)),
-      monitoredClusters: alerts.book.settings().rules.some(({ on }) => on) ? connected.length : 0,
-      openAlerts: sum([...saved, NO_CLUSTER], (id) => alerts.book.countOpen(id, Date.now())),
+      monitoredClusters: alerts.store.settings().rules.some(({ on }) => on) ? connected.length : 0,
+      openAlerts: sum([...saved, NO_CLUSTER], (id) => alerts.store.countOpen(id, Date.now())),
     }
   }
 

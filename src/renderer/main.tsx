@@ -19,7 +19,7 @@ window.addEventListener('hashchange', (event) => {
   window.location.reload()
 })
 const { backend, host, desktop } = connectToActiveHost()
-const api = createLiveApi(backend.client, backend.wire, () => backend.retryNow())
+const api = createLiveApi(backend.client, backend.transportStatus, () => backend.retryNow())
 returnFocusAfterBusy(document)
 handleNewWindowClicks()
 const root = document.querySelector('#root')

@@ -31,7 +31,10 @@ interface HostConnection {
 /** Connects the page to the selected Swarmdeck instance, either local or on the always-on host. */
 export function connectToActiveHost(): HostConnection {
   const local = connectApi()
-  const desktop = window.swarmdeckWire === undefined ? null : { client: local.desktop, wire: local.wire }
+  const desktop =
+    window.swarmdeckWire === undefined
+      ? null
+      : { client: local.desktop, transportStatus: local.transportStatus }
   const name = restoreSelectedHost(window)
   if (name === null) return { backend: local, host: null, desktop }
   const error = liveValue<AppErrorData | null>(null)

@@ -18,7 +18,7 @@ export interface ConnectedApi {
   /** Methods that are available only in the desktop app. */
   readonly desktop: DesktopClient
   /** The connection status, including the next retry time or the reason for a rejection. */
-  readonly wire: LiveValue<TransportStatus>
+  readonly transportStatus: LiveValue<TransportStatus>
   readonly state: TransportState
   /** Fires on each state change and each scheduled retry. Returns an unsubscribe function. */
   onState(listener: () => void): () => void
@@ -47,7 +47,7 @@ export function connectApi(open: TransportOpener = chooseTransport(window)): Con
   return {
     client: buildTypedClient(contract, transport),
     desktop: buildTypedClient(desktopContract, transport).desktop,
-    wire: status,
+    transportStatus: status,
     get state() {
       return stateOf[status.get().state]
     },

@@ -24,7 +24,7 @@ export const useConnections = (): ConnectionList => useLiveValue(useApi().connec
 export const useOperations = (): readonly Operation[] => useLiveValue(useApi().operations)
 
 /** The status of the renderer's connection to the backend. */
-export const useTransportStatus = (): TransportStatus => useLiveValue(useApi().wire)
+export const useTransportStatus = (): TransportStatus => useLiveValue(useApi().transportStatus)
 
 /** The store of the current cluster. The layout component of the cluster pages provides it. */
 export const ClusterContext = createContext<ClusterStore | null>(null)

@@ -45,15 +45,15 @@ function fakeBackend() {
 
 function setUp() {
   const { opened, watch } = fakeBackend()
-  const wire = liveValue<TransportStatus>({ state: 'open' })
+  const transportStatus = liveValue<TransportStatus>({ state: 'open' })
   const store = createClusterStore({
     watch,
-    wire,
+    transportStatus,
     connection: connection(),
     link: { state: 'idle' },
     onChanges: () => {},
   })
-  return { opened, wire, store }
+  return { opened, transportStatus, store }
 }
 const settle = () => vi.advanceTimersByTimeAsync(300)
 const full = change({ reset: true, link: connected, asOf: '2026-01-01T10:00:00.000Z', nodes: [node()] })
@@ -92,17 +92,17 @@ test('notifies once for a burst of changes', async () => {
 })
 
 test('keeps its data while the transport is down and resumes afterward', async () => {
-  const { opened, store, wire } = setUp()
+  const { opened, store, transportStatus } = setUp()
   store.acquire()
   await settle()
   opened[0]?.push(full)
   await settle()
-  wire.set({ state: 'lost', nextTryAt: null })
+  transportStatus.set({ state: 'lost', nextTryAt: null })
   opened[0]?.fail(new AppError('rpc.disconnected', 'gone'))
   await vi.advanceTimersByTimeAsync(5_000)
   expect(store.get()).toMatchObject({ live: false, problem: null, nodes: [{ hostname: 'node1' }] })
   expect(opened).toHaveLength(1)
-  wire.set({ state: 'open' })
+  transportStatus.set({ state: 'open' })
   await settle()
   expect(opened).toHaveLength(2)
 })

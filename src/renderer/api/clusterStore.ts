@@ -39,7 +39,7 @@ export interface ClusterStore extends LiveValue<ClusterSnapshot> {
 export interface ClusterStoreDeps {
   /** Opens `cluster.watch` for this connection. */
   readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterChange>
-  readonly wire: LiveValue<TransportStatus>
+  readonly transportStatus: LiveValue<TransportStatus>
   readonly connection: Connection
   readonly link: LinkState
   readonly onChanges: (connectionId: string, changes: readonly ClusterChange[]) => void
@@ -50,7 +50,7 @@ const IDLE_CLOSE_DELAY_MS = 60_000
 const LOADING_THROTTLE_MS = 300
 
 export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
-  const { watch, wire, onChanges } = deps
+  const { watch, transportStatus, onChanges } = deps
   const connectionId = deps.connection.id
   let connection = deps.connection
   let fallbackLinkState = deps.link
@@ -71,7 +71,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
     () =>
       state.shown.services.length > 0 && (!state.synced || state.next !== null) ? LOADING_THROTTLE_MS : 0,
   )
-  const unsubscribeTransport = wire.subscribe(publish)
+  const unsubscribeTransport = transportStatus.subscribe(publish)
 
   function buildSnapshot(): ClusterSnapshot {
     // Prefer the connection state from the cluster stream, because it is consistent with the cluster data.
@@ -89,7 +89,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
         stopStream !== null &&
         problem === null &&
         link.state === 'connected' &&
-        wire.get().state === 'open',
+        transportStatus.get().state === 'open',
       asOf: state.asOf,
       problem,
     }
@@ -97,7 +97,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
 
   function openStream(): void {
     stopStream ??= keepStreamOpen({
-      wire,
+      transportStatus,
       open: watch,
       onItem: batch.add,
       onError(error) {

@@ -10,7 +10,7 @@ export type DesktopClient = Client<DesktopContract>['desktop']
 
 export interface Desktop {
   readonly client: DesktopClient
-  readonly wire: LiveValue<TransportStatus>
+  readonly transportStatus: LiveValue<TransportStatus>
 }
 
 export const DesktopContext = createContext<Desktop | null>(null)

@@ -14,14 +14,14 @@ export interface FollowOptions<T> {
    * which the transport status reports.
    */
   readonly onError?: (error: AppErrorData | null) => void
-  readonly wire: LiveValue<TransportStatus>
+  readonly transportStatus: LiveValue<TransportStatus>
 }
 
 const INITIAL_RETRY_DELAY_MS = 500
 const MAX_RETRY_DELAY_MS = 15_000
 
 /** Subscribes to the stream and returns an unsubscribe function. */
-export function keepStreamOpen<T>({ open, onItem, onError, wire }: FollowOptions<T>): () => void {
+export function keepStreamOpen<T>({ open, onItem, onError, transportStatus }: FollowOptions<T>): () => void {
   const stop = new AbortController()
   void keepOpen()
   return () => stop.abort()
@@ -29,7 +29,7 @@ export function keepStreamOpen<T>({ open, onItem, onError, wire }: FollowOptions
   async function keepOpen(): Promise<void> {
     let waitMs = INITIAL_RETRY_DELAY_MS
     while (!stop.signal.aborted) {
-      await waitForTransport(wire, stop.signal)
+      await waitForTransport(transportStatus, stop.signal)
       if (stop.signal.aborted) return
       try {
         let failedBefore = waitMs > INITIAL_RETRY_DELAY_MS
@@ -58,11 +58,14 @@ export function errorData(error: unknown): AppErrorData {
 }
 
 /** Resolves when the transport is open or the signal aborts. */
-export async function waitForTransport(wire: LiveValue<TransportStatus>, signal: AbortSignal): Promise<void> {
-  if (wire.get().state === 'open') return
+export async function waitForTransport(
+  transportStatus: LiveValue<TransportStatus>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (transportStatus.get().state === 'open') return
   const { promise, resolve } = Promise.withResolvers<void>()
-  const unsubscribe = wire.subscribe(() => {
-    if (wire.get().state === 'open') resolve()
+  const unsubscribe = transportStatus.subscribe(() => {
+    if (transportStatus.get().state === 'open') resolve()
   })
   signal.addEventListener('abort', () => resolve(), { once: true })
   await promise

@@ -30,7 +30,7 @@ export interface ConnectionList {
 export interface LiveApi {
   readonly client: Client
   readonly queryClient: QueryClient
-  readonly wire: LiveValue<TransportStatus>
+  readonly transportStatus: LiveValue<TransportStatus>
   /** Reconnects to the backend immediately. */
   readonly reconnect: () => void
   readonly connections: LiveValue<ConnectionList>
@@ -44,7 +44,7 @@ export interface LiveApi {
 /** Subscribes to connections and operations immediately, and to clusters on demand. */
 export function createLiveApi(
   client: Client,
-  wire: LiveValue<TransportStatus>,
+  transportStatus: LiveValue<TransportStatus>,
   reconnect: () => void,
 ): LiveApi {
   const queryClient = new QueryClient({
@@ -62,13 +62,13 @@ export function createLiveApi(
   let lastSettingsJson = ''
 
   const stopConnections = keepStreamOpen({
-    wire,
+    transportStatus,
     open: (signal) => client.connections.watch(undefined, { signal }),
     onItem: updateConnections,
     onError: (error) => connections.set({ ...connections.get(), error }),
   })
   const stopOperations = keepStreamOpen({
-    wire,
+    transportStatus,
     open: (signal) => client.actions.watch(undefined, { signal }),
     onItem(change) {
       operations.set(mergeOperations(operations.get(), change))
@@ -105,7 +105,7 @@ export function createLiveApi(
   return {
     client,
     queryClient,
-    wire,
+    transportStatus,
     reconnect,
     connections,
     operations,
@@ -116,7 +116,7 @@ export function createLiveApi(
       if (!saved) return null
       const store = createClusterStore({
         watch: (signal) => client.cluster.watch({ connectionId }, { signal }),
-        wire,
+        transportStatus,
         connection: saved.connection,
         link: saved.glance.link,
         onChanges: (id, changes) => syncCache(queryClient, id, changes),
@@ -130,7 +130,7 @@ export function createLiveApi(
         metrics.get(key) ??
         createMetricsStore({
           watch: (signal) => client.metrics.watch({ connectionId, tasksOf }, { signal }),
-          wire,
+          transportStatus,
           onIdle: () => tasksOf !== null && metrics.delete(key),
         })
       metrics.set(key, store)

@@ -23,7 +23,7 @@ function fakeBackend() {
   }
   return {
     signals,
-    store: createMetricsStore({ watch, wire: liveValue<TransportStatus>({ state: 'open' }) }),
+    store: createMetricsStore({ watch, transportStatus: liveValue<TransportStatus>({ state: 'open' }) }),
   }
 }
 

@@ -40,7 +40,7 @@ export interface MetricsStore extends LiveValue<LiveMetrics> {
 export interface MetricsStoreDeps {
   /** Opens `metrics.watch` for this connection. */
   readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterMetrics>
-  readonly wire: LiveValue<TransportStatus>
+  readonly transportStatus: LiveValue<TransportStatus>
   /** Called when the stream closes because it has no subscribers. */
   readonly onIdle?: () => void
 }
@@ -62,7 +62,7 @@ export const noMetrics: LiveMetrics = {
   error: null,
 }
 
-export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): MetricsStore {
+export function createMetricsStore({ watch, transportStatus, onIdle }: MetricsStoreDeps): MetricsStore {
   const metrics = liveValue(noMetrics)
   const throttled = liveValue(noMetrics)
   let listenerCount = 0
@@ -87,7 +87,7 @@ export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): M
       listenerCount += 1
       clearTimeout(closeTimer)
       stopStream ??= keepStreamOpen({
-        wire,
+        transportStatus,
         open: watch,
         onItem: addSample,
         onError: (error) => metrics.set({ ...metrics.get(), error }),

@@ -18,12 +18,12 @@ interface StreamState<T> extends LatestStreamItem<T> {
 
 /** @param open must be stable (use `useCallback`), because a new function opens a new stream */
 export function useLatestStreamItem<T>(open: (signal: AbortSignal) => AsyncIterable<T>): LatestStreamItem<T> {
-  const { wire } = useApi()
+  const { transportStatus } = useApi()
   const [state, setState] = useState<StreamState<T>>({ source: open, value: null, error: null })
   useEffect(
     () =>
       keepStreamOpen<T>({
-        wire,
+        transportStatus,
         open,
         onItem: (value) => setState({ source: open, value, error: null }),
         onError: (error) =>
@@ -33,7 +33,7 @@ export function useLatestStreamItem<T>(open: (signal: AbortSignal) => AsyncItera
             error,
           })),
       }),
-    [wire, open],
+    [transportStatus, open],
   )
   return state.source === open ? state : { value: null, error: null }
 }

@@ -35,7 +35,7 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
   intervalMs,
 }: NodeScanOptions<T>): NodeScan<T> {
   const client = useClient()
-  const { wire } = useApi()
+  const { transportStatus } = useApi()
   const [refreshCount, setRefreshCount] = useState(0)
   const [state, setState] = useState<Omit<NodeScan<T>, 'again'>>({
     reading: null,
@@ -64,9 +64,12 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
     const fail = (error: AppErrorData): void =>
       setState((previous) => ({ ...previous, isReading: false, error }))
     const open = (signal: AbortSignal): AsyncIterable<T> => read(client, signal)
-    void runScanLoop({ trigger, wire, read: open, intervalMs, onStart, onResult, fail }, stop.signal)
+    void runScanLoop(
+      { trigger, transportStatus, read: open, intervalMs, onStart, onResult, fail },
+      stop.signal,
+    )
     return () => stop.abort()
-  }, [client, wire, read, intervalMs, trigger])
+  }, [client, transportStatus, read, intervalMs, trigger])
   return { ...state, again: () => setRefreshCount((previous) => previous + 1) }
 }
 
@@ -78,7 +81,7 @@ export function pickVisibleResult<T extends { readonly ended: boolean }>(previou
 
 interface ScanLoopOptions<T> {
   readonly trigger: string
-  readonly wire: LiveValue<TransportStatus>
+  readonly transportStatus: LiveValue<TransportStatus>
   readonly read: (signal: AbortSignal) => AsyncIterable<T>
   readonly intervalMs: number | null
   readonly onStart: () => void
@@ -88,11 +91,11 @@ interface ScanLoopOptions<T> {
 
 /** Scans once if `intervalMs` is null, and otherwise until `signal` aborts. */
 async function runScanLoop<T>(
-  { wire, read, intervalMs, onStart, onResult, fail }: ScanLoopOptions<T>,
+  { transportStatus, read, intervalMs, onStart, onResult, fail }: ScanLoopOptions<T>,
   signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
-    await waitForTransport(wire, signal)
+    await waitForTransport(transportStatus, signal)
     if (signal.aborted) return
     onStart()
     try {

@@ -144,7 +144,7 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
       guard?.kill('SIGKILL')
       // Kill the job, which could otherwise wait several minutes for Swarmdeck to confirm the change.
       shell(
-        `${processFunctions}\nwork=$(cat "$dir/worker" 2>/dev/null); ! lives "$work" || kill -KILL "\${work%% *}"`,
+        `${processFunctions}\nwork=$(cat "$dir/worker" 2>/dev/null); ! is_running "$work" || kill -KILL "\${work%% *}"`,
       )
       rmSync(baseDir, { recursive: true, force: true })
     },

@@ -164,7 +164,7 @@ export function renderCluster(
     },
   )
   const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), noop)
-  const desktop = isDesktop ? { client: client.desktop, wire: api.wire } : null
+  const desktop = isDesktop ? { client: client.desktop, transportStatus: api.transportStatus } : null
   let path = ''
   const wrap = (inner: ReactNode) => (
     <MantineProvider theme={theme} cssVariablesResolver={cssVariablesResolver} env="test">

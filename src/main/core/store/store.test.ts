@@ -112,7 +112,7 @@ const owners = (): unknown[] => {
   return rows.map(({ owner }) => owner)
 }
 
-test('deletes secrets by literal prefix, for both the desktop app and the web server', async () => {
+test('deletes secrets by literal prefix, for both the desktop app and the browser host', async () => {
   const desktop = await open()
   for (const owner of ['setup:a_1:m1', 'setup:a_1:', 'setup:a%1:m1', 'setup:ab1:m1'])
     await desktop.secrets.save(owner, 0, 'x')
@@ -123,7 +123,7 @@ test('deletes secrets by literal prefix, for both the desktop app and the web se
   expect(owners()).toEqual(['setup:a%1:m1', 'setup:ab1:m1'])
 })
 
-test('a password saved by the web server does not replace the desktop app’s copy', async () => {
+test('a password saved by the browser host does not replace the desktop app’s copy', async () => {
   const desktop = await open()
   await desktop.secrets.save('c1', 0, 'swarm')
   desktop.close()

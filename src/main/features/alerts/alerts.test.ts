@@ -239,9 +239,9 @@ it('counts and charts a short peak that the weekly averages hide', async () => {
   const quarters = Array.from({ length: 7 * 96 }, (_, index) => index * 15 * MINUTE_MS)
   const minutes = Array.from({ length: 2880 }, (_, index) => 5 * 1440 * MINUTE_MS + index * MINUTE_MS)
   const isPeak = (at: number): boolean => at >= 6.5 * 1440 * MINUTE_MS && at < (6.5 * 1440 + 5) * MINUTE_MS
-  const past = async (_: unknown, range: 'lately' | 'week') => {
+  const past = async (_: unknown, range: 'twoDays' | 'week') => {
     const times = range === 'week' ? quarters : minutes
-    const values = times.map((at) => (range === 'lately' && isPeak(at) ? 96 : 40))
+    const values = times.map((at) => (range === 'twoDays' && isPeak(at) ? 96 : 40))
     return { times, cpu: [{ name: '', values }], memory: [], disk: [] }
   }
   const cpu = alertStore.settings().rules.find(({ id }) => id === 'cpu')!

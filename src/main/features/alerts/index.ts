@@ -74,7 +74,7 @@ export function createAlertsFeature(
   })
   return {
     handlers: { alerts: alertsHandlers(alerts, alertStore, metrics, deps.confirm) },
-    book: alertStore,
+    store: alertStore,
     find: (id: string) => {
       const found = alertStore.find(Number(id))
       return found && { connectionId: found.connectionId, parts: alertResources(found) }

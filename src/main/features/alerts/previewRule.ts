@@ -17,7 +17,7 @@ type MetricRule = AlertRule & { readonly when: { readonly kind: 'figure' } }
 export interface PreviewDeps {
   readonly alertStore: Pick<AlertStore, 'settings' | 'listHistory'>
   readonly cluster: ClusterSnapshot & { readonly id: string }
-  readonly readHistory: (subject: MetricsSubject, range: 'lately' | 'week') => Promise<History>
+  readonly readHistory: (subject: MetricsSubject, range: 'twoDays' | 'week') => Promise<History>
 }
 
 const MINUTE_MS = 60_000
@@ -52,7 +52,7 @@ async function previewFromMetrics(
   const results = await Promise.all(
     subjects.map(async ({ id, name }) => {
       const total = getCapacity(cluster, of, metric, id)
-      const read = async (range: 'lately' | 'week'): Promise<Percents> => {
+      const read = async (range: 'twoDays' | 'week'): Promise<Percents> => {
         const { times, [metric]: lines } = await readHistory({ kind: of, id }, range)
         // For a service, the first series is the total of all its tasks.
         const [combined, ...tasks] = lines
@@ -63,7 +63,7 @@ async function previewFromMetrics(
         })
         return { times, percents }
       }
-      const [recent, week] = await Promise.all([read('lately'), read('week')])
+      const [recent, week] = await Promise.all([read('twoDays'), read('week')])
       // The weekly history is too coarse to show short peaks, so use finer data for the most recent days.
       const olderSampleCount = week.times.findLastIndex((at) => at < (recent.times[0] ?? 0)) + 1
       const lastDayIndex = recent.times.findIndex((at) => at > (recent.times.at(-1) ?? 0) - DAY_MS)

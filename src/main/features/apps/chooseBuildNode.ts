@@ -42,9 +42,9 @@ export function chooseBuildNode(
   if (previousBuilder !== undefined)
     return { node: previousBuilder, reason: 'This node has the cache from the last build.' }
   const [best] = ready
-    .map((node) => ({ node, room: freeCapacityOf(node, metrics) }))
-    .filter(({ room: capacity }) => capacity > 0)
-    .sort((a, b) => b.room - a.room)
+    .map((node) => ({ node, capacity: freeCapacityOf(node, metrics) }))
+    .filter(({ capacity }) => capacity > 0)
+    .sort((a, b) => b.capacity - a.capacity)
   if (best !== undefined) return { node: best.node, reason: 'This node has the most free CPU and memory.' }
   const fallbackNode = ready.find(({ id }) => id === connected) ?? ready[0]
   if (fallbackNode === undefined)

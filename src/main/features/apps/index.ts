@@ -153,7 +153,7 @@ export function createAppsFeature(
     }
   }
   return {
-    book: appStore,
+    store: appStore,
     receiveWebhook: webhooks.receive,
     /**
      * Counts the services that need Swarmdeck to keep running: canaries, and apps with automatic deploys or

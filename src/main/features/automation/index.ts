@@ -133,7 +133,7 @@ export function createAutomationFeature(
           const history = await metrics.charts(
             connectionId,
             subject,
-            range === 'day' ? 'lately' : 'week',
+            range === 'day' ? 'twoDays' : 'week',
             signal,
           )
           const snapshot = { state, metrics: metrics.latest(connectionId) }

@@ -182,7 +182,7 @@ export function openCatalog(
   return {
     extendTools,
     handlers,
-    book: destinationStore,
+    store: destinationStore,
     listCached: () => backupStore.listCached(),
     failures,
     background,

@@ -50,7 +50,7 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     // Write the file synchronously, because an action that needs this destination may already be running.
     writeFileSync(join(path, MARKER_FILE), '')
     const location = { kind: 'folder', path } as const
-    catalog.book.save({
+    catalog.store.save({
       name: DEMO_DESTINATION,
       place: location,
       encrypted: true,
@@ -89,7 +89,7 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     moveHistory: (connectionId: string, relocation: VolumeRelocation): void => {
       const { swarmId } = clusters.connection(connectionId)
       if (swarmId !== undefined)
-        catalogOf(connectionId).book.addMove({ ...relocation, swarmId, at: new Date().toISOString() })
+        catalogOf(connectionId).store.addMove({ ...relocation, swarmId, at: new Date().toISOString() })
     },
     catalogOf,
     background: realCatalog.background,

@@ -30,7 +30,7 @@ export function createRebuildFeature(
       ...catalog.extendTools(common),
       rules,
       rebuildJournal: () => createRebuildJournal(store, common.connection.id),
-      destinationNames: () => catalog.book.list().map(({ name }) => name),
+      destinationNames: () => catalog.store.list().map(({ name }) => name),
       moveHistory: (relocation) => backups.moveHistory(common.connection.id, relocation),
       cachedBackups: catalog.listCached,
       adoptCredentials: async ({ registries, gitServers }) => {

@@ -158,12 +158,12 @@ const mergeScript = `
 work=.swarmdeck.in
 # Runs a command with the paths from stdin as arguments.
 with_paths() { tr '\\n' '\\0' | xargs -0 -r "$@"; }
-arrived() { (cd $work/files; find . ! -name . "$@"); }
+list_uploaded() { (cd $work/files; find . ! -name . "$@"); }
 is_folder() { [ -d "$1" ] && [ ! -L "$1" ]; }
-is_there() { [ -e "$1" ] || [ -L "$1" ]; }
+path_exists() { [ -e "$1" ] || [ -L "$1" ]; }
 
 # Prints checksums and modes for the paths from stdin. A symlink is hashed by its target path.
-marks() {
+fingerprint() {
   with_paths sh -c '
     find "$@" -prune -type f -exec cksum {} +
     find "$@" -prune ! -type d ! -type l -exec stat -c "file %a %n" {} +
@@ -173,8 +173,8 @@ marks() {
 }
 # Classifies each path from stdin as "same" (matches this upload), "old" (matches the previous upload) or
 # "own" (changed on the host). Also lists the permissions to change.
-judge() {
-  marks > $work/there
+classify() {
+  fingerprint > $work/there
   awk '
     { path = substr($0, index($0, " ./") + 1); isMode = /^f/ }
     FILENAME == ARGV[1] { old[$0]; next }
@@ -196,9 +196,9 @@ judge() {
     printf '%s\\n' "$line"
   done < $work/guessed > $work/judged
 }
-judged() { sed -n "s/^$1 //p" $work/judged; }
+classified_as() { sed -n "s/^$1 //p" $work/judged; }
 # Records a path as kept. Fails if keeping it would prevent a Compose file or .env from being replaced.
-stays() {
+keep_path() {
   kept=$1; shift
   for must; do
     case $must in "$kept" | "$kept"/*) echo "$must cannot be sent: it conflicts with $kept on the host" >&2; exit 1 ;; esac
@@ -206,7 +206,7 @@ stays() {
   printf '%s\\n' "$kept" >> $work/kept
 }
 # Succeeds if anything in a writable mount was changed on the host.
-is_own() {
+changed_on_host() {
   # An inaccessible folder cannot be fully updated. Print it with a trailing slash, so that it matches no
   # uploaded path and counts as changed on the host.
   find "$1" ! -type d -print -o -exec sh -c '
@@ -222,19 +222,19 @@ is_own() {
     /^[0-9]/ && index(path "/", ENVIRON["folder"] "/") == 1 { sent = 1 }
     END { exit own || (mounted && !sent) }
   ' .swarmdeck.files $work/sent $work/inside || return 0
-  judge < $work/inside
-  [ -n "$(judged own)" ]
+  classify < $work/inside
+  [ -n "$(classified_as own)" ]
 }
 
 touch .swarmdeck.files $work/kept $work/gone $work/mounts $work/stays $work/whole $work/not
-arrived | (cd $work/files; marks) > $work/sent
+list_uploaded | (cd $work/files; fingerprint) > $work/sent
 sed 's/^/mount /' $work/mounts >> $work/sent
 
 # Update a writable mount completely or not at all, because mixing files of two databases would corrupt it.
 sed -n 's/^mount //p' .swarmdeck.files $work/sent | LC_ALL=C sort -u | while IFS= read -r f; do
   # A folder with the Compose files contains code, so it is updated even if services write to it.
   for must; do case $must in "$f"/*) continue 2 ;; esac; done
-  if [ -d "$f" ] && is_own "$f"; then printf '%s\\n' "$f" >> $work/whole; fi
+  if [ -d "$f" ] && changed_on_host "$f"; then printf '%s\\n' "$f" >> $work/whole; fi
 done
 # For skipped folders, keep the checksums that the previous upload recorded.
 awk -v work=$work '
@@ -264,38 +264,38 @@ awk '
   { path = substr($0, index($0, " ./") + 1) }
   FILENAME == ARGV[1] { sent[path]; next }
   !(path in sent) { sent[path]; print path }
-' $work/sent .swarmdeck.files | judge
-judged own >> $work/kept
-judged old | with_paths rm -f 2>/dev/null || true
-judged old | while IFS= read -r f; do
-  if is_there "$f"; then stays "$f" "$@"; else printf '%s\\n' "$f" >> $work/gone; fi
+' $work/sent .swarmdeck.files | classify
+classified_as own >> $work/kept
+classified_as old | with_paths rm -f 2>/dev/null || true
+classified_as old | while IFS= read -r f; do
+  if path_exists "$f"; then keep_path "$f" "$@"; else printf '%s\\n' "$f" >> $work/gone; fi
 done
 
 # Docker creates an empty folder if a mounted file is missing. Remove that folder to make room for the file.
-arrived ! -type d | while IFS= read -r f; do
+list_uploaded ! -type d | while IFS= read -r f; do
   ! is_folder "$f" || [ -n "$(find "$f" ! -type d 2>/dev/null | head -n 1)" ] || find "$f" -depth -exec rmdir {} \\; 2>/dev/null || true
 done
 
 # Keep files changed on the host. Keep identical files too, because containers may have them open.
 printf '%s\\n' "$@" > $work/always
-arrived | grep -vxF -f $work/always | judge
-judged own | while IFS= read -r f; do stays "$f" "$@"; done
+list_uploaded | grep -vxF -f $work/always | classify
+classified_as own | while IFS= read -r f; do keep_path "$f" "$@"; done
 # If a database is kept, also discard its uploaded journal files, because they would corrupt it.
-{ judged same; judged own | sed 'p; s/$/-wal/p; s/-wal$/-shm/p; s/-shm$/-journal/'; } | (cd $work/files; with_paths rm -rf)
-judged mode | while IFS= read -r f; do chmod "\${f%% *}" "\${f#* }" 2>/dev/null || true; done
+{ classified_as same; classified_as own | sed 'p; s/$/-wal/p; s/-wal$/-shm/p; s/-shm$/-journal/'; } | (cd $work/files; with_paths rm -rf)
+classified_as mode | while IFS= read -r f; do chmod "\${f%% *}" "\${f#* }" 2>/dev/null || true; done
 
 # Record both the old and the new checksums until all files are moved, in case the script is interrupted.
 cat .swarmdeck.files $work/sent > $work/both
 mv $work/both .swarmdeck.files
-arrived > $work/paths
+list_uploaded > $work/paths
 while IFS= read -r f; do
   new=$work/files/$f
   # Skip a file that was already moved or discarded along with its folder.
-  is_there "$new" || continue
+  path_exists "$new" || continue
   if is_folder "$f" && is_folder "$new" && [ -x "$f" ]; then continue; fi
-  if is_folder "$f" || { is_folder "$new" && is_there "$f"; } || [ ! -w "\${f%/*}" ]; then
+  if is_folder "$f" || { is_folder "$new" && path_exists "$f"; } || [ ! -w "\${f%/*}" ]; then
     rm -rf "$new"
-    stays "$f" "$@"
+    keep_path "$f" "$@"
     continue
   fi
   # Remove an existing symlink first, because mv would follow it.

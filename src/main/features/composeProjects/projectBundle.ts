@@ -236,7 +236,7 @@ function mountsOf(text: string, lookup: Lookup): Mount[] {
 
 function parseShortMount(text: string): { type: string; source: string; isReadOnly: boolean } {
   const mount = parseMount(text)
-  if ('fault' in mount) return { type: '', source: '', isReadOnly: false }
+  if ('problem' in mount) return { type: '', source: '', isReadOnly: false }
   return { type: mount.type, source: mount.source ?? '', isReadOnly: mount.read_only === true }
 }
 

@@ -18,7 +18,7 @@ const script = [
   // then truncate each file before reading it. To detect this, write a probe file to the target and look for
   // it in the source.
   // Also look two levels down. If the target is a subfolder of the source, the copy would fill the share.
-  'echo "Swarmdeck looks where this shows" >"$to/$probe" || exit 1',
+  'echo "Swarmdeck test file" >"$to/$probe" || exit 1',
   'shows=',
   'for each in "$from/$probe" "$from"/*/"$probe" "$from"/*/*/"$probe"; do',
   '  [ ! -e "$each" ] || shows=yes',

@@ -31,7 +31,7 @@ const START_SCRIPT = [
   // Without a UTF-8 locale, shells interpret letters such as ü as editing commands.
   '[ -n "$LC_ALL$LC_CTYPE$LANG" ] || { LANG=C.UTF-8; export LANG; }',
   'a=; for s in bash ash sh zsh fish; do f=$(command -v $s 2>/dev/null) && a="$a $f"; done; a=${a# }',
-  'case $w in "") p=${a%% *};; login) p=${SHELL:-/bin/sh};; *) p=$(command -v "$w") || { echo "There is no $w here."; exit 127; };; esac',
+  'case $w in "") p=${a%% *};; login) p=${SHELL:-/bin/sh};; *) p=$(command -v "$w") || { echo "The shell $w was not found."; exit 127; };; esac',
   'u=$(id -un 2>/dev/null || id -u 2>/dev/null)',
   't=; read -r t 2>/dev/null </proc/$$/stat; set -- ${t##*) }',
   `printf "\\033]${SHELL_HANDSHAKE_OSC};%s;%s;%s;%s;%s;%s;%s\\007" "$m" $$ "\${20}" "$p" "$u" "$(tty 2>/dev/null)" "$a"`,

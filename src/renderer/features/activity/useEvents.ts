@@ -18,7 +18,7 @@ export interface Events {
  * @param name limits the events to the object with this name
  */
 export function useEvents(connectionId: string, limit: number, name?: string): Events {
-  const { client, wire } = useApi()
+  const { client, transportStatus } = useApi()
   const [state, setState] = useState<Events>({ events: null, error: null })
   useEffect(() => {
     const request = { connectionId, limit, ...(name === undefined ? {} : { name }) }
@@ -42,7 +42,7 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
       },
     )
     const unsubscribe = keepStreamOpen({
-      wire,
+      transportStatus,
       open: (signal) => client.cluster.watchEvents(request, { signal }),
       onItem: batch.add,
       onError: (error) => setState((previous) => ({ ...previous, error })),
@@ -52,6 +52,6 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
       unsubscribe()
       batch.close()
     }
-  }, [client, wire, connectionId, limit, name])
+  }, [client, transportStatus, connectionId, limit, name])
   return state
 }

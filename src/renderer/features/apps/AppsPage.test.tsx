@@ -127,7 +127,7 @@ it('shows that auto-deploy skips the latest commit after switching to an older v
     answers: withNewCommit,
     snapshot: { services: [app('returns', record)] },
   })
-  expect(await screen.findByText('Skips bbbbbbb')).toBeVisible()
+  expect(await screen.findByText('Skipping bbbbbbb')).toBeVisible()
   expect(screen.getByText(/will skip the latest commit and wait for the next one/)).toBeVisible()
 })
 

@@ -82,7 +82,7 @@ export function getCommitStatus(
   )
     return {
       status: 'idle',
-      text: `Skips ${skippedCommit.slice(0, 7)}`,
+      text: `Skipping ${skippedCommit.slice(0, 7)}`,
       commit: null,
       detail: 'Auto-deploy will skip the latest commit and wait for the next one.',
     }

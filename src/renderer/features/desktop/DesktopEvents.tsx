@@ -43,9 +43,9 @@ export function DesktopEvents() {
 
   useEffect(() => {
     if (desktop === null) return undefined
-    const { client, wire } = desktop
+    const { client, transportStatus } = desktop
     return keepStreamOpen({
-      wire,
+      transportStatus,
       open: (signal) => client.events(undefined, { signal }),
       onItem: (event) => handle(event, client),
     })

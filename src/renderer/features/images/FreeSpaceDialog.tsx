@@ -165,16 +165,16 @@ const toDiskEntries = ({ nodeId, diskUsed, diskTotal }: NodeMetrics): Array<[str
 /** Returns disk usage by node ID. Nodes without disk metrics are omitted. */
 function useDisks(connectionId: string): ReadonlyMap<string, Disk> {
   const client = useClient()
-  const { wire } = useApi()
+  const { transportStatus } = useApi()
   const [disks, setDisks] = useState<ReadonlyMap<string, Disk>>(new Map())
   useEffect(
     () =>
       keepStreamOpen({
-        wire,
+        transportStatus,
         open: (signal) => client.metrics.watch({ connectionId }, { signal }),
         onItem: ({ nodes }) => setDisks(new Map(nodes.flatMap(toDiskEntries))),
       }),
-    [client, wire, connectionId],
+    [client, transportStatus, connectionId],
   )
   return disks
 }

@@ -34,7 +34,7 @@ export function useNewerTags(
   reading: ImageInventory | null,
 ): ReadonlyMap<string, NewerTag> {
   const client = useClient()
-  const { wire } = useApi()
+  const { transportStatus } = useApi()
   const [newerTags, setFound] = useState<readonly NewerTag[]>([])
   const images = reading?.ended === true ? getImagesToCheck(reading.images).join('\n') : ''
   useEffect(() => {
@@ -43,19 +43,19 @@ export function useNewerTags(
     const request = { connectionId, images: images.split('\n') }
     const open = (): AsyncIterable<NewerTag[]> => client.images.newer(request, { signal: controller.signal })
     // If the lookup fails, the "Newer version" column shows dashes until the next lookup.
-    streamNewerTags(wire, open, setFound, controller.signal).catch(() => {})
+    streamNewerTags(transportStatus, open, setFound, controller.signal).catch(() => {})
     return () => controller.abort()
-  }, [client, wire, connectionId, images])
+  }, [client, transportStatus, connectionId, images])
   return useMemo(() => new Map(newerTags.map((each) => [each.image, each])), [newerTags])
 }
 
 async function streamNewerTags(
-  wire: LiveValue<TransportStatus>,
+  transportStatus: LiveValue<TransportStatus>,
   open: () => AsyncIterable<NewerTag[]>,
   onResult: (newerTags: NewerTag[]) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  await waitForTransport(wire, signal)
+  await waitForTransport(transportStatus, signal)
   if (signal.aborted) return
   for await (const newerTags of open()) if (!signal.aborted) onResult(newerTags)
 }

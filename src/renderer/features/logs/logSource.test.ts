@@ -26,17 +26,17 @@ const linesOf = (taskId: string, ...entries: readonly (readonly [at: string, tex
 })
 
 function createSource(...responses: readonly (() => AsyncGenerator<LogItem>)[]) {
-  const wire = liveValue<TransportStatus>({ state: 'open' })
+  const transportStatus = liveValue<TransportStatus>({ state: 'open' })
   const left = [...responses]
   const read = vi.fn((_input: unknown, _options: unknown) => left.shift()?.() ?? emptyStream())
   const source = new LogSource({
     logs: { read, search: emptyStream },
-    wire,
+    transportStatus,
     connectionId: 'c',
     target: { kind: 'service', id: 's' },
     range: { tail: 500, since: null },
   })
-  return { source, wire, read }
+  return { source, transportStatus, read }
 }
 async function* emptyStream(): AsyncGenerator<LogItem> {}
 
@@ -52,10 +52,10 @@ describe('reading a log', () => {
   })
 
   it('resumes after a reconnect without duplicate lines', async () => {
-    const { source, wire, read } = createSource(
+    const { source, transportStatus, read } = createSource(
       async function* () {
         yield lines(['2026-01-01T00:00:01Z', 'a'], ['2026-01-01T00:00:02Z', 'b'])
-        wire.set({ state: 'lost', nextTryAt: null })
+        transportStatus.set({ state: 'lost', nextTryAt: null })
         throw new AppError('rpc.disconnected', 'The page lost its connection.')
       },
       async function* () {
@@ -69,7 +69,7 @@ describe('reading a log', () => {
     source.start()
     await vi.waitFor(() => expect(source.status.get().state).toBe('failed'), 20_000)
     expect(read).toHaveBeenCalledTimes(1)
-    wire.set({ state: 'open' })
+    transportStatus.set({ state: 'open' })
     await vi.waitFor(() => expect(source.status.get().state).toBe('ended'), 20_000)
     expect(source.buffer.lines.map((each) => each.text)).toEqual(['a', 'b', 'b2', 'c'])
     expect(read.mock.calls[1]?.[0]).toMatchObject({ tail: 'all', since: '2026-01-01T00:00:02Z' })
@@ -77,11 +77,11 @@ describe('reading a log', () => {
   })
 
   it('does not lose lines from a node with a slow clock', async () => {
-    const { source, wire, read } = createSource(
+    const { source, transportStatus, read } = createSource(
       async function* () {
         yield linesOf('slow', ['2026-01-01T00:00:01Z', 's1'])
         yield linesOf('fast', ['2026-01-01T00:00:09Z', 'f1'])
-        wire.set({ state: 'lost', nextTryAt: null })
+        transportStatus.set({ state: 'lost', nextTryAt: null })
         throw new AppError('rpc.disconnected', 'The page lost its connection.')
       },
       async function* () {
@@ -91,7 +91,7 @@ describe('reading a log', () => {
     )
     source.start()
     await vi.waitFor(() => expect(source.status.get().state).toBe('failed'), 20_000)
-    wire.set({ state: 'open' })
+    transportStatus.set({ state: 'open' })
     await vi.waitFor(() => expect(source.status.get().state).toBe('ended'), 20_000)
     expect(source.buffer.lines.map((each) => each.text)).toEqual(['s1', 's2', 'f1', 'f2'])
     expect(read.mock.calls[1]?.[0]).toMatchObject({ since: '2026-01-01T00:00:01Z' })

@@ -28,7 +28,7 @@ export interface LogStatus {
 
 export interface LogSourceOptions {
   readonly logs: Client['logs']
-  readonly wire: LiveValue<TransportStatus>
+  readonly transportStatus: LiveValue<TransportStatus>
   readonly connectionId: string
   readonly target: LogTarget
   readonly range: LogRange
@@ -72,7 +72,7 @@ export class LogSource {
         this.updateStatus({ state: 'failed', error: cause })
         if (cause.code !== 'rpc.disconnected') return
         // The RPC connection reconnects automatically. Wait for it, then resume after the last line received.
-        await waitForTransport(this.options.wire, signal)
+        await waitForTransport(this.options.transportStatus, signal)
         this.updateStatus({ state: 'reading', error: null })
       }
     }

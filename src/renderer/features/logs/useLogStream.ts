@@ -13,14 +13,14 @@ export interface LogStream extends LogStatus {
 
 /** Callers must memoize `target`, because a new object restarts the stream. */
 export function useLogStream(connectionId: string, target: LogTarget, range: LogRange): LogStream {
-  const { client, wire } = useApi()
+  const { client, transportStatus } = useApi()
   const [attempt, setAttempt] = useState(0)
   const source = useMemo(
     () => ({
       attempt,
-      log: new LogSource({ logs: client.logs, wire, connectionId, target, range }),
+      log: new LogSource({ logs: client.logs, transportStatus, connectionId, target, range }),
     }),
-    [client, wire, connectionId, target, range, attempt],
+    [client, transportStatus, connectionId, target, range, attempt],
   )
   useEffect(() => source.log.start(), [source])
   const status = useLiveValue(source.log.status)

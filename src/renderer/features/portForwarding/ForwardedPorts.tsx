@@ -12,17 +12,17 @@ import { localAddress } from './localAddress.ts'
 import classes from './Forwards.module.css'
 
 export function ForwardedPorts() {
-  const { client, wire } = useApi()
+  const { client, transportStatus } = useApi()
   const host = useActiveHost()
   const [forwards, setForwards] = useState<readonly PortForward[]>([])
   useEffect(
     () =>
       keepStreamOpen({
-        wire,
+        transportStatus,
         open: (signal) => client.forwards.watch(undefined, { signal }),
         onItem: setForwards,
       }),
-    [client, wire],
+    [client, transportStatus],
   )
   if (forwards.length === 0) return null
   return (

@@ -24,7 +24,7 @@ export function useServiceTasks(connectionId: string, serviceId: string): Servic
   const [state, setState] = useState(initialState)
   useEffect(() => {
     return keepStreamOpen({
-      wire: api.wire,
+      transportStatus: api.transportStatus,
       open: (signal) => api.client.services.watchTasks({ connectionId, service: serviceId }, { signal }),
       onItem: (tasks) => setState({ tasks, error: null }),
       onError: (error) => setState((before) => ({ ...before, error })),

@@ -28,7 +28,7 @@ export function SetupPage() {
 
 function SetupLoader({ id }: { readonly id: string }) {
   const api = useApi()
-  const store = useMemo(() => createSetupStore(api.client, api.wire, id), [api, id])
+  const store = useMemo(() => createSetupStore(api.client, api.transportStatus, id), [api, id])
   useEffect(() => store.open(), [store])
   const state = useLiveValue(store)
   if (state.setup !== null) return <LoadedSetup store={store} state={state} setup={state.setup} />

@@ -36,7 +36,7 @@ function createFixture(first: Setup = draft()) {
   const close = store.open()
   return {
     store,
-    wire: transport,
+    transportStatus: transport,
     asked: requests,
     state,
     close,
@@ -111,8 +111,8 @@ describe('a change', () => {
     page.store.change({ name: 'ams' })
     await expect(page.store.waitForSave()).rejects.toThrow('was lost')
     page.state.refuse = null
-    page.wire.set({ state: 'connecting' })
-    page.wire.set({ state: 'open' })
+    page.transportStatus.set({ state: 'connecting' })
+    page.transportStatus.set({ state: 'open' })
     await page.store.waitForSave()
     expect(page.store.get().saving).toBe('saved')
     page.close()

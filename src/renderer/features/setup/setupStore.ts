@@ -86,7 +86,7 @@ export function createSetupStore(
     ...value,
     open() {
       const stopWatching = keepStreamOpen({
-        wire: transport,
+        transportStatus: transport,
         open: (signal) => client.setup.watch({ id }, { signal }),
         onItem: receiveSetup,
         onError: (error) => publish({ error }),

@@ -43,7 +43,7 @@ interface View {
 const font = '"JetBrains Mono Variable", monospace'
 
 export default function TerminalScreen({ id, name, isSearching, onSearching, onFocus }: TerminalScreenProps) {
-  const { client, wire } = useApi()
+  const { client, transportStatus } = useApi()
   const container = useRef<HTMLDivElement>(null)
   const [view, setView] = useState<View | null>(null)
   const scheme = useComputedColorScheme('light')
@@ -95,7 +95,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       fitToContainer()
       resizeObserver.observe(element)
       unsubscribe = keepStreamOpen({
-        wire,
+        transportStatus,
         open: (signal) => client.terminals.read({ id }, { signal }),
         onItem: (item) => {
           if (item.kind === 'screen') {
@@ -134,7 +134,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       xterm.dispose()
       setView(null)
     }
-  }, [client, wire, id])
+  }, [client, transportStatus, id])
 
   useEffect(() => {
     view?.setTheme(scheme, isSearching)

@@ -9,16 +9,16 @@ import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
 
 /** The terminals of all clusters. Null while loading. */
 export function useTerminals(): readonly Terminal[] | null {
-  const { client, wire } = useApi()
+  const { client, transportStatus } = useApi()
   const [terminals, setTerminals] = useState<readonly Terminal[] | null>(null)
   useEffect(
     () =>
       keepStreamOpen({
-        wire,
+        transportStatus,
         open: (signal) => client.terminals.watch(undefined, { signal }),
         onItem: setTerminals,
       }),
-    [client, wire],
+    [client, transportStatus],
   )
   return terminals
 }

@@ -3,13 +3,13 @@ import type { ComposeMount } from '../composeFile.ts'
 
 const propagations = ['rprivate', 'private', 'rshared', 'shared', 'rslave', 'slave']
 
-/** If the mount is invalid, `fault` gives the reason as part of a sentence, such as "it is empty". */
-export function parseMount(spec: string): ComposeMount | { readonly fault: string } {
-  if (spec === '') return { fault: 'it is empty' }
+/** If the mount is invalid, `problem` gives the reason as part of a sentence, such as "it is empty". */
+export function parseMount(spec: string): ComposeMount | { readonly problem: string } {
+  if (spec === '') return { problem: 'it is empty' }
   if (new TextEncoder().encode(spec).length <= 2) return { type: 'volume', target: spec }
   const segments = splitSpec(spec)
-  if (segments.some((segment) => segment === '')) return { fault: 'there is nothing between two colons' }
-  if (segments.length > 3) return { fault: 'it has too many colons' }
+  if (segments.some((segment) => segment === '')) return { problem: 'there is nothing between two colons' }
+  if (segments.length > 3) return { problem: 'it has too many colons' }
   if (segments.length === 1) return { type: 'volume', target: segments[0] ?? '' }
   const [source = '', target = '', options = ''] = segments
   const mount = { type: isPath(source) ? 'bind' : 'volume', source, target }

@@ -44,12 +44,12 @@ export function portsOf(
       return []
     }
     const parsed = parsePorts(item.shown)
-    if ('fault' in parsed) {
+    if ('problem' in parsed) {
       reader.problems.error(
         'port',
         itemPath,
         item.span,
-        `The port “${item.shown}” is not valid: ${parsed.fault}.`,
+        `The port “${item.shown}” is not valid: ${parsed.problem}.`,
         'Use a format such as "80", "8080:80", "8080-8082:80-82" or "53:53/udp".',
       )
       return []
@@ -101,12 +101,12 @@ function parseShortMount(reader: ValueReader, tree: Tree, path: Path): ComposeMo
   const spec = textOf(tree)
   if (spec === undefined) return null
   const parsed = parseMount(spec)
-  if (!('fault' in parsed)) return parsed
+  if (!('problem' in parsed)) return parsed
   reader.problems.error(
     'mount',
     path,
     tree.span,
-    `The mount “${spec}” is not valid: ${parsed.fault}.`,
+    `The mount “${spec}” is not valid: ${parsed.problem}.`,
     'Use source:target or source:target:ro.',
   )
   return null
@@ -224,7 +224,7 @@ const serviceNetworkOf = (tree: Tree): ComposeNetworkUse => ({
 // Parses the short port syntax: `80`, `8080:80`, `9090-9092:80-82/udp`, `127.0.0.1:80:80`.
 
 export type ParsedPorts =
-  { readonly ports: readonly ComposePort[]; readonly address: string | null } | { readonly fault: string }
+  { readonly ports: readonly ComposePort[]; readonly address: string | null } | { readonly problem: string }
 
 interface Range {
   readonly from: number
@@ -239,19 +239,20 @@ export function parsePorts(text: string): ParsedPorts {
   const [front = '', protocolText = ''] = text.split('/')
   const protocol = protocolText === '' ? 'tcp' : protocolText.toLowerCase()
   const segments = splitPortSpec(front)
-  if (segments === null) return { fault: 'an IPv6 address must be in brackets' }
+  if (segments === null) return { problem: 'an IPv6 address must be in brackets' }
   const { address, published, target } = segments
-  if (target === '') return { fault: 'the container port is missing' }
+  if (target === '') return { problem: 'the container port is missing' }
   const targetRange = parseRange(target)
-  if (targetRange === null) return { fault: `${target} is not a port from 0 to 65535` }
+  if (targetRange === null) return { problem: `${target} is not a port from 0 to 65535` }
   const publishedRange = published === '' ? null : parseRange(published)
   if (published !== '' && publishedRange === null)
-    return { fault: `${published} is not a port from 0 to 65535` }
-  if (!['tcp', 'udp', 'sctp'].includes(protocol)) return { fault: `${protocol} is not a supported protocol` }
-  if (address !== '' && !isAddress(address)) return { fault: `${address} is not a valid IP address` }
+    return { problem: `${published} is not a port from 0 to 65535` }
+  if (!['tcp', 'udp', 'sctp'].includes(protocol))
+    return { problem: `${protocol} is not a supported protocol` }
+  if (address !== '' && !isAddress(address)) return { problem: `${address} is not a valid IP address` }
   const count = targetRange.to - targetRange.from
   if (publishedRange !== null && publishedRange.to - publishedRange.from !== count && count !== 0) {
-    return { fault: 'the two ranges have different lengths' }
+    return { problem: 'the two ranges have different lengths' }
   }
   return {
     ports: expandRanges(targetRange, publishedRange, protocol),

@@ -7,8 +7,8 @@ import { shellWords } from '../../../../shared/text/shellWords.ts'
 
 const ports = (text: string) => {
   const parsed = parsePorts(text)
-  return 'fault' in parsed
-    ? parsed.fault
+  return 'problem' in parsed
+    ? parsed.problem
     : parsed.ports.map((one) => `${one.published}:${one.target}/${one.protocol}`).join(' ')
 }
 
@@ -58,7 +58,7 @@ describe('short port syntax', () => {
     '[::1:80:80',
     '[fe80::1%eth0]:80:80',
   ])('%s is rejected', (text) => {
-    expect(parsePorts(text)).toHaveProperty('fault')
+    expect(parsePorts(text)).toHaveProperty('problem')
   })
 })
 
@@ -79,7 +79,7 @@ describe('short mount syntax', () => {
   })
 
   it.each(['', '/a::ro', ':ab', 'ab:', 'data:/b:', 'data:/b:ro:x'])('%s is rejected', (text) => {
-    expect(parseMount(text)).toHaveProperty('fault')
+    expect(parseMount(text)).toHaveProperty('problem')
   })
 })
 

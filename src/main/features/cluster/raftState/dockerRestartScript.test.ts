@@ -15,7 +15,7 @@ import { changes } from './stateChangeScripts.ts'
 import { processFunctions } from './inspectScript.ts'
 
 /** The PID and start time of this process, as the job scripts record them. */
-const ownIdentity = execFileSync('sh', ['-c', `${processFunctions}\nwho ${process.pid}`], {
+const ownIdentity = execFileSync('sh', ['-c', `${processFunctions}\nprocess_identity ${process.pid}`], {
   encoding: 'utf8',
 })
 

@@ -15,7 +15,7 @@ export interface Job {
   readonly change: string
   /** Reverts `change`, even if it only partly completed. */
   readonly undo: string
-  /** A script that runs after Docker restarts. It can call the shell function `say` to update the job's status. */
+  /** A script that runs after Docker restarts. It can call the shell function `set_status` to update the job's status. */
   readonly after: string
   /**
    * The trial period in seconds. The node rolls the change back after this time unless it was committed or the
@@ -50,30 +50,30 @@ checksum() {
  * that is just about to start.
  */
 const standaloneContainerFunctions = String.raw`
-own_docker() {
+local_docker() {
   limit=; ! command -v timeout >/dev/null 2>&1 || limit='timeout 60'
   $limit docker --context default "$@" </dev/null
 }
-note_plain() {
+record_standalone() {
   mkdir -p "$dir/plain"
-  own_docker ps --no-trunc --format '{{.ID}} {{.Label "com.docker.swarm.task.id"}}' 2>/dev/null |
+  local_docker ps --no-trunc --format '{{.ID}} {{.Label "com.docker.swarm.task.id"}}' 2>/dev/null |
     while read -r id task; do [ -n "$task" ] || : >"$dir/plain/$id"; done
 }
-wake_plain() {
+restart_standalone_in_background() {
   [ -n "$(ls "$dir/plain" 2>/dev/null)" ] || return 0
   if [ -d /run/systemd/system ] && command -v systemd-run >/dev/null 2>&1 &&
     systemd-run --quiet /bin/sh "$dir/work" wake "$dir" </dev/null >/dev/null 2>&1
   then return 0; fi
   setsid /bin/sh "$dir/work" wake "$dir" </dev/null >/dev/null 2>&1 &
 }
-wake_now() {
+restart_standalone() {
   left=$(ls "$dir/plain"); tries=0
   while [ -n "$left" ] && [ $tries -lt 90 ]; do
     [ $tries = 0 ] || sleep 2
     failed=
     for id in $left; do
       # A container started with --rm was deleted when Docker stopped.
-      said=$(own_docker start "$id" 2>&1) || [ "${'$'}{said#*No such container}" != "$said" ] || failed="$failed $id"
+      output=$(local_docker start "$id" 2>&1) || [ "${'$'}{output#*No such container}" != "$output" ] || failed="$failed $id"
     done
     left=$failed; tries=$((tries+1))
   done
@@ -109,9 +109,9 @@ PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin:/snap/bi
 LC_ALL=C
 export PATH LC_ALL
 cd "$dir" || exit 1
-say() { printf '%s\n' "$*" >"$dir/status.new" && mv -f "$dir/status.new" "$dir/status"; }
-nap() { sleep 0.2 2>/dev/null || sleep 1; }
-asked() { [ -e "$dir/stop" ]; }
+set_status() { printf '%s\n' "$*" >"$dir/status.new" && mv -f "$dir/status.new" "$dir/status"; }
+short_sleep() { sleep 0.2 2>/dev/null || sleep 1; }
+stop_requested() { [ -e "$dir/stop" ]; }
 ${checksumFunction}
 ${processFunctions}
 ${findEngine}
@@ -127,35 +127,35 @@ ${after}
 }
 start_engine() {
   for attempt in 1 2 3; do
-    ${serviceCommand(service, 'start')} </dev/null && { wake_plain; return 0; }
+    ${serviceCommand(service, 'start')} </dev/null && { restart_standalone_in_background; return 0; }
     sleep 2
   done
   return 1
 }
 stop_engine() {
   engine=$(find_engine)
-  ! is_engine "$engine" || note_plain
+  ! is_engine "$engine" || record_standalone
   ${serviceCommand(service, 'stop')} </dev/null || return 1
   waited=0
   while is_engine "$engine"; do
     [ $waited -lt 450 ] || return 1
-    nap; waited=$((waited+1))
+    short_sleep; waited=$((waited+1))
   done
 }
 unlock() { [ ! -e "$dir/locked" ] || rm -rf "$root/swarmdeck.lock" "$dir/locked"; }
-leads() {
-  said=$(own_docker node inspect --format '{{.ManagerStatus.Leader}}' self 2>/dev/null)
-  [ "$said" = true ]
+is_leader() {
+  output=$(local_docker node inspect --format '{{.ManagerStatus.Leader}}' self 2>/dev/null)
+  [ "$output" = true ]
 }
-stays() { rm -f "$dir/down"; unlock; say started; }
-give_up() {
+keep_change() { rm -f "$dir/down"; unlock; set_status started; }
+abort_job() {
   reason=$1
   if [ -e "$dir/trial" ]; then
     # If someone else has made this node the leader in the meantime, keep the change.
-    asked || ! leads || mv "$dir/trial" "$dir/kept" 2>/dev/null
+    stop_requested || ! is_leader || mv "$dir/trial" "$dir/kept" 2>/dev/null
     mv "$dir/trial" "$dir/undone" 2>/dev/null
   fi
-  if [ -e "$dir/kept" ]; then stays; : >"$dir/finished"; rm -f "$dir/busy"; return; fi
+  if [ -e "$dir/kept" ]; then keep_change; : >"$dir/finished"; rm -f "$dir/busy"; return; fi
   if [ -e "$dir/down" ]; then
     if [ -e "$dir/changing" ]; then
       ${undo === ':' ? '' : '! is_engine "$(find_engine)" || stop_engine || stop_engine # Docker is running during a trial and after a reboot'}
@@ -166,47 +166,47 @@ give_up() {
   unlock
   rm -rf ${sensitiveFiles}
   # Report the status last, because the reader may then delete the directory.
-  if [ -e "$dir/down" ]; then say "down $reason"; else say "failed $reason"; fi
+  if [ -e "$dir/down" ]; then set_status "down $reason"; else set_status "failed $reason"; fi
   rm -f "$dir/busy"
 }
-if [ "$1" = wake ]; then wake_now; exit; fi
+if [ "$1" = wake ]; then restart_standalone; exit; fi
 if [ "$1" = rescue ]; then
   reason=$(sed -n 's/^down //p' "$dir/status" 2>/dev/null)
-  give_up "${'$'}{reason:-the job was killed}"; exit
+  abort_job "${'$'}{reason:-the job was killed}"; exit
 fi
 
 reason='the job exited unexpectedly'
-trap 'code=$?; trap "" HUP INT TERM; trap - EXIT; [ -e "$dir/finished" ] || give_up "$reason"; exit $code' EXIT
+trap 'code=$?; trap "" HUP INT TERM; trap - EXIT; [ -e "$dir/finished" ] || abort_job "$reason"; exit $code' EXIT
 trap '' HUP
 trap 'reason="the job was terminated"; exit 1' INT TERM
 fail() { reason=$1; exit 1; }
 
 if ! mkdir "$root/swarmdeck.lock" 2>/dev/null; then
-  lives "$(cat "$root/swarmdeck.lock/who" 2>/dev/null)" && fail 'another backup or restore is in progress'
+  is_running "$(cat "$root/swarmdeck.lock/who" 2>/dev/null)" && fail 'another backup or restore is in progress'
   rm -rf "$root/swarmdeck.lock"; mkdir "$root/swarmdeck.lock" || fail 'the Docker data directory is not writable'
 fi
-who $$ >"$root/swarmdeck.lock/who"; : >"$dir/locked"
-asked && fail stopped
+process_identity $$ >"$root/swarmdeck.lock/who"; : >"$dir/locked"
+stop_requested && fail stopped
 : >"$dir/down"
-say stopping
+set_status stopping
 stop_engine || fail 'Docker could not be stopped'
-asked && fail stopped
+stop_requested && fail stopped
 : >"$dir/changing"
-say changing
+set_status changing
 ( trap - EXIT; change; echo $? >"$dir/changed" ) &
 work=$!
 while [ ! -e "$dir/changed" ] && kill -0 $work 2>/dev/null; do
-  if asked; then kill $work 2>/dev/null; wait $work; fail stopped; fi
-  nap
+  if stop_requested; then kill $work 2>/dev/null; wait $work; fail stopped; fi
+  short_sleep
 done
 wait $work
 [ "$(cat "$dir/changed" 2>/dev/null)" = 0 ] || fail 'the change failed'
-asked && fail stopped
-say starting
+stop_requested && fail stopped
+set_status starting
 ${trial === undefined ? '' : ': >"$dir/trial"'}
 start_engine || fail 'Docker did not start'
 ${trial === undefined ? '' : trialScript(trial)}
-stays
+keep_change
 after || fail 'the final step failed'
 : >"$dir/finished"
 rm -f "$dir/busy"
@@ -217,10 +217,10 @@ rm -f "$dir/busy"
  * it waits, so that a rollback cannot undo another job's changes.
  */
 const trialScript = (seconds: number): string => String.raw`
-say trying
+set_status trying
 waited=0
 while sleep 1; [ ! -e "$dir/kept" ]; do # sleep first, because Docker cannot be stopped while it is starting
-  asked && fail stopped
+  stop_requested && fail stopped
   waited=$((waited+1))
   [ $waited -lt ${seconds} ] || fail 'Swarmdeck did not confirm the change within ${Math.round(seconds / 60)} minutes'
 done`
@@ -232,8 +232,8 @@ dir=$1
 trap '' HUP
 sh "$dir/work" run "$dir" </dev/null >>"$dir/log" 2>&1 &
 work=$!
-who $work >"$dir/worker"
-who $$ >"$dir/busy"
+process_identity $work >"$dir/worker"
+process_identity $$ >"$dir/busy"
 trap 'kill $work 2>/dev/null' INT TERM
 while kill -0 $work 2>/dev/null; do wait $work; done
 [ ! -e "$dir/down" ] || sh "$dir/work" rescue "$dir" </dev/null >>"$dir/log" 2>&1
@@ -246,7 +246,7 @@ dir=$1; idle=0
 trap '' HUP
 while [ -d "$dir" ] && [ $idle -lt 180 ]; do
   if [ -e "$dir/hold" ]; then rm -f "$dir/hold"; idle=0; else idle=$((idle+1)); fi
-  if lives "$(cat "$dir/busy" 2>/dev/null)" || lives "$(cat "$dir/worker" 2>/dev/null)"; then idle=0; fi
+  if is_running "$(cat "$dir/busy" 2>/dev/null)" || is_running "$(cat "$dir/worker" 2>/dev/null)"; then idle=0; fi
   sleep 5
 done
 rm -rf "$dir"

@@ -69,7 +69,7 @@ describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) 
       mkdirSync(join(root, name))
       writeFileSync(join(root, name, 'swarm'), 'keys')
     }
-    const name = execFileSync('sh', ['-c', `${processFunctions}\nwho ${process.pid}`])
+    const name = execFileSync('sh', ['-c', `${processFunctions}\nprocess_identity ${process.pid}`])
     writeFileSync(join(root, 'swarmdeck-bbbbbb', 'busy'), name)
     for (const name of ['swarmdeck-aaaaaa', 'swarmdeck-bbbbbb', 'volumes'])
       utimesSync(join(root, name), old, old)

@@ -21,13 +21,13 @@ export const changes = {
     change: 'cp -a "$root/swarm" "$dir/swarm"',
     undo: ':',
     after: String.raw`
-  say packing
+  set_status packing
   options=
   tar --help 2>&1 | grep -q -e --numeric-owner && options=--numeric-owner
   tar -C "$dir" $options -czf "$dir/archive" swarm || return 1
   rm -rf "$dir/swarm"
   sum=$(checksum "$dir/archive") || return 1
-  say "packed $sum $(wc -c <"$dir/archive" | tr -d ' ')"`,
+  set_status "packed $sum $(wc -c <"$dir/archive" | tr -d ' ')"`,
   },
   /**
    * Replaces the swarm directory with the backup that was unpacked in `$dir/new/swarm`. The old directory is

@@ -53,7 +53,7 @@ export const statusScript = String.raw`
 [ -d "$dir" ] || { echo gone; exit 0; }
 : >"$dir/hold"
 ${processFunctions}
-if [ -e "$dir/busy" ] && ! lives "$(cat "$dir/busy")" && ! lives "$(cat "$dir/worker" 2>/dev/null)"; then
+if [ -e "$dir/busy" ] && ! is_running "$(cat "$dir/busy")" && ! is_running "$(cat "$dir/worker" 2>/dev/null)"; then
   if [ -e "$dir/down" ]; then sh "$dir/work" rescue "$dir" </dev/null >>"$dir/log" 2>&1
   elif [ ! -e "$dir/finished" ]; then rm -f "$dir/busy"; echo 'failed the job was terminated' >"$dir/status"
   fi
@@ -115,10 +115,10 @@ ${processFunctions}
 rm -f "$dir/status" "$dir/stop" "$dir/changing" "$dir/changed" "$dir/finished" "$dir/worker"
 rm -f "$dir/trial" "$dir/kept" "$dir/undone"
 : >"$dir/begun-${token}"
-who $$ >"$dir/busy"
+process_identity $$ >"$dir/busy"
 detach guard
 waited=0
-while [ "$(cat "$dir/busy" 2>/dev/null)" = "$(who $$)" ] && [ $waited -lt 100 ]; do
+while [ "$(cat "$dir/busy" 2>/dev/null)" = "$(process_identity $$)" ] && [ $waited -lt 100 ]; do
   sleep 0.1 2>/dev/null || sleep 1
   waited=$((waited+1))
 done`,

@@ -26,10 +26,10 @@ export const resolutions = [
 export const blockMs = ({ slotMs, slots }: Resolution): number => slotMs * slots
 
 /**
- * `lately` (two days) and `week` are used to preview alert rules. They use the finest stored resolution, so
+ * `twoDays` and `week` are used to preview alert rules. They use the finest stored resolution, so
  * that short peaks are not averaged away.
  */
-export type HistoryRange = MetricsRange | 'lately' | 'week'
+export type HistoryRange = MetricsRange | 'twoDays' | 'week'
 
 /**
  * Defines the duration, the interval between points, and the resolutions of each range. If a resolution has
@@ -46,6 +46,6 @@ export const ranges: Readonly<
   '24h': { ms: DAY_MS, stepMs: 5 * MINUTE_MS, resolutions: [1] },
   '7d': { ms: 7 * DAY_MS, stepMs: 30 * MINUTE_MS, resolutions: [2] },
   '30d': { ms: 30 * DAY_MS, stepMs: 2 * HOUR_MS, resolutions: [2] },
-  lately: { ms: 2 * DAY_MS, stepMs: MINUTE_MS, resolutions: [1, 2] },
+  twoDays: { ms: 2 * DAY_MS, stepMs: MINUTE_MS, resolutions: [1, 2] },
   week: { ms: 7 * DAY_MS, stepMs: 15 * MINUTE_MS, resolutions: [2] },
 }

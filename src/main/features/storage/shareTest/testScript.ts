@@ -78,7 +78,7 @@ export function shareScript(share: Share): string {
     `    *) exit ${exitCodes.notWritable} ;;`,
     '  esac',
     'fi',
-    `[ "$(cat "$f")" = "$w" ] || { echo "share said another text was read back"; exit ${exitCodes.damaged}; }`,
+    `[ "$(cat "$f")" = "$w" ] || { echo "share said the data read back differs from the data written"; exit ${exitCodes.damaged}; }`,
     // Test chown to detect root_squash. Docker needs chown to copy an image's files into an empty volume.
     ...(share.kind === 'nfs' ? ['chown 1 "$f" 2>/dev/null || echo "share squashed"'] : []),
     // Some versions of dd do not report a duration, so also measure the time with /proc/uptime.

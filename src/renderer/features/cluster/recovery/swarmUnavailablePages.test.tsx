@@ -148,7 +148,7 @@ describe('a server that is not in a swarm', () => {
     for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore a backup…']) {
       await waitFor(() =>
         expect(screen.getByRole('button', { name })).toHaveAccessibleDescription(
-          'A new cluster is being forced',
+          'A recovery with --force-new-cluster is in progress',
         ),
       )
     }
@@ -356,7 +356,7 @@ describe('a lost quorum', () => {
     view.emitOperation(operation({ action: { kind: 'swarm.forceNew' } }))
     await waitFor(() =>
       expect(screen.getByRole('button', { name: 'Force a new cluster…' })).toHaveAccessibleDescription(
-        'A new cluster is being forced',
+        'A recovery with --force-new-cluster is in progress',
       ),
     )
     expect(screen.getByRole('button', { name: 'Restore a backup…' })).toHaveAttribute('aria-disabled', 'true')

@@ -8,7 +8,7 @@ export function useRecoveryInProgress(connectionId: string): string | null {
   const running = useSwarmOperations(connectionId).find((each) => each.state === 'running')
   switch (running?.action.kind) {
     case 'swarm.forceNew':
-      return 'A new cluster is being forced'
+      return 'A recovery with --force-new-cluster is in progress'
     case 'swarm.restore':
       return 'A backup is being restored'
     default:

@@ -142,51 +142,51 @@ LC_ALL=C; export LC_ALL
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin:/snap/bin; export PATH
 exec 2>/dev/null
 has() { command -v "$1" >/dev/null; }
-say() { printf '%s %s\n' "$1" "$2"; }
+report() { printf '%s %s\n' "$1" "$2"; }
 each() { while IFS= read -r line || [ -n "$line" ]; do printf '%s %s\n' "$1" "$line"; done; }
 
-say time "$(date +%s%N | tr -d N)"
-say system "$(uname -s)"
-say kernel "$(uname -r)"
-say architecture "$(uname -m)"
-say hostname "$(hostname || uname -n)"
-say login "$(id -un)"
-say groups "$(id -Gn)"
+report time "$(date +%s%N | tr -d N)"
+report system "$(uname -s)"
+report kernel "$(uname -r)"
+report architecture "$(uname -m)"
+report hostname "$(hostname || uname -n)"
+report login "$(id -un)"
+report groups "$(id -Gn)"
 
 # Check for root access, either direct or through passwordless sudo.
 R=
-if [ "$(id -u)" = 0 ]; then say root root
+if [ "$(id -u)" = 0 ]; then report root root
 elif has sudo; then
-  if refusal=$(sudo -n true 2>&1); then say root sudo; R='sudo -n'
-  else say root none; printf '%s\n' "$refusal" | head -n 1 | each sudo; fi
-else say root none; say sudo 'sudo is not installed'; fi
+  if refusal=$(sudo -n true 2>&1); then report root sudo; R='sudo -n'
+  else report root none; printf '%s\n' "$refusal" | head -n 1 | each sudo; fi
+else report root none; report sudo 'sudo is not installed'; fi
 
 for f in /etc/os-release /usr/lib/os-release; do
   if [ -r $f ]; then each os <$f; break; fi
 done
 # Report the init system that is running, not just installed.
-if [ -d /run/systemd/system ]; then say tool systemd
-elif has rc-service && has rc-update; then say tool openrc; fi
-for t in PROGRAMS; do if has $t; then say tool $t; fi; done
-if [ -x /usr/libexec/platform-python ]; then say tool platform-python; fi
+if [ -d /run/systemd/system ]; then report tool systemd
+elif has rc-service && has rc-update; then report tool openrc; fi
+for t in PROGRAMS; do if has $t; then report tool $t; fi; done
+if [ -x /usr/libexec/platform-python ]; then report tool platform-python; fi
 
-say cpus "$(getconf _NPROCESSORS_ONLN || nproc || grep -c '^processor' /proc/cpuinfo)"
+report cpus "$(getconf _NPROCESSORS_ONLN || nproc || grep -c '^processor' /proc/cpuinfo)"
 grep '^MemTotal:' /proc/meminfo | each memory
 
 # Docker binaries, daemon process, socket and settings.
-if has dockerd; then dockerd --version | head -n 1 | each dockerd; say dockerdPath "$(command -v dockerd)"; fi
-if has docker; then docker --version 2>&1 | grep -i version | head -n 1 | each docker; say dockerPath "$(command -v docker)"; fi
+if has dockerd; then dockerd --version | head -n 1 | each dockerd; report dockerdPath "$(command -v dockerd)"; fi
+if has docker; then docker --version 2>&1 | grep -i version | head -n 1 | each docker; report dockerPath "$(command -v docker)"; fi
 pid=
 for f in /var/run/docker.pid /run/docker.pid; do
   if [ -r $f ] && [ -d "/proc/$(cat $f)" ]; then pid=$(cat $f); break; fi
 done
 if [ -z "$pid" ]; then pid=$(pidof dockerd | cut -d' ' -f1); fi
-if [ -n "$pid" ]; then say engine running
-elif grep -q ' /\(var/\)\{0,1\}run/docker\.sock$' /proc/net/unix; then say engine listening
-else say engine stopped; fi
+if [ -n "$pid" ]; then report engine running
+elif grep -q ' /\(var/\)\{0,1\}run/docker\.sock$' /proc/net/unix; then report engine listening
+else report engine stopped; fi
 if [ -S /var/run/docker.sock ]; then
-  if [ -r /var/run/docker.sock ] && [ -w /var/run/docker.sock ]; then say socket usable; else say socket refused; fi
-else say socket absent; fi
+  if [ -r /var/run/docker.sock ] && [ -w /var/run/docker.sock ]; then report socket usable; else report socket refused; fi
+else report socket absent; fi
 settings=/etc/docker/daemon.json
 root=
 if [ -r $settings ]; then
@@ -207,12 +207,12 @@ if has apt-get && ! has dockerd; then
   errors=$($R apt-get indextargets --no-release-info 2>&1 >/dev/null | sed -n 's/^E: //p')
   case $errors in *'list of sources could not be read'*)
     error=$(printf '%s\n' "$errors" | head -n 1)
-    say aptError "$error"
+    report aptError "$error"
     url=$(printf '%s\n' "$error" | sed -n 's|.* regarding source [a-z+]*:/*\([^ ]*[^ /]\).*|\1|p')
     for f in /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources; do
       case "$error " in
-        *" $f "*) say aptFile "$f";;
-        *) if [ -n "$url" ] && grep -v '^[[:space:]]*#' "$f" | grep -qF -e "$url"; then say aptFile "$f"; fi;;
+        *" $f "*) report aptFile "$f";;
+        *) if [ -n "$url" ] && grep -v '^[[:space:]]*#' "$f" | grep -qF -e "$url"; then report aptFile "$f"; fi;;
       esac
     done;;
   esac
@@ -229,7 +229,7 @@ ip -4 route show | head -n 200 | each subnetRoute
 grep -i '^[^[:space:]]*[[:space:]]*00000000[[:space:]]' /proc/net/route | each route
 grep '^00000000000000000000000000000000 00 ' /proc/net/ipv6_route | grep -v ' lo$' | each route6
 for d in /sys/class/net/*; do
-  if [ -r "$d/mtu" ]; then say mtu "$(basename "$d") $(cat "$d/mtu")"; fi
+  if [ -r "$d/mtu" ]; then report mtu "$(basename "$d") $(cat "$d/mtu")"; fi
 done
 
 # Kernel modules: loaded, loadable or built in. Falls back to the kernel configuration.
@@ -250,24 +250,24 @@ module() {
     esac
   fi
 }
-say module "overlay $(module overlay OVERLAY_FS ovl_fill_super)"
-say module "vxlan $(module vxlan VXLAN vxlan_init_net)"
-say module "ipvs $(module ip_vs IP_VS ip_vs_conn_put)"
-say module "nfs $(module nfs NFS_FS nfs_fs_type)"
+report module "overlay $(module overlay OVERLAY_FS ovl_fill_super)"
+report module "vxlan $(module vxlan VXLAN vxlan_init_net)"
+report module "ipvs $(module ip_vs IP_VS ip_vs_conn_put)"
+report module "nfs $(module nfs NFS_FS nfs_fs_type)"
 
 # Active firewalls. Reading their rules requires root.
-if grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then say filter ufw; fi
+if grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then report filter ufw; fi
 if has firewall-cmd; then
-  if systemctl is-active --quiet firewalld || [ "$($R firewall-cmd --state)" = running ]; then say filter firewalld; fi
+  if systemctl is-active --quiet firewalld || [ "$($R firewall-cmd --state)" = running ]; then report filter firewalld; fi
 fi
 if [ "$(id -u)" = 0 ] || [ -n "$R" ]; then
-  say filter readable
+  report filter readable
   if has iptables-save; then $R iptables-save | grep '^:INPUT DROP\|^-A INPUT ' | head -n 20 | each iptables; fi
   if has nft; then $R nft list chains | grep '^table\|hook input' | each nftables; fi
 fi
-if [ -e ${allowListPath} ]; then say portRules yes; fi
+if [ -e ${allowListPath} ]; then report portRules yes; fi
 ${remoteAccessScript}
-say end .
+report end .
 `
   .trimStart()
   .replace('PROGRAMS', programs)
