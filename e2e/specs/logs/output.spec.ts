@@ -119,8 +119,10 @@ test(
 
     await logs.pause.click()
     await expect(logs.follow).toBeVisible()
+    // Lines that arrived just before the pause may still be rendering, so wait for the counter first.
+    await expect(logs.newLinesButton).toHaveText(/^[\d,]{3,} new lines$/)
     const pausedText = await logs.lines.innerText()
-    await expect(logs.newLinesButton).toHaveText(/^[\d,]{3,} new lines$/, { timeout: 20_000 })
+    await expect(logs.newLinesButton).not.toHaveText(await logs.newLinesButton.innerText())
     expect(await logs.lines.innerText()).toBe(pausedText)
 
     await logs.newLinesButton.click()

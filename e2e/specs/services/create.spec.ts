@@ -9,6 +9,8 @@ test('the form and the Docker command that it shows create the same service', as
   docker,
   swarm,
 }) => {
+  // The test fills in about forty fields.
+  test.slow()
   await docker('node1', 'network', 'create', '--driver', 'overlay', 'back')
   const screen = await cluster.open('services/new')
   const form = new CreateService(screen.page)

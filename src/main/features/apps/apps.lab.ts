@@ -75,21 +75,17 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     const changed = await lab.runToEnd({ kind: 'app.settings', app: 'shop', autoDeploy: true })
     expect(changed.state, formatOperation(changed)).toBe('converged')
     write('third')
-    await vi.waitFor(() => expect(pages()).toEqual(['third', 'third', 'third']), {
-      timeout: 240_000,
-      interval: 2000,
-    })
     const { connectionId, context } = lab
-    // Wait for the deploy to finish, because a task already serves its page before Docker reports it as
-    // healthy.
+    // Poll the builds instead of the pages. Reading the pages blocks this process, which also runs the deploy.
     const builds = await vi.waitFor(
       async () => {
         const all = await lab.app.handlers.apps.builds({ connectionId, app: 'shop' }, context)
         expect(all.map(({ subject }) => subject)).toEqual(['third', 'second', 'first'])
         return all
       },
-      { timeout: 120_000, interval: 1000 },
+      { timeout: 240_000, interval: 1000 },
     )
+    await expectPage('third')
     const build = builds[0]?.id ?? 0
     const log = await lab.app.handlers.apps.buildLog({ connectionId, build }, context)
     expect(log.map(({ text }) => text).join('\n')).toContain('COPY page.txt /www/page.txt')
