@@ -32,6 +32,8 @@ export default defineConfig({
     hookTimeout: 60_000,
     // Tests spend half their time waiting for child processes, so no CPU needs to be reserved.
     maxWorkers: '100%',
+    // `test:all` starts Vitest once for each file. The cache saves transforming the whole app every time.
+    fsModuleCache: true,
     restoreMocks: true,
     unstubEnvs: true,
     unstubGlobals: true,

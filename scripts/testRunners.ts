@@ -9,6 +9,8 @@ import { type Counts, type Failure, type FileTime, zeroCounts, readReport } from
 
 const reports = join(root, 'test-results', 'reports')
 const modules = join(root, 'node_modules')
+/** Each test job starts a new runner, so the compile cache saves CPU time on every job. */
+const sharedEnv = { FORCE_COLOR: '0', NODE_COMPILE_CACHE: join(modules, '.cache', 'swarmdeck', 'node') }
 
 export interface Outcome {
   readonly counts: Counts
@@ -143,4 +145,4 @@ export async function playwright(
 }
 
 const node = (args: readonly string[], { env, show = false }: RunnerOptions): Promise<ProcessResult> =>
-  run(process.execPath, args, { cwd: root, env: { ...process.env, FORCE_COLOR: '0', ...env }, show })
+  run(process.execPath, args, { cwd: root, env: { ...process.env, ...sharedEnv, ...env }, show })

@@ -145,9 +145,9 @@ CONFIG
   [ ! -e "$BASE/etc/init.d/docker" ] || { cp -p "$BASE/etc/init.d/docker" "$disk/etc/init.d/"; (cd "$disk" && sh -c "${fix//\/etc/etc}"); }
   # Hide the base system's engine key with an overlay whiteout. Otherwise all hosts would have the same engine ID.
   [ ! -e "$BASE/etc/docker/key.json" ] || mknod "$disk/etc/docker/key.json" c 0 0
-  # Hide this computer's Docker options with an empty file. Skip hosts without Docker, because dpkg would prompt
-  # about the file when Docker is installed later.
-  [ ! -e "$BASE/etc/default/docker" ] || : >"$disk/etc/default/docker"
+  # Replace this computer's Docker options. Skip hosts without Docker, because dpkg would prompt about the file
+  # when Docker is installed later.
+  [ ! -e "$BASE/etc/default/docker" ] || echo "export GOGC=$GO_GC" >"$disk/etc/default/docker"
   cat >"$disk/etc/docker/daemon.json" <<JSON
 { "insecure-registries": ["$REGISTRY"], "storage-driver": "overlay2", "userland-proxy": false, "cgroup-parent": "/$NAME-$node" }
 JSON

@@ -52,6 +52,7 @@ NET=${LAB_NET:-10.79.0}
 if [ -e "$LAB/settings" ] && [ "${1:-}" != up ]; then . "$LAB/settings"; fi
 SWITCH="$NAME-switch"
 FORWARD=/run/swarmdeck-lab.forward
+GO_GC=400                                          # Docker collects garbage less often, which saves CPU time
 
 . "$HERE/claim.sh"
 . "$HERE/host.sh"
@@ -69,7 +70,7 @@ require_host() { [[ ${1:-} =~ ^node[1-9][0-9]?$ ]] && [ -d "$LAB/$1" ] || fail "
 on() {
   local node=$1 init; shift
   powered "$node" && init=$(init_pid "$node") && [ -n "$init" ] || { echo "lab: $node is not running" >&2; return 1; }
-  nsenter -t "$init" -m -u -n -p -w -- env -i HOME=/root USER=root TERM="${TERM:-dumb}" LANG=C.UTF-8 \
+  nsenter -t "$init" -m -u -n -p -w -- env -i HOME=/root USER=root TERM="${TERM:-dumb}" LANG=C.UTF-8 GOGC=$GO_GC \
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
 }
 

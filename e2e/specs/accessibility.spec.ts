@@ -1,8 +1,8 @@
 // Runs axe twice on every page and dialog. One run uses light mode and a typical window size. The other uses
 // dark mode and the smallest size. Other combinations are skipped, because violations rarely depend on both
 // color and size.
-import { AxeBuilder } from '@axe-core/playwright'
 import type { Page } from '@playwright/test'
+import axe from 'axe-core'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { Welcome } from '../pages/welcome.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
@@ -18,8 +18,11 @@ async function findViolations(page: Page, label: string): Promise<string[]> {
   await page.evaluate(() =>
     Promise.all(document.getAnimations().map((each) => each.finished.catch(() => null))),
   )
-  // By default, axe opens a second page for every scan in order to support iframes. Legacy mode skips that.
-  const { violations } = await new AxeBuilder({ page }).setLegacyMode(true).analyze()
+  // Load axe only once, and return only the violations. Both would otherwise take longer than the scan itself.
+  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source)
+  const violations = await page.evaluate<axe.Result[]>(
+    "axe.run({ resultTypes: ['violations'] }).then((results) => results.violations)",
+  )
   return violations.flatMap(({ id, help, nodes }) =>
     nodes.map((node) => `${label}: ${id}: ${help}: ${node.target.join(' ')}: ${node.html.slice(0, 160)}`),
   )
@@ -29,7 +32,7 @@ for (const { colorScheme, ...size } of windows) {
   test(`has no accessibility violations at ${size.width}x${size.height} in ${colorScheme} mode`, async ({
     swarmdeck,
   }) => {
-    // The test runs about fifty scans. Each takes two seconds, or much longer on a busy computer.
+    // The test runs about fifty scans. Each can take several seconds on a busy computer.
     test.setTimeout(900_000)
     const page = await swarmdeck.open()
     await page.setViewportSize(size)
