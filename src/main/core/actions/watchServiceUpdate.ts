@@ -51,6 +51,7 @@ export function watchServiceUpdate(
   const job = new JobRun()
   // `ServiceConvergence` and `JobRun` enforce their own timeouts, so disable the generic timeout.
   const timeoutMs = Infinity
+  let latestVersion = 0
   return {
     resume: () => {
       convergence.resume(Date.now())
@@ -63,6 +64,11 @@ export function watchServiceUpdate(
         return { state: 'superseded', progress: null, detail, log: [detail] }
       }
       const { raw, ...serviceState } = reading
+      // A newly elected leader responds before it has applied the latest Raft entries. The outdated spec would
+      // look like a change by someone else.
+      if (raw.Version.Index < latestVersion)
+        return { state: 'running', progress: null, detail: 'Waiting for the manager to catch up', log: [] }
+      latestVersion = raw.Version.Index
       const snapshot = { ...serviceState, spec: raw.Spec, nodes, nowMs: Date.now() }
       if (asJob || startsRun(serviceState.service)) {
         if (skipJob)
