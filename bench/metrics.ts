@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { z } from 'zod'
 import { requestJson } from '../src/main/core/docker/readRequests.ts'
 import type { Host } from '../src/main/core/hosts/host.ts'
-import { openReader, type TaskContainer } from '../src/main/features/metrics/openMetricsReader.ts'
+import { openReader, type TaskContainer } from '../src/main/features/metrics/nodeMetricsReader.ts'
 import { findLab } from './helpers/findLab.ts'
 import { computeStats, formatMs, formatTable } from './helpers/stats.ts'
 

@@ -52,6 +52,6 @@ export const buildsContract = {
     // A local folder requires an admin, because the caller could otherwise read Swarmdeck's own keys.
     { needs: ({ origin }) => (origin.kind === 'folder' ? { role: 'admin' } : { clusters: 'none' }) },
   ),
-  /** Releases a context before it expires. */
+  /** Discards a cached build context without waiting for it to expire. */
   forget: command(z.object({ id: z.string() }), z.void(), { clusters: 'none' }),
 }

@@ -16,15 +16,15 @@ interface OnConnection {
 /** For methods that neither reveal nor change any stack. */
 export const stackIndependent = { about: () => [] }
 
-/** For methods whose handler filters the cluster state to the caller's stacks. */
+/** An access rule for a method whose handler filters its result to the caller's stacks. */
 export const scopedByHandler = { about: () => [] }
 
-/** For methods whose target is in an input field with the same name as `kind`, such as `input.service`. */
+/** An access rule that checks the resource in `input[kind]`, such as `input.service`. */
 export const scopedByField = <Kind extends StackResource['kind']>(kind: Kind) => ({
   about: (input: Readonly<Record<Kind, string>>) => toStackResources(kind, input[kind]),
 })
 
-/** For methods whose target is in `input.id`. */
+/** An access rule that checks the resource in `input.id`. */
 export const scopedById = (kind: StackResource['kind']) => ({
   about: ({ id }: { readonly id: string }) => toStackResources(kind, id),
 })

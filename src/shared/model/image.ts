@@ -53,7 +53,7 @@ export const nodeImage = z.object({
 })
 export type NodeImage = z.infer<typeof nodeImage>
 
-/** The same image on all nodes that have it. */
+/** One image, with the information from all nodes combined. */
 export const image = z.object({
   /** The digest, or the image ID if there is none. */
   id: z.string(),

@@ -184,7 +184,7 @@ export const adaptation = z.object({
    * - `asked`: the user must choose how to adapt it.
    */
   effect: z.enum(['changed', 'dropped', 'refused', 'asked']),
-  /** For example, `build becomes the image registry.lab:5000/shop_web:1`. */
+  /** A summary of the change to the Compose key, such as `build becomes the image shop_web:1`. */
   title: z.string(),
   reason: z.string(),
   /** What the user may do about it; may be empty. */

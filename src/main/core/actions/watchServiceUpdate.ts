@@ -108,7 +108,7 @@ const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
   }
 }
 
-/** Slightly longer than the poll interval, so that one batch includes a poll for every watched service. */
+/** Slightly longer than the poll interval, so that all watched services are read in the same request. */
 const BATCH_INTERVAL_MS = 1200
 const READ_TIMEOUT_MS = 25_000
 

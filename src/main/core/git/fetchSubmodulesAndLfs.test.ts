@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
-import { withClone } from './cloneGit.ts'
+import { withClone } from './cloneRepository.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'whole-'))
 afterAll(() => rmSync(home, { recursive: true, force: true }))

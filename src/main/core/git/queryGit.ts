@@ -5,7 +5,7 @@ import { MAX_COMMITS, type RepositoryCommit, type RepositoryRefs } from '../../.
 import { validateGitAddress, redactUrl } from './gitAddress.ts'
 import { isPlainFolder, rejectPlainFolder } from './nonGitFolder.ts'
 import { createGitRunner, type GitDeps } from './runGit.ts'
-import { isPullRequestRef, validateRef, withHistory, type GitLocation } from './cloneGit.ts'
+import { isPullRequestRef, validateRef, withHistory, type GitLocation } from './cloneRepository.ts'
 
 /**
  * Resolves a branch, a tag or the default branch to a commit without cloning.

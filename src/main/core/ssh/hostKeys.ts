@@ -172,7 +172,7 @@ export function getHostKeyError(
         ...(gate === null
           ? {}
           : {
-              hint: `Find out why the key changed before you remove the old line from known_hosts. If that line belongs to another server with the same private address, replace its first field with ${name},${toJumpScopedName(name, 'ITS-JUMP-HOST')} instead.`,
+              hint: `Find out why the key changed before you remove the old line from known_hosts. Two servers behind different jump hosts can have the same private address. In that case, keep the line and change its host name to ${name},${toJumpScopedName(name, 'ITS-JUMP-HOST')}, where ITS-JUMP-HOST is the other server’s jump host.`,
             }),
       },
     )

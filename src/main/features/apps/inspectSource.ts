@@ -15,7 +15,7 @@ import {
 import { tryParseJson } from '../../core/platform/tryParseJson.ts'
 import { relativePosixPath } from '../../core/platform/paths.ts'
 import { readTextFile } from '../../core/platform/textFiles.ts'
-import { withClone } from '../../core/git/cloneGit.ts'
+import { withClone } from '../../core/git/cloneRepository.ts'
 import { getHeadCommit } from '../../core/git/queryGit.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import { parseComposeRoot } from '../stacks/index.ts'

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppSource, RepositoryCommit } from '../../../shared/model/app.ts'
-import { withHistory } from '../../core/git/cloneGit.ts'
+import { withHistory } from '../../core/git/cloneRepository.ts'
 import type { Git, GitDeps } from '../../core/git/runGit.ts'
 
 export interface NewDockerfile {

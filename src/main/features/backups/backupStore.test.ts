@@ -30,7 +30,7 @@ import { visibleDestination } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
 import { createBackupStore } from './backupStore.ts'
 import { createScopedBackups } from './scopedBackups.ts'
-import { toStream } from './toStream.ts'
+import { toStream } from './chunksToStream.ts'
 
 const { signal } = new AbortController()
 const volume: NewBackup = {

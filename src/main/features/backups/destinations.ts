@@ -18,7 +18,7 @@ import { createFolderStorage } from './storage/folderStorage.ts'
 import type { BackupStorage } from './storage/storage.ts'
 import { createS3Storage } from './storage/s3Storage.ts'
 import { createSshStorage } from './storage/sshStorage.ts'
-import { toStream } from './toStream.ts'
+import { toStream } from './chunksToStream.ts'
 
 interface DestinationsDeps {
   readonly destinationStore: DestinationStore

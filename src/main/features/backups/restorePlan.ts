@@ -123,7 +123,7 @@ async function findDumpVolume(
   if (service?.database?.kind !== backup.kind)
     return new AppError('input.invalid', `No service runs the database ${backup.name}.`, {
       field: 'into',
-      hint: 'Deploy the service first, or restore into a new volume without moving services.',
+      hint: 'Deploy the service first, or restore into a new volume without switching services to it.',
     })
   const volume = findDatabaseVolume(service.name, service.database)
   const { Spec } = await readService(engine, service.id, signal)
@@ -132,7 +132,7 @@ async function findDumpVolume(
     return volume
   return new AppError('input.invalid', `${service.name} keeps its data in a subpath of a volume.`, {
     field: 'into',
-    hint: `Restore into a new volume without moving services, then mount that volume at ${service.database.mountAt}.`,
+    hint: `Restore into a new volume without switching services to it, then mount that volume at ${service.database.mountAt}.`,
   })
 }
 
@@ -183,7 +183,7 @@ async function planNewVolume(
   if (users.length === 0)
     throw new AppError('input.invalid', `No service mounts a volume that contains ${backup.name}’s data.`, {
       field: 'move',
-      hint: 'Restore the volume without moving services, then mount the volume in the services that need it.',
+      hint: 'Restore the volume without switching services to it, then mount the volume in the services that need it.',
     })
   const shareOptions = [...(mounts.get(from) ?? []), ...(backup.volume?.name === from ? [backup.volume] : [])]
     .map(({ options }) => options)
@@ -340,7 +340,7 @@ function assertNoDataLoss(
       `Restarting ${name} would delete its database. ${database.whyNoMount ?? ''}`,
       {
         field: 'into',
-        hint: `Back up ${name}, restore that backup into a new volume without moving services, and mount that volume at ${database.mountAt}.`,
+        hint: `Back up ${name}, restore that backup into a new volume without switching services to it, and mount that volume at ${database.mountAt}.`,
       },
     )
   const sharesVolume = uses.some(({ serviceId, folder }) => serviceId === id && folder === database.folder)
@@ -350,7 +350,7 @@ function assertNoDataLoss(
       `${name} stores another database in the same volume. That database would be empty after the restore.`,
       {
         field: 'into',
-        hint: 'Restore into a new volume without moving services, then mount that volume only in the service that you are restoring.',
+        hint: 'Restore into a new volume without switching services to it, then mount that volume only in the service that you are restoring.',
       },
     )
 }
@@ -363,7 +363,7 @@ export function findLostDatabases({ users }: Pick<RestorePlan, 'users'>): DataRi
           service: name,
           volumes: [],
           text: `${name} would restart with an empty database.`,
-          detail: `Its data folder ${database.folder} is not in a named volume, so the data will be lost when the task is replaced. Back up the database first, or restore into a new volume without moving services.`,
+          detail: `Its data folder ${database.folder} is not in a named volume, so the data will be lost when the task is replaced. Back up the database first, or restore into a new volume without switching services to it.`,
         }
       : [],
   )

@@ -11,7 +11,7 @@ import type { ExpiringStore } from './expiringStore.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { BuildOrigin } from '../../../shared/contract/builds.ts'
 import { assertNever } from '../../../shared/errors.ts'
-import { withClone } from '../../core/git/cloneGit.ts'
+import { withClone } from '../../core/git/cloneRepository.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 
 export interface BuildHandlerDeps {

@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
 import { ClusterCollector, type MetricsSnapshot } from './clusterCollector.ts'
 import type { HostCounters, Reading } from './counters.ts'
-import type { Reader } from './openMetricsReader.ts'
+import type { Reader } from './nodeMetricsReader.ts'
 import { selectClusters, MAX_BACKGROUND_NODES, recordInBackground } from './recordInBackground.ts'
 
 const machine: HostCounters = {

@@ -7,7 +7,7 @@ import { WakeableTimer } from '../../core/jobs/wakeableTimer.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { computeNodeMetrics } from './nodeMetrics.ts'
 import { NodeCollector } from './nodeCollector.ts'
-import type { TaskContainer, Reader } from './openMetricsReader.ts'
+import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
@@ -44,8 +44,8 @@ const LATE_BATCH_RATIO = 0.1
 /** How long a poll waits for slow nodes when no client is watching. */
 const BACKGROUND_WAIT_MS = 20_000
 /**
- * Node readers stay open for this many polls after the last client stops watching. The next page that the
- * user opens can then reuse them.
+ * The connections that read metrics from the nodes stay open for this many polls after the last client stops
+ * watching. The next page that the user opens can then reuse them.
  */
 const IDLE_POLLS_BEFORE_CLOSE = 6
 const MAX_PARALLEL_CONNECTS = 12

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Batch } from './history/series.ts'
-import type { Reader } from './openMetricsReader.ts'
+import type { Reader } from './nodeMetricsReader.ts'
 import { ReaderOutput } from './parseMetricsOutput.ts'
 
 const count = z.number()

@@ -12,7 +12,7 @@ import { openHost } from '../../core/hosts/openHost.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { computeNodeMetrics } from './nodeMetrics.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'
-import { openReader, type TaskContainer } from './openMetricsReader.ts'
+import { openReader, type TaskContainer } from './nodeMetricsReader.ts'
 
 let folder = ''
 let engine: DemoEngine

@@ -5,7 +5,7 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { HostCounters, Reading, TaskCounters } from './counters.ts'
-import type { TaskContainer, Reader } from './openMetricsReader.ts'
+import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 
 /** Stats are slow: some Docker versions take a second per container. */
 const MAX_PARALLEL_REQUESTS = 5

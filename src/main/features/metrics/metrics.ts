@@ -24,7 +24,7 @@ import { DiskAnalyzer } from './diskAnalyzer.ts'
 import { fullestDisk, type FullestDisk } from './fullestDisk.ts'
 import { HostMonitor } from './hostMonitor.ts'
 import { buildMarkers } from './chartMarkers.ts'
-import { openReader } from './openMetricsReader.ts'
+import { openReader } from './nodeMetricsReader.ts'
 import { OOM_REPORT_MS, PressureMonitor } from './pressureMonitor.ts'
 
 export interface MetricsDeps {

@@ -2,7 +2,7 @@
 import type { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ReadingPair } from './nodeMetrics.ts'
-import type { TaskContainer, Reader } from './openMetricsReader.ts'
+import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'
 
 /** The initial retry delay, which doubles with each consecutive failure. */

@@ -1,6 +1,6 @@
 // Parses one response of the reader script. See metricsScript.ts for the format.
 import type { HostCounters, Reading, TimeUsage, TaskCounters } from './counters.ts'
-import type { TaskContainer } from './openMetricsReader.ts'
+import type { TaskContainer } from './nodeMetricsReader.ts'
 
 /** Returns the key that identifies a container's line in the script output. */
 type KeyOf = (container: TaskContainer) => string | number | undefined

@@ -15,7 +15,10 @@ export interface BackgroundRecordingDeps {
   readonly log: Log
 }
 
-/** Interval for selecting which clusters to record. Also delays the first selection, to keep startup fast. */
+/**
+ * How often to select the clusters whose metrics are recorded. The first selection also waits this long, to
+ * keep startup fast.
+ */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
  * Limits background recording, because each node needs an open connection, often through a shared jump host. Recently

@@ -7,7 +7,7 @@ import type { Host, Shell } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Reading } from './counters.ts'
 import { readContainerStats } from './dockerStatsReader.ts'
-import type { TaskContainer, Reader } from './openMetricsReader.ts'
+import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 import { ReaderOutput } from './parseMetricsOutput.ts'
 import { readerScript } from './metricsScript.ts'
 

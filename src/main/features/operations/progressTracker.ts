@@ -62,7 +62,7 @@ export class ProgressTracker {
           : new AppError('internal', 'Swarmdeck could not track the progress of the operation.', {
               cause: error,
             })
-      log('warn', 'An operation could not be followed', {
+      log('warn', 'Could not track the progress of an operation', {
         operationId: id,
         code: appError.code,
         error: String(error),

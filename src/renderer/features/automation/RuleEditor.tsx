@@ -425,8 +425,8 @@ export function Autofocus({ children }: { readonly children: ReactNode }) {
 const ignore = (): void => {}
 
 /**
- * Edits one step of a rule in the same dialog that normally runs the step's action. On confirmation, the
- * dialog passes the actions to `onApply` instead of running them.
+ * Edits one step of a rule. It reuses the regular action dialog, such as the Scale dialog. When the user
+ * confirms, the edited actions are passed to `onApply` and are not run.
  */
 function StepDialog({ rule, step, cluster, trigger, onApply, onCancel }: StepDialogProps) {
   const connectionId = cluster.connection.id

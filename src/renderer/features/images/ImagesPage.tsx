@@ -251,7 +251,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnOptions): Readonl
       id: 'users',
       label: 'Used by',
       width: 150,
-      characters: (image) => usersOf(image).join(', ').length,
+      characters: (image) => (usersOf(image).join(', ') || (formatRollbackUse(image) ?? '')).length,
       sortBy: (image) => usersOf(image).join(', ') || null,
       text: (image) => usersOf(image).join(' '),
       cell: (image) => {

@@ -21,12 +21,12 @@ const usersIn = memoize((needs: readonly NodeImageUse[]) => [
   ...new Set(needs.filter(({ kind }) => kind !== 'previous').map(({ name }) => name)),
 ])
 
-/** Lists the services that need the image to roll back, as in `Rollback of shop_api`. Null if none do. */
+/** Returns a label such as `Needed to roll back shop_api`, or null if no rollback needs the image. */
 export function formatRollbackUse(image: Image): string | null {
   const services = [
     ...new Set(needsOf(image).flatMap(({ kind, name }) => (kind === 'previous' ? [name] : []))),
   ]
-  return services.length === 0 ? null : `Rollback of ${services.join(', ')}`
+  return services.length === 0 ? null : `Needed to roll back ${services.join(', ')}`
 }
 
 /**

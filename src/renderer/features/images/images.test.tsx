@@ -93,7 +93,7 @@ describe('the Images page', () => {
     const row = (name: string) => screen.findByRole('row', { name: new RegExp(name) })
     expect(await row('web:1.0')).toHaveTextContent(/Unused.*2 of 3/)
     expect(await row('web:1.1')).toHaveTextContent(/In use.*shop_web/)
-    expect(await row('web:1.2')).toHaveTextContent(/Kept.*Rollback of shop_web/)
+    expect(await row('web:1.2')).toHaveTextContent(/Kept.*Needed to roll back shop_web/)
     expect(await screen.findByText('1.3')).toBeVisible()
     expect(screen.getByText(/login required/)).toBeVisible()
     expect(screen.getByText(/1 of 3 nodes could not be queried, so their images are not shown/)).toBeVisible()

@@ -37,7 +37,7 @@ import {
   type Series,
 } from './definitionPaths.ts'
 import { countMissing } from './missingDataWarnings.ts'
-import { toStream } from '../toStream.ts'
+import { toStream } from '../chunksToStream.ts'
 
 interface Deps {
   readonly backupStore: Pick<BackupStore, 'open' | 'passphraseOf' | 'list'>

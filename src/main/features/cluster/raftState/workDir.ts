@@ -1,5 +1,5 @@
 // A private working directory on a node for copying, receiving and changing Raft state. Jobs in it survive a lost
-// connection. The node deletes it automatically once it is idle.
+// connection. The node deletes the directory automatically when the directory is no longer in use.
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { finishRequest } from '../../../core/docker/finishRequestAfterAbort.ts'

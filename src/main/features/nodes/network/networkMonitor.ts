@@ -28,7 +28,7 @@ export interface NetworkMonitorDeps {
   /** Returns the cached cluster state, or null if the cluster's connection is not open. Does not connect. */
   readonly getState: (connectionId: string) => ClusterState | null
   readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
-  /** Called with the routes that have failed repeatedly, so that they appear in the cluster's health. */
+  /** Reports the node-to-node routes that have failed repeatedly. They are shown as cluster problems. */
   readonly reportBrokenRoutes: (connectionId: string, broken: readonly BrokenRoute[]) => void
   readonly log: Log
 }

@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { isWindows } from '../../../../testing/platform/platformFixture.ts'
-import { withClone } from '../../../core/git/cloneGit.ts'
+import { withClone } from '../../../core/git/cloneRepository.ts'
 import { getHeadCommit, getLatestCommit, listRecentCommits, listRefs } from '../../../core/git/queryGit.ts'
 import { readStackFolder } from './readStackFolder.ts'
 

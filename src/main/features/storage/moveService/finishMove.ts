@@ -177,9 +177,9 @@ async function cleanUpTarget(move: Move): Promise<void> {
 }
 
 /**
- * Makes the services' temporary placement constraints permanent, so that no service starts on the leftover
- * copy. Swarmdeck removes a temporary constraint only if the journal lists it, so this function just deletes
- * the journal entries.
+ * Keeps the services on their current nodes, so that none starts with the copied volume on the target node.
+ * The journal lists the temporary placement constraints that Swarmdeck will remove later. Deleting a journal
+ * entry therefore makes its constraint permanent.
  */
 function makePinsPermanent({ record, tools, warnings }: Move, volume: string): void {
   const { pins } = tools.replicaJournal

@@ -47,7 +47,7 @@ export function NetworkTestPage() {
         <NodesTabs />
         {state !== null && <Controls state={state} />}
       </header>
-      {error !== null && <ErrorNotice error={error} title="The network test could not be read." />}
+      {error !== null && <ErrorNotice error={error} title="The network test results could not be loaded." />}
       {state === null && error === null && <LoadingRows label="Reading the network test" rows={6} />}
       {state?.latest === null && (
         <EmptyState title={state.running ? 'Testing the network' : 'Not tested yet'}>

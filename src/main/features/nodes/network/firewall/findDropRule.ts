@@ -79,8 +79,8 @@ function scoreRule(rule: string, { port, peer, direction }: DroppedPackets): num
   if (ports.length > 0 && !matchesPort) return null
   const addressPattern = direction === 'in' ? /(?:^|\s)(?:-s|saddr) (\S+)/ : /(?:^|\s)(?:-d|daddr) (\S+)/
   const other = addressPattern.exec(rule)?.[1]?.replace(/\/(32|128)$/, '')
-  // Exclude a rule for a different single address. Keep a rule for a subnet, because the subnet may contain
-  // the peer.
+  // Ignore the rule if it names one IP address that is not the peer's. Keep the rule if it names a subnet,
+  // because the subnet may contain the peer.
   if (other !== undefined && other !== peer && /^[\d.]+$/.test(other)) return null
   return Number(matchesPort) + Number(other === peer)
 }
