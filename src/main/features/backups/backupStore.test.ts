@@ -30,7 +30,7 @@ import { visibleDestination } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
 import { createBackupStore } from './backupStore.ts'
 import { createScopedBackups } from './scopedBackups.ts'
-import { toStream } from './chunksToStream.ts'
+import { chunksToStream } from './chunksToStream.ts'
 
 const { signal } = new AbortController()
 const volume: NewBackup = {
@@ -93,7 +93,12 @@ const nextDay = (): void => {
 
 test('stores a backup as zstd and reads it back unchanged', async () => {
   const data = randomBytes(5_000_000)
-  const backup = await backups.add('nas', volume, toStream(data.subarray(0, 10), data.subarray(10)), signal)
+  const backup = await backups.add(
+    'nas',
+    volume,
+    chunksToStream(data.subarray(0, 10), data.subarray(10)),
+    signal,
+  )
 
   expect(backup.path).toMatch(/^prod_eu\/shop_uploads\/2026-12-23T030000Z-\w+\.json$/)
   const file = join(folder, 'prod_eu/shop_uploads', backup.file)
@@ -110,7 +115,7 @@ test('encrypts if the destination has a passphrase, and decrypts only with that 
   const place = { kind: 'folder', path: folder } as const
   await destinations.save({ name: 'safe', place, passphrase: 'correct horse' }, true, signal)
   await destinations.save({ name: 'other', place, passphrase: 'wrong horse' }, true, signal)
-  const backup = await backups.add('safe', volume, toStream('secret data'), signal)
+  const backup = await backups.add('safe', volume, chunksToStream('secret data'), signal)
   expect(backup.file).toMatch(/^2026-12-23T030000Z-\w+\.tar\.zst\.age$/)
   const stored = readFileSync(join(folder, 'prod_eu/shop_uploads', backup.file))
   expect(stored.toString('latin1')).toMatch(/^age-encryption\.org\/v1\n-> scrypt /)
@@ -161,13 +166,13 @@ test('leaves no files if the source fails, the backup is canceled or the folder 
   expect(files()).toEqual([])
 
   rmSync(folder, { recursive: true })
-  await expect(backups.add('nas', volume, toStream('a'), signal)).rejects.toMatchObject({
+  await expect(backups.add('nas', volume, chunksToStream('a'), signal)).rejects.toMatchObject({
     code: 'backup.destinationRefused',
   })
 })
 
 test('reports a damaged backup', async () => {
-  const backup = await backups.add('nas', volume, toStream(randomBytes(500_000)), signal)
+  const backup = await backups.add('nas', volume, chunksToStream(randomBytes(500_000)), signal)
   const file = join(folder, 'prod_eu/shop_uploads', backup.file)
   const intact = readFileSync(file)
   truncateSync(file, 300_000)
@@ -182,13 +187,13 @@ test('reports a damaged backup', async () => {
 
 test('stores an already compressed stream unchanged', async () => {
   const zstd = zstdCompressSync('from the node')
-  const backup = await backups.add('nas', volume, { zstd: toStream(zstd), bytes: () => 13 }, signal)
+  const backup = await backups.add('nas', volume, { zstd: chunksToStream(zstd), bytes: () => 13 }, signal)
   expect(readFileSync(dataFile(backup))).toEqual(zstd)
   expect((await buffer(backups.read(backup, signal))).toString()).toBe('from the node')
 })
 
 test('flags a missing or truncated file until it is repaired', async () => {
-  const backup = await backups.add('nas', volume, toStream(randomBytes(5000)), signal)
+  const backup = await backups.add('nas', volume, chunksToStream(randomBytes(5000)), signal)
   const intact = readFileSync(dataFile(backup))
   const problems = async () =>
     [...(await backups.list('nas', signal)), ...store.listCached()].map(({ fileProblem }) => fileProblem)
@@ -212,14 +217,14 @@ test('fails if the destination stores less than it accepted', async () => {
       },
     }
   }
-  await expect(backups.add('nas', volume, toStream('data'), signal)).rejects.toMatchObject({
+  await expect(backups.add('nas', volume, chunksToStream('data'), signal)).rejects.toMatchObject({
     code: 'backup.destinationRefused',
   })
   expect([files(), store.listCached()]).toEqual([[], []])
 })
 
 test('records a failed restore without its error message, and redacts messages that earlier versions recorded', async () => {
-  const backup = await backups.add('nas', volume, toStream('data'), signal)
+  const backup = await backups.add('nas', volume, chunksToStream('data'), signal)
   const manifest = join(folder, backup.path)
   await backups.recordLoad(backup, { error: new AppError('link.lost', 'The connection was lost.') })
   expect(store.listCached()[0]?.tested).toBeUndefined()
@@ -260,13 +265,18 @@ test('recognizes a backup without files, tables or keys', async () => {
   for (const [kind, ...contents] of samples) {
     const found = []
     for (const content of contents)
-      found.push((await backups.add('nas', { ...volume, kind }, toStream(content), signal)).empty)
+      found.push((await backups.add('nas', { ...volume, kind }, chunksToStream(content), signal)).empty)
     expect([kind, ...found]).toEqual([kind, true, undefined])
   }
 })
 
 test('marks a backup as empty if a test restore finds no data', async () => {
-  const backup = await backups.add('nas', { ...volume, kind: 'mysql' }, toStream('system tables'), signal)
+  const backup = await backups.add(
+    'nas',
+    { ...volume, kind: 'mysql' },
+    chunksToStream('system tables'),
+    signal,
+  )
   await backups.recordLoad(backup, { holds: '1 database, 10 tables' })
   expect(store.listCached()[0]?.empty).toBeUndefined()
   await backups.recordLoad(backup, { holds: '0 databases, 0 tables' })
@@ -283,10 +293,10 @@ test('lets two swarms with the same name write concurrently, but not prune or ac
   } as const
   const second = backupsFor('swarm2', { access })
   const [first] = await Promise.all(
-    [backups, second].map((each) => each.add('nas', volume, toStream('a'), signal)),
+    [backups, second].map((each) => each.add('nas', volume, chunksToStream('a'), signal)),
   )
   nextDay()
-  const added = await second.add('nas', volume, toStream('b'), signal)
+  const added = await second.add('nas', volume, chunksToStream('b'), signal)
   expect(await second.prune(added, { copies: 1, days: 0 }, signal)).toMatchObject([{ swarmId: 'swarm2' }])
   expect(await backups.list('nas', signal)).toEqual([added, first])
   expect(await second.list('nas', signal)).toEqual([added])
@@ -297,29 +307,29 @@ test('lets two swarms with the same name write concurrently, but not prune or ac
 
 test('prunes the previewed backups, including those from before a rename, and manual backups only on request', async () => {
   const rule = backupsFor('swarm1', { ruleId: 'nightly' })
-  const ruleBackup = await rule.add('nas', volume, toStream('rule'), signal)
-  const otherNode = await backups.add('nas', { ...volume, node: 'node5' }, toStream('other'), signal)
+  const ruleBackup = await rule.add('nas', volume, chunksToStream('rule'), signal)
+  const otherNode = await backups.add('nas', { ...volume, node: 'node5' }, chunksToStream('other'), signal)
   nextDay()
-  const manual = await backups.add('nas', volume, toStream('manual'), signal)
+  const manual = await backups.add('nas', volume, chunksToStream('manual'), signal)
   nextDay()
   const renamed = backupsFor('swarm1', {}, 'production')
   const keep = { copies: 1, days: 0 }
   const preview = (retention?: typeof keep) =>
     renamed.wouldDelete('nas', [manual.dataId ?? ''], retention, signal)
   expect([await preview(), await preview(keep)]).toEqual([[], [manual]])
-  const added = await renamed.add('nas', { ...volume, cluster: 'production' }, toStream('new'), signal)
+  const added = await renamed.add('nas', { ...volume, cluster: 'production' }, chunksToStream('new'), signal)
   expect(await renamed.prune(added, undefined, signal)).toEqual([])
   expect(await renamed.prune(added, keep, signal)).toEqual([manual])
   expect(new Set(await renamed.listOwn('nas', signal))).toEqual(new Set([added, ruleBackup, otherNode]))
 })
 
 test('removes the leftovers of an interrupted backup, and no other file', async () => {
-  await backups.add('nas', volume, toStream('1'), signal)
+  await backups.add('nas', volume, chunksToStream('1'), signal)
   const leftover = join(folder, 'prod_eu/shop_uploads/2026-12-20T030000Z.tar.zst.part')
   writeFileSync(leftover, 'half')
   writeFileSync(join(folder, 'prod_eu/shop_uploads/notes.txt'), 'mine')
   for (const name of files()) makeOld(join(folder, 'prod_eu/shop_uploads', name))
-  await backups.add('nas', volume, toStream('2'), signal)
+  await backups.add('nas', volume, chunksToStream('2'), signal)
   expect(files()).toHaveLength(5)
 
   await backups.remove(await backups.list('nas', signal), signal)
@@ -329,21 +339,21 @@ test('removes the leftovers of an interrupted backup, and no other file', async 
 
 test('does not mistake backups for leftovers if the name of their folder contains .part', async () => {
   const partners = { ...volume, name: 'shop.partners' }
-  const first = await backups.add('nas', partners, toStream('1'), signal)
+  const first = await backups.add('nas', partners, chunksToStream('1'), signal)
   makeOld(dataFile(first))
-  await backups.add('nas', partners, toStream('2'), signal)
+  await backups.add('nas', partners, chunksToStream('2'), signal)
   nextDay()
-  await backups.add('nas', partners, toStream('3'), signal)
+  await backups.add('nas', partners, chunksToStream('3'), signal)
   expect((await buffer(backups.read(first, signal))).toString()).toBe('1')
   expect(files()).toHaveLength(6)
 })
 
 test('counts each backup once if a rename changed only the case and the file system ignores case', async () => {
-  const before = await backups.add('nas', { ...volume, cluster: 'prod' }, toStream('1'), signal)
+  const before = await backups.add('nas', { ...volume, cluster: 'prod' }, chunksToStream('1'), signal)
   // Simulate a case-insensitive file system with a symlink.
   if (!existsSync(join(folder, 'Prod'))) symlinkSync('prod', join(folder, 'Prod'))
   nextDay()
-  const added = await backups.add('nas', { ...volume, cluster: 'Prod' }, toStream('2'), signal)
+  const added = await backups.add('nas', { ...volume, cluster: 'Prod' }, chunksToStream('2'), signal)
   await backups.prune(added, { copies: 2, days: 0 }, signal)
   expect([before, added].map((backup) => existsSync(dataFile(backup)))).toEqual([true, true])
   await backups.prune(added, { copies: 1, days: 0 }, signal)
@@ -351,20 +361,20 @@ test('counts each backup once if a rename changed only the case and the file sys
 })
 
 test('lists a manifest that an editor saved with a byte order mark', async () => {
-  const backup = await backups.add('nas', volume, toStream('data'), signal)
+  const backup = await backups.add('nas', volume, chunksToStream('data'), signal)
   const manifest = join(folder, backup.path)
   writeFileSync(manifest, `\uFEFF${readFileSync(manifest, 'utf8')}`)
   expect(await backups.list('nas', signal)).toEqual([backup])
 })
 
 test('reports an unreadable manifest until it is repaired, keeps its data, and continues to back up', async () => {
-  const backup = await backups.add('nas', volume, toStream('1'), signal)
+  const backup = await backups.add('nas', volume, chunksToStream('1'), signal)
   const manifest = join(folder, backup.path)
   const intact = readFileSync(manifest)
   truncateSync(manifest, 20)
   makeOld(dataFile(backup))
   await backups.list('nas', signal)
-  await backups.add('nas', volume, toStream('2'), signal)
+  await backups.add('nas', volume, chunksToStream('2'), signal)
   const saved = destinations.find('nas')
   expect(saved.problem).toMatchObject({ code: 'backup.damaged', hint: expect.stringContaining(backup.path) })
   const access = { id: 't', role: 'admin', clusters: new Set(['c']), stacks: null, find: () => ({}) } as const
@@ -381,7 +391,7 @@ test('reports an unreadable manifest until it is repaired, keeps its data, and c
 })
 
 test('does not report a JSON file that has no matching data file', async () => {
-  await backups.add('nas', volume, toStream('1'), signal)
+  await backups.add('nas', volume, chunksToStream('1'), signal)
   for (const name of ['notes.json', '2026-01-01T030000Z.json'])
     writeFileSync(join(folder, 'prod_eu/shop_uploads', name), '{}')
   expect(await backups.list('nas', signal)).toHaveLength(1)
@@ -394,8 +404,8 @@ test.each([
 ] as const)('keeps both backups that %s start in the same second', async (_, otherStore, kind) => {
   const backup = { ...volume, swarmId: 'swarm1', dataId: 'first' }
   await Promise.all([
-    store.add('nas', backup, toStream('first'), signal),
-    otherStore().add('nas', { ...backup, kind, dataId: 'second' }, toStream('second'), signal),
+    store.add('nas', backup, chunksToStream('first'), signal),
+    otherStore().add('nas', { ...backup, kind, dataId: 'second' }, chunksToStream('second'), signal),
   ])
   const stored = await store.list('nas', signal)
   const contents = await Promise.all(
@@ -405,7 +415,7 @@ test.each([
 })
 
 test('does not mistake a backup for a leftover if its manifest arrives during another backup', async () => {
-  const other = await backups.add('nas', volume, toStream('1'), signal)
+  const other = await backups.add('nas', volume, chunksToStream('1'), signal)
   makeOld(dataFile(other))
   const manifest = join(folder, other.path)
   renameSync(manifest, `${manifest}.part`)
@@ -419,23 +429,23 @@ test('does not mistake a backup for a leftover if its manifest arrives during an
 })
 
 test('keeps another process’s upload if the local clock is ahead of the destination’s clock', async () => {
-  const backup = await backups.add('nas', volume, toStream('1'), signal)
+  const backup = await backups.add('nas', volume, chunksToStream('1'), signal)
   const upload = join(folder, backup.path, '../2026-12-23T040000Z-other.tar.zst.part')
   writeFileSync(upload, 'half')
   now = new Date('2099-01-01')
-  await backups.add('nas', volume, toStream('2'), signal)
+  await backups.add('nas', volume, chunksToStream('2'), signal)
   expect(existsSync(upload)).toBe(true)
 })
 
 test('keeps data that was moved to a subfolder, or whose manifest was renamed', async () => {
-  const backup = await backups.add('nas', volume, toStream('1'), signal)
+  const backup = await backups.add('nas', volume, chunksToStream('1'), signal)
   const own = join(folder, backup.path, '..')
   renameSync(join(folder, backup.path), join(own, '2026-12-23T030000Z-good.json'))
   mkdirSync(join(own, 'keep'))
   const moved = join(own, 'keep/2020-01-01T030000Z.tar.zst')
   writeFileSync(moved, 'data')
   for (const file of [moved, dataFile(backup)]) makeOld(file)
-  await backups.add('nas', volume, toStream('2'), signal)
+  await backups.add('nas', volume, chunksToStream('2'), signal)
   expect([moved, dataFile(backup)].map((file) => existsSync(file))).toEqual([true, true])
 })
 
@@ -445,7 +455,7 @@ test('keeps the backup history after the clock is set back to the correct time',
   for (const day of ['2099-01-01', '2099-01-02', '2026-12-23', '2026-12-24', '2026-12-25']) {
     now = new Date(day)
     deleted.push(
-      ...(await backups.prune(await backups.add('nas', volume, toStream(day), signal), keep, signal)),
+      ...(await backups.prune(await backups.add('nas', volume, chunksToStream(day), signal), keep, signal)),
     )
     if (day === '2026-12-24') expect(deleted).toEqual([])
   }

@@ -18,7 +18,7 @@ import { createFolderStorage } from './storage/folderStorage.ts'
 import type { BackupStorage } from './storage/storage.ts'
 import { createS3Storage } from './storage/s3Storage.ts'
 import { createSshStorage } from './storage/sshStorage.ts'
-import { toStream } from './chunksToStream.ts'
+import { chunksToStream } from './chunksToStream.ts'
 
 interface DestinationsDeps {
   readonly destinationStore: DestinationStore
@@ -242,7 +242,7 @@ export class Destinations {
         throw new AppError('backup.notFound', 'This location has no encrypted backups.', {
           hint: 'Enter the exact location where the backups were saved, including the folder.',
         })
-      await storage.write(path, toStream(name), signal)
+      await storage.write(path, chunksToStream(name), signal)
       const files = await storage.list('swarmdeck-test', signal)
       const read = await buffer(storage.read(path, signal))
       await storage.remove([path], signal)
@@ -260,7 +260,7 @@ export class Destinations {
             hint: 'Enter the passphrase used for the existing backups. To use a new passphrase, choose another folder.',
           },
         )
-      if (location.kind !== 's3') await storage.write(MARKER_FILE, toStream(MARKER_TEXT), signal)
+      if (location.kind !== 's3') await storage.write(MARKER_FILE, chunksToStream(MARKER_TEXT), signal)
     } catch (error) {
       if (!(error instanceof AppError) || !/^backup\.|^host\.commandFailed$/.test(error.code)) throw error
       const field = error.field ?? (location.kind === 's3' ? 'place.bucket' : 'place.path')

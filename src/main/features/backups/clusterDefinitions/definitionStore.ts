@@ -37,7 +37,7 @@ import {
   type Series,
 } from './definitionPaths.ts'
 import { countMissing } from './missingDataWarnings.ts'
-import { toStream } from '../chunksToStream.ts'
+import { chunksToStream } from '../chunksToStream.ts'
 
 interface Deps {
   readonly backupStore: Pick<BackupStore, 'open' | 'passphraseOf' | 'list'>
@@ -176,7 +176,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       const key = hash('sha256', sha256 + passphrase)
       let text = decrypted.get(key)
       if (text === undefined) {
-        text = (await readAll(decrypt(toStream(stored), passphrase, signal))).toString()
+        text = (await readAll(decrypt(chunksToStream(stored), passphrase, signal))).toString()
         decrypted.set(key, text)
         setTimeout(() => decrypted.delete(key), DECRYPTED_TTL_MS).unref()
       }
@@ -236,7 +236,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
         throw new AppError('input.invalid', 'The cluster definition is larger than 256 MiB.', {
           hint: 'Back up each stack separately.',
         })
-      const content = await readAll(encrypt(toStream(text), passphraseOf(destination), signal))
+      const content = await readAll(encrypt(chunksToStream(text), passphraseOf(destination), signal))
       const manifest = {
         ...summarize(definition),
         ...origin,
@@ -247,7 +247,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       const path = `${seriesFolder(manifest)}/${time}Z-${randomBytes(4).toString('hex')}.manifest.json`
       const storage = await open(destination, signal)
       try {
-        await storage.write(contentPath(path), toStream(content), signal)
+        await storage.write(contentPath(path), chunksToStream(content), signal)
         if (!content.equals(await readAll(storage.read(contentPath(path), signal))))
           throw incompleteWriteError(destination)
         await writeManifest(storage, path, manifest, signal)
