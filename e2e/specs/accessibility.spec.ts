@@ -18,7 +18,7 @@ async function findViolations(page: Page, label: string): Promise<string[]> {
   await page.evaluate(() =>
     Promise.all(document.getAnimations().map((each) => each.finished.catch(() => null))),
   )
-  // Load axe only once, and return only the violations. Both would otherwise take longer than the scan itself.
+  // To save time, load axe only once and transfer only the violations from the page.
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source)
   const violations = await page.evaluate<axe.Result[]>(
     "axe.run({ resultTypes: ['violations'] }).then((results) => results.violations)",

@@ -64,8 +64,8 @@ export function watchServiceUpdate(
         return { state: 'superseded', progress: null, detail, log: [detail] }
       }
       const { raw, ...serviceState } = reading
-      // A newly elected leader responds before it has applied the latest Raft entries. The outdated spec would
-      // look like a change by someone else.
+      // A newly elected leader can briefly return an older version of the service. Skip that version, because
+      // its spec would look like a change by someone else.
       if (raw.Version.Index < latestVersion)
         return { state: 'running', progress: null, detail: 'Waiting for the manager to catch up', log: [] }
       latestVersion = raw.Version.Index

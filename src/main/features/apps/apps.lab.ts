@@ -76,7 +76,8 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     expect(changed.state, formatOperation(changed)).toBe('converged')
     write('third')
     const { connectionId, context } = lab
-    // Poll the builds instead of the pages. Reading the pages blocks this process, which also runs the deploy.
+    // Wait for the build before checking the pages. `pages()` runs Docker commands synchronously, so polling
+    // it would slow down the deploy, which runs in this process.
     const builds = await vi.waitFor(
       async () => {
         const all = await lab.app.handlers.apps.builds({ connectionId, app: 'shop' }, context)

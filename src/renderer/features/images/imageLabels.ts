@@ -21,7 +21,7 @@ const usersIn = memoize((needs: readonly NodeImageUse[]) => [
   ...new Set(needs.filter(({ kind }) => kind !== 'previous').map(({ name }) => name)),
 ])
 
-/** Returns a label such as `Needed to roll back shop_api`, or null if no rollback needs the image. */
+/** Returns a label such as `Needed to roll back shop_api`, or null if no service can roll back to it. */
 export function formatRollbackUse(image: Image): string | null {
   const services = [
     ...new Set(needsOf(image).flatMap(({ kind, name }) => (kind === 'previous' ? [name] : []))),
