@@ -32,7 +32,8 @@ test('a service is restarted by a rule', { tag: '@core' }, async ({ cluster, doc
   await schedule.fill('daily at 5')
   await dialog.getByRole('button', { name: 'Save' }).click()
   await expect(row).toContainText('daily at 05:00')
+  await expect(dialog).toBeHidden()
 
-  await screen.main.getByRole('switch', { name: 'Run “' }).click({ force: true })
+  await screen.main.getByRole('switch', { name: 'Run “' }).press('Space')
   await expect(screen.main.getByRole('row', { name: /^Off Restart / })).toBeVisible()
 })
