@@ -82,7 +82,7 @@ it('no action leaks a join token or an unlock key, whether it is accepted or rej
     echoWrites(options)
     await watched.previewAndRun(input)
   }
-  // Background work has produced its output by now, so that output is checked for secrets too.
+  // By this point, background work has produced its output, so the checks below cover that output too.
   watched.seen.push(await watched.app.handlers.swarm.details({ connectionId }, context).catch(String))
   const audit = await watched.app.handlers.actions.audit({ connectionId, limit: 500 }, context)
   const written = audit.map(({ what }) => what).filter((what) => what.startsWith('swarm.'))

@@ -10,7 +10,7 @@ export interface UnfinishedOperation {
   readonly operation: Operation
   /** The user who started the operation. */
   readonly who: string
-  /** Describes each change that will not be reverted automatically at the next start. */
+  /** Describes each temporary change that Swarmdeck will not revert automatically when it next starts. */
   readonly leftovers?: readonly string[]
 }
 

@@ -49,7 +49,10 @@ export class OperationList implements Listed {
     return operation
   }
 
-  /** After an object has been removed, earlier operations on it are no longer relevant. Returns their IDs. */
+  /**
+   * If the given operation successfully removed an object, returns the IDs of the other finished operations
+   * on that object. If the object is a stack, the result includes operations on its services.
+   */
   findObsolete({ id, connectionId, action, target, state }: Operation): string[] {
     if (state !== 'converged' || !action.kind.endsWith('.remove')) return []
     const isGone = ({ kind, name }: Operation['target']): boolean =>

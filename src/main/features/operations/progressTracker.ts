@@ -11,7 +11,7 @@ import { withSiteGuard } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { OperationList } from './operationList.ts'
 import { describePublishedUrls } from './publishedUrls.ts'
 
-/** How long Docker may take to respond to a request after it has applied the change. */
+/** The expected maximum delay between Docker applying a change and Docker responding to the request. */
 const RESPONSE_GRACE_MS = 500
 
 interface ProgressTrackerDeps {

@@ -88,8 +88,8 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
   }
   const hasSameOrigin = (each: SwarmObject): boolean => getOriginalName(each) === getOriginalName(from)
   const rest = sameBaseObjects.filter(({ name }) => name !== to)
-  // Versions after the first `action.keep` may be removed. Sort the versions that are in use first, even if
-  // they are older, because a rollback would need them.
+  // The first `action.keep` versions in this list are kept, and the rest may be removed. Versions that are in
+  // use go first, even if they are older, because a rollback would need them.
   const oldVersions = rest
     .filter((each) => hasSameOrigin(each) || existing === from)
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))

@@ -141,7 +141,7 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
   const isEligible = (node: SwarmNode | undefined): boolean =>
     node === undefined || meetsConstraints(node, nextContext.service.constraints)
   const others = [...services.values()].filter(({ id }) => id !== service.id)
-  // Swarm ignores a placement change as long as the task's node is still eligible.
+  // A placement change moves a task only if the task's node no longer meets the constraints.
   const displacedTasks =
     restartCount > 0
       ? []

@@ -22,7 +22,7 @@ const repositoryOf = (image: string): string => tagOf(image).replace(/:[^:/]+$/,
 const previousImageOf = ({ PreviousSpec: spec }: RawService): string => (spec ? imageOf(spec) : '')
 const describeImage = (image: string): string => image.replace(/(@sha256:[\da-f]{12})[\da-f]+$/, '$1')
 
-/** Compares images by digest. If `entry` has no digest, it matches every image with the same tag. */
+/** Whether `image` matches `entry`. Compares their digests, or their tags if `entry` has no digest. */
 const matches = (entry: string, image: string): boolean =>
   digestOf(entry) === null ? tagOf(entry) === tagOf(image) : digestOf(entry) === digestOf(image)
 
@@ -98,7 +98,8 @@ export async function findReasonToSkip(
         : {},
     )
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
-    // Docker also pauses an update when a one-off task exits normally. Do not report that as a failure.
+    // A paused update is not always a failure: Docker also pauses an update when a one-off task exits
+    // normally. Throw only if the image was rejected earlier, or if the service is meant to keep running.
     if (state === 'paused' && (isExcluded || normalized.restart === 'any'))
       throw new AppError(
         'operation.failed',
@@ -112,8 +113,8 @@ export async function findReasonToSkip(
   if (digestOf(current) === null && tagOf(image) === tagOf(current)) {
     if (action.newest === 'patch' || action.newest === 'minor')
       return `No newer version is available for ${name}`
-    // The current image has no digest, so a rollback would not work: the nodes would pull the same tag and
-    // get the new build again.
+    // Refuse to update a service whose current image has no digest. The update could not be rolled back,
+    // because the previous spec has only the tag, and that tag now points to the new build.
     throw new AppError(
       'image.unresolved',
       `${name} was not updated: it was deployed without a digest, so Swarmdeck cannot tell whether ${tagOf(image)} has changed.`,
@@ -129,8 +130,9 @@ export async function findReasonToSkip(
   // An automatic rollback clears the previous spec, so the failed tasks are the only record of the bad image.
   const hasFailed =
     isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
-  // The tag may point to the service's previous image. If a user or a rollback replaced that image, do not
-  // deploy it again. If this rule replaced it, the publisher must have moved the tag back, so deploy it.
+  // If the target image is the service's previous image, check who replaced it:
+  // - A user or a rollback replaced it. Do not deploy it again.
+  // - This rule replaced it. The publisher must have moved the tag back, so deploy it.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcluded || hasFailed || wasReplaced) {

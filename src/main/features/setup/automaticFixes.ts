@@ -32,8 +32,9 @@ export function repairsOf(
   { repairs }: Pick<SetupChoices, 'repairs'>,
   isNewSwarm = true,
 ): Repair[] {
-  // By default, restrict the swarm ports only if the swarm is new or already restricts them. Otherwise, the
-  // new node would silently block any server that someone later adds with the Docker CLI.
+  // Select the port restriction by default only if the swarm is new or already restricts its ports. In any
+  // other swarm, firewall rules on the new node would silently block servers that someone later adds with the
+  // Docker CLI.
   const restrictsPorts = isNewSwarm || checks.some(({ facts }) => facts?.hasPortRules === true)
   const names = new Map(checks.map(({ machineId, facts }) => [machineId, facts?.hostname ?? machineId]))
   const found = new Map<string, Repair>()

@@ -123,7 +123,7 @@ export class SetupChecks {
     const addedNodeIds = new Set(Object.values(spec?.nodeIds ?? {}))
     const others = [...nodes].filter((node) => !addedNodeIds.has(node.id))
     const managers = others.filter(({ role }) => role === 'manager').length
-    // Before the cluster state has loaded, count at least the connected manager.
+    // The connected node is a manager, so count at least one even if the cluster state has not loaded yet.
     return { managers: Math.max(1, managers), workers: others.length - managers }
   }
 

@@ -107,7 +107,7 @@ export class SetupRunner implements MachineSetup {
     const { spec: planned, repairs } = this.#plan(skippedIds)
     const spec = { ...planned, connection: planned.connection ?? { id: connectionId, added: false } }
     this.#assertMachinesAvailable(spec)
-    // Stopping tasks is safe until the setup has finished, because the servers are not in use yet.
+    // Before the setup has finished, the servers are not in use yet, so it is safe to stop their tasks.
     const mayStopTasks = this.#state.document.ended !== 'done'
     this.#start({ scene: spec, connectionId, isUndoing: false })
     const rootAccess = new Map(

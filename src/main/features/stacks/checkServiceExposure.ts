@@ -63,7 +63,8 @@ function removePorts(file: YamlFile, { service, targets }: ServicePorts): string
   })
   if (remainingPorts.length === ports.items.length) return null
   ports.items = remainingPorts
-  // Remove an empty `ports` key, unless it overrides ports from a merge key (`<<`) or has a tag (`!override`).
+  // Remove the `ports` key if its list is now empty. Keep the empty list if it may override inherited ports,
+  // which is the case if the service has a merge key (`<<`) or the list has a tag (`!override`).
   if (remainingPorts.length === 0 && !hasKey(definition, '<<') && ports.tag === undefined)
     dropKey(definition, 'ports')
   return file.text()

@@ -220,7 +220,7 @@ function describeLocations(
         ? `Unchanged; ${formatList(uncheckedNodes)} could not be checked`
         : 'Not created yet, because no task has mounted it'
       : `Stays on ${formatList(existing)}${absentNodes.length === 0 ? '' : `; will be created on ${formatList(absentNodes)} when a task moves there`}`
-  // Users need to know that local data does not follow a task to another node.
+  // Add a note that local data does not follow a task to another node.
   const localNote =
     kind === 'local' && existing.length + candidates.length > 1
       ? '. Each node keeps its own data, which tasks on other nodes cannot see'

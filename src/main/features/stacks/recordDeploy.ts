@@ -121,8 +121,8 @@ export async function recordDeploy(
 }
 
 /**
- * Returns true if `source` matches the files of the last deploy. The comparison normally ignores
- * `git.readAt`, the time of the Git fetch. After a rollback, that time must match too.
+ * Returns true if `source` matches the files of the last deploy. The time of the Git fetch (`git.readAt`) is
+ * ignored, unless the last deploy was a rollback.
  */
 function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
   const sources = history.map(({ document }) => document.source)

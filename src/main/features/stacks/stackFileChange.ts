@@ -86,8 +86,8 @@ async function prepareChange(
       `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
     )
   const { number, outcome } = from.revision
-  // Do not edit the files of a failed stack deploy, because they do not describe the running stack. This
-  // check skips revisions that have no plan, which come from updating a single service.
+  // Do not edit the files of a failed stack deploy, because they do not describe the running stack. A
+  // revision without a plan is exempt: it comes from updating a single service, not from a stack deploy.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = getRevisionSource(from, tools.stacks)

@@ -84,8 +84,9 @@ export function suspendRecovery(
   journal: ReplicaJournal,
 ): () => void {
   for (const { id, name } of stoppedServices) {
-    // The cleanup at shutdown treats a deleted journal entry as a restarted service, unless the entry's
-    // `from` count was 0. These services are still stopped, so set `from` to 0 before deleting the entry.
+    // These services are still stopped, so the cleanup at shutdown must not count them as restarted. It
+    // counts every deleted journal entry as a restart unless the entry's `from` is 0, so set `from` to 0
+    // first.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }

@@ -41,7 +41,8 @@ export function moveServiceStep(
     title: `Move ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       let fileResult: StackFileResult = { warnings: [] }
-      // Declared outside the request so that retries reuse them.
+      // `saveFile` and `originalSpec` are declared outside the request callback so that retries reuse their
+      // values.
       let saveFile: Awaited<ReturnType<PrepareFileSave>> | undefined
       let originalSpec: RawSpec | undefined
       try {

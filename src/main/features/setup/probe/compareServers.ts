@@ -83,8 +83,8 @@ function findReferenceClock(peers: readonly Peer[]): ReferenceClock {
 }
 
 /**
- * A comparison result replaces the server's own result on the same topic. Drop the comparison result if the
- * server's own result is a blocking problem.
+ * Drops a comparison result if the single-server check found a blocking problem on the same topic. Otherwise,
+ * the comparison result would replace that problem and hide it.
  */
 const unlessBlocked = (peer: Peer, finding: Finding | null): Finding[] =>
   finding === null || peer.getFinding(finding.about)?.severity === 'blocking' ? [] : [finding]

@@ -97,7 +97,8 @@ describe('a new swarm with autolock', () => {
     failRequest('m2', /^POST \/swarm\/join/)
     await runSetup(app, id)
     expect(storedKey(id)).toBeNull()
-    // m4 was down during the undo, so it still considered itself a node of the first swarm.
+    // m4 was down during the undo, so it still considered itself a node of the old swarm. Check that it has
+    // joined the new swarm anyway.
     expect(env.machines.describeSwarm('m1').nodes).toEqual(['m1 manager', 'm4 worker'])
   })
 })

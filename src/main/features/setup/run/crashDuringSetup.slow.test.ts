@@ -42,7 +42,10 @@ async function killedWhile(
   return { machines, id, wasKilled: swarmdeck.isDead(), next: await start() }
 }
 
-/** Simulates a crash before and after each write, until `check` reports that all writes are covered. */
+/**
+ * Calls `check` for a crash before and after write 1, then write 2, and so on. Stops when `check` returns
+ * false, which means that the run finished without reaching the crash point.
+ */
 async function forEachCrashPoint(check: (crashPoint: CrashPoint) => Promise<boolean>): Promise<void> {
   for (let at = 1, killed = true; killed; at += 1) {
     const both = (['before', 'after'] as const).map((when) => check({ at, when }))

@@ -85,7 +85,8 @@ describe('a new swarm', () => {
     }
     const id = await createCheckedDraft(app, names, 3)
     expect(findStep(await runSetup(app, id), 'Create the swarm').state).toBe('failed')
-    // Docker applies the labels shortly after it creates the swarm.
+    // Simulate a swarm without the setup's labels. Docker applies labels shortly after it creates a swarm, so
+    // a power loss can leave the swarm unlabeled.
     machines.makeForeign('m1')
     const { swarm } = machines.machine('m1')
     swarm?.services.set('shop', { id: 'shop', spec: { Name: 'shop', TaskTemplate: {} } })

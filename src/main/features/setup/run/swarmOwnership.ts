@@ -33,7 +33,8 @@ export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boo
 export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boolean {
   if (isInTargetSwarm(membership, spec)) return true
   if (membership.state !== 'pending' && membership.state !== 'error') return false
-  // Until a manager responds, the daemon knows only the address that it was told to join.
+  // Until a manager responds, the daemon knows that manager's address but not its node ID. Identify the swarm
+  // by comparing the address with the join addresses that this setup used.
   const usesOurJoinAddress = membership.managers.some(
     ({ nodeId, address }) => nodeId === '' && spec.doors.includes(address),
   )

@@ -74,8 +74,9 @@ export async function readEarlierCommit(
       return await readRepository({ url, path, ref: commit }, deps, signal)
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error
-      // Git servers word their errors differently, so test whether the repository is reachable instead. If this
-      // call succeeds, assume that the commit is missing.
+      // Find out whether the commit is missing or the repository is unreachable. The error message cannot be
+      // used for this, because its wording varies between Git servers. `listRefs` throws if the repository is
+      // unreachable.
       await listRefs(url, deps, signal)
     }
   return null

@@ -179,8 +179,9 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
           const variable = name === 'domain' ? undefined : values.get(name)
           return variable ?? generateValue(name, context) ?? envSoFar?.get(name) ?? match
         })
-        // Some templates append the container port to the domain. Without a domain, `host` already ends with
-        // the published port, so remove the second port.
+        // Some templates append the container port to the domain. If the user entered no domain, `host` is
+        // `address:publishedPort`, so the result would have two ports, as in `10.0.0.5:8080:3000`. Remove the
+        // second port.
         const [before = '', ...after] = domain === '' ? next.split(host) : [next]
         return [before, ...after.map((each) => each.replace(/^:\d+/, ''))].join(host)
       }

@@ -94,8 +94,9 @@ export const isOnTarget = (spec: RawSpec, { constraints }: MovedService): boolea
   )
 
 /**
- * Assigns a stopped service to the source node or the target node. A second update starts the service later.
- * Swarm rolls back only the latest update, so a rollback cannot return the service to its old data.
+ * Assigns a stopped service to the source node or the target node, without starting it. The service is
+ * started in a separate update, because Swarm rolls back only the latest update. A rollback therefore cannot
+ * undo the assignment and return the service to its old data.
  */
 export async function* switchService(
   move: Move,

@@ -63,7 +63,7 @@ export const packScripts = (files: readonly FileEntry[]): string[] =>
     'tar -cf - --numeric-owner --no-recursion $literal',
     files.toSorted((a, b) => a.ctime - b.ctime),
   ).map(
-    // GNU tar interprets backslashes in file names by default.
+    // GNU tar treats backslashes in file names as escapes. `--no-unquote` turns that off.
     (command) =>
       `case $(tar --version 2>&1) in *GNU*) literal=--no-unquote ;; *) literal= ;; esac\n${command}`,
   )

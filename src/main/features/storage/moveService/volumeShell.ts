@@ -115,7 +115,8 @@ export function prestartScripts(shell: VolumeShell, names: readonly string[]): V
     }
     const output = shell.exec(command, input(), stop.signal)
     const started = { command, stdin, stop, output, first: output.next(), isAvailable: true }
-    // If the process responds before it has received a script, its connection was lost. Do not use it.
+    // The process is waiting for its script, so it should stay silent. If it produces output or ends before
+    // then, its connection was lost, so do not use it.
     const discard = (): void => void (started.isAvailable = false)
     started.first.then(discard, discard)
     return started

@@ -279,7 +279,8 @@ export async function removeLeftovers(
         ),
       )
     } catch (error) {
-      // The volume may still be used by a container that is being removed. The caller retries.
+      // Ignore the error, because the caller retries. A container that is being removed may still be using
+      // the volume.
       if (!(error instanceof AppError)) throw error
     }
   }

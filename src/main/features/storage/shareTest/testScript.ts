@@ -102,7 +102,8 @@ export interface ShareResult {
 
 /** @param exitCode null if the task succeeded */
 export function parseShareOutput(output: string, exitCode: number | null): ShareResult {
-  // A nearly full share can pass the first write and fail the speed test. Only dd's output shows that.
+  // A nearly full share can pass the first write and then run out of space during the speed test. The exit
+  // code does not show this, so look for the error in dd's output.
   const full = /^share (?:small|large) (.*(?:No space left|quota exceeded).*)$/im.exec(output)?.[1]?.trim()
   if (full !== undefined)
     return { outcome: 'no-space', message: full, writeBytesPerSecond: null, latencyMs: null }

@@ -70,8 +70,8 @@ const SETUP_SUBNET_COUNT = 2
 
 export function subnetFindings({ facts }: NamedMachine, context: ComparisonContext): Finding[] {
   const isNewSwarm = context.targetSwarmId === null
-  // The address pool of an existing swarm cannot be changed. In that case, report only overlaps with local
-  // Docker networks, because the user can recreate those networks with another subnet.
+  // An existing swarm's address pool cannot be changed. So for an existing swarm, report only the overlaps
+  // that the user can fix: local Docker networks, which can be recreated with another subnet.
   const used = (facts.subnets ?? []).filter(({ isDocker }) => isDocker || isNewSwarm)
   const overlaps = findPoolOverlaps(used, context)
   if (overlaps.length === 0) return []
