@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { startCompileCache } from './compileCache.ts'
 
-// The real function would turn the cache on for the test runner.
+// Mock `enableCompileCache`, because the real function would turn the cache on for the test runner itself.
 vi.mock('node:module', () => ({
   enableCompileCache: (folder: string) => mkdirSync(folder, { recursive: true }),
 }))

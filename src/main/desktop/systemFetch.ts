@@ -5,7 +5,7 @@ import { net } from 'electron'
 
 const MAX_REDIRECTS = 20
 
-/** Chromium sets these headers itself, and fails a request that has them. */
+/** Chromium sets these headers itself. A request fails if the caller sets any of them. */
 const RESERVED_HEADERS = ['host', 'content-length', 'connection', 'transfer-encoding']
 
 const NODE_ERROR_CODES: Readonly<Record<string, string>> = {

@@ -35,7 +35,7 @@ export function updateWindowState(dataDir: string, changes: Partial<WindowState>
   try {
     const state = { ...readWindowState(dataDir), ...changes }
     writeFileSync(getStateFile(dataDir), JSON.stringify(state), { mode: 0o600 })
-    // The mode above applies only to a new file.
+    // `writeFileSync` applies `mode` only to a new file, so also set the permissions of an existing file.
     chmodSync(getStateFile(dataDir), 0o600)
   } catch {
     // Ignore the error: at worst, the window has the default size at the next start.

@@ -50,7 +50,10 @@ export function openMemoryDatabase(): DatabaseSync {
   return database
 }
 
-/** Converts SQLite errors to `store.failed`. `operation` completes "The database could not …". */
+/**
+ * Runs `work` and converts SQLite errors to `store.failed`.
+ * @param operation a verb phrase for the error message, such as `save the alerts`
+ */
 export function withStoreErrors<T>(operation: string, work: () => T): T {
   try {
     return work()
@@ -105,8 +108,8 @@ function prepareFolder(dataDir: string): void {
     }
     const entries = readdirSync(dataDir)
     const stats = statSync(dataDir)
-    // Do not change the permissions of a shared folder such as /tmp or a home folder. The database file is still
-    // protected by its own permissions.
+    // Restrict the folder's permissions only if the folder belongs to Swarmdeck. A shared folder such as /tmp
+    // or a home folder is left unchanged. The database file is still protected by its own permissions.
     const isOurs = (name: string): boolean => name === 'chromium' || name.startsWith('swarmdeck.')
     const ours = entries.includes(fileName) || entries.every(isOurs)
     const shared =

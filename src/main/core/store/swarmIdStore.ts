@@ -1,5 +1,5 @@
-// Records the last known swarm ID of each connection. The ID is needed to look up the saved unlock key, and a
-// locked manager does not report it.
+// Records the last known swarm ID of each connection. A locked manager does not report its swarm ID, but
+// Swarmdeck needs that ID to look up the saved unlock key.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { withStoreErrors } from './database.ts'

@@ -124,8 +124,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
   }
 
   /**
-   * Keeps only one record per hour for older task exits. Each exit has a sequence number, so the total can
-   * still be calculated.
+   * Keeps only one record per hour for older task exits. Exits are numbered consecutively, so the number of
+   * deleted exits can still be calculated from the remaining records.
    */
   const downsampleExits = (swarmId: string, serviceId: string): void => {
     database

@@ -20,7 +20,8 @@ export function createActivityFeature(
   const activityStore = createActivityStore(store.database)
   let demoStore: ActivityStore | null = null
   const activity = new Activity({
-    // Searches the list, because a lookup by id would throw if the connection was just removed.
+    // Find the connection in the full list, because a lookup by id would throw if the connection was just
+    // removed.
     getStore: (id) =>
       store.connections.list().find((saved) => saved.id === id)?.endpoint.kind === 'demo'
         ? (demoStore ??= createActivityStore(openMemoryDatabase()))

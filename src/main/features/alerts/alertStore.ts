@@ -131,9 +131,9 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // Save the default rules on a new installation, which is recognized by having no connections. Settings can
-  // then be missing only after an upgrade. In that case, `readSettings` gives the default rules their old
-  // names, because the alert history refers to those names.
+  // On a new installation (one that has no connections yet), save the default rules now. As a result, only an
+  // upgraded installation can have no saved settings. For such an installation, `readSettings` returns the
+  // default rules under their old names, because its alert history refers to those names.
   write(
     'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),

@@ -295,8 +295,9 @@ export class Alerts {
     for (const [key, { alert }] of firingAlerts) {
       if (activeKeys.has(key)) continue
       const rule = ruleOf(rules, key)
-      // The waits below apply only to enabled rules. If the rule was disabled or removed, its alert resolves
-      // immediately and no notification is sent.
+      // If the rule is enabled, keep the alert firing while the problem cannot be evaluated, and for
+      // `RESOLVE_DELAY_MS` after the problem clears. If the rule was disabled or removed, resolve the alert
+      // immediately and send no notification.
       if (rule?.on && isUnknown(key)) continue
       const clearedAt = this.#clearedSince.get(scopedKey(key)) ?? now
       this.#clearedSince.set(scopedKey(key), clearedAt)

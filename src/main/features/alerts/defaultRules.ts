@@ -51,8 +51,8 @@ export const defaultAlertRules: AlertRule[] = [
 ]
 
 /**
- * The default rules of the first release. That release did not record which default rules it had added, so
- * this list is assumed for its saved settings.
+ * The IDs of the default rules in the first release. Settings saved by that release do not record which
+ * default rules were added, so they are assumed to have received these rules.
  */
 export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)
 

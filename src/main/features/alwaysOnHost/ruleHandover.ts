@@ -166,8 +166,9 @@ export class Handovers {
       if (isForeign) return []
       const isCurrentHost = link.chosen()?.name === state.host
       if (isCurrentHost && error === null) return [connectionId]
-      // Abandon the transfer if the user no longer uses this host and no local rule is still disabled by the
-      // transfer. That is the case once the user has re-enabled or deleted the rules.
+      // Abandon the transfer if both conditions hold:
+      // - The user no longer uses this host.
+      // - The user has re-enabled or deleted every local rule that the transfer disabled.
       if (!isCurrentHost && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false)) {
         if (state.followsLabels) rules.followLabels(connectionId, true)
         journal.setRecovery(operationId, null)

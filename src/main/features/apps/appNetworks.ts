@@ -98,7 +98,10 @@ export const detachNetwork = (spec: RawSpec, networkId: string): RawSpec =>
     attachmentsOf(spec).filter(({ Target }) => Target !== networkId),
   )
 
-/** Removes the network aliases, so that they keep resolving only to the app's main service. */
+/**
+ * Removes the network aliases from a canary's task template, so that the aliases keep resolving only to the
+ * app's main service.
+ */
 export const withoutAliases = (template: RawSpec['TaskTemplate']): RawSpec['TaskTemplate'] => ({
   ...template,
   Networks: attachmentsOf({ TaskTemplate: template }).map(({ Target }) => ({ Target })),

@@ -17,9 +17,9 @@ import { portKey } from '../../core/proxy/traefikLabels.ts'
 export const canaryName = (app: string): string => `${app}-next`
 
 /**
- * This label on the canary lists the mount paths that the new version removed, one per line. When the canary
- * is promoted, it receives the mounts that only the live service has. The label keeps the removed mounts from
- * being added back at that point.
+ * This label on the canary lists the mount paths that the new version removed, one per line. Promotion copies
+ * any mount that the live service has and the canary lacks. The paths in this label are not copied, because
+ * they were removed on purpose.
  */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 

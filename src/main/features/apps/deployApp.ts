@@ -302,8 +302,9 @@ function claimCommit(
         },
       )
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(claim) } }
-    // A manual deploy can name a commit that auto-deploy must skip. An automatic deploy clears this setting.
-    // The skipped commit can then be deployed if the branch is later reset to that commit.
+    // Record the commit that auto-deploy must skip. Only a manual deploy names such a commit. An automatic
+    // deploy clears the record, so that the skipped commit can be deployed if the branch is later reset to
+    // it.
     return withSkipped(claimed, manual?.skipped)
   }
   return updateServiceSpec(engine, service, { apply }, signal)

@@ -59,7 +59,10 @@ interface UnfinishedOperation {
 
 /** Stored in the build history and compared later, so the text must not change. */
 export const INTERRUPTED_DETAIL = 'Swarmdeck was closed in the middle'
-/** Prevents endless retries of a deploy that crashes Swarmdeck. */
+/**
+ * A deploy is no longer resumed after this many interruptions, because the deploy itself may be crashing
+ * Swarmdeck.
+ */
 const MAX_INTERRUPTIONS = 3
 
 /**

@@ -250,7 +250,8 @@ describe.skipIf(!hasLab)('rules that react to changes', () => {
       remindHours: 0,
     }
     const when = { kind: 'figure', ...disk } as const
-    // Save the alert rule as disabled at first, because an automation rule ignores alerts that predate it.
+    // Keep the alert rule disabled until the automation rule exists. An automation rule ignores alerts that
+    // fired before it was created.
     await app.handlers.alerts.saveRule({ ...rule, when, on: false }, context)
     const runs = await add('Free space', { kind: 'alert', rule: rule.id }, [
       { kind: 'image.prune', nodes: ['*'] },

@@ -121,8 +121,8 @@ export class Automation {
   async waitFor(run: AutomationRun, waitMs: number, signal: AbortSignal): Promise<AutomationRun> {
     const result = this.#runner.result(run.ruleId)
     if (waitMs === 0 || result === undefined) return run
-    // Do not read the result from the database. When a one-time rule succeeds, the rule and its run history are
-    // deleted.
+    // Take the result from the runner instead of the database. When a one-time rule succeeds, the rule and
+    // its run history are deleted from the database.
     const finished = new AbortController()
     const timeout = pause(waitMs, AbortSignal.any([finished.signal, signal]))
     const outcome = await Promise.race([result, timeout])

@@ -78,8 +78,9 @@ function isRetryDue(
 }
 
 /**
- * Explains why the last failed deploy no longer matters, for example because someone has since deployed the
- * stack manually. Returns null otherwise. Call this only if no commit is waiting to be deployed.
+ * If the last deploy failed but the failure no longer matters, returns the reason. For example, someone may
+ * have deployed the stack manually since then. Returns null in all other cases. Call this only if no commit
+ * is waiting to be deployed.
  */
 function describeRecovery(
   last: AutomationRun | null,

@@ -78,8 +78,8 @@ export function proposeRule(service: LabeledService, defaultTimeZone: string): C
       // swarm-cronjob does not make up for missed runs.
       when: { kind: 'schedule', ...schedule, catchUp: false },
       actions: [{ kind: 'service.restart', service: name }],
-      // Without the skip-running label, swarm-cronjob stops a task that is still running. Swarmdeck's rules never
-      // stop a task, so the rule waits for it to finish.
+      // Without the skip-running label, swarm-cronjob stops a task that is still running. Swarmdeck's rules
+      // never stop a task, so the proposed rule waits for the running task to finish instead.
       overlap: isTrueLabel(labels['swarm.cronjob.skip-running']) ? 'skip' : 'wait',
     }
     return { service: name, label, rule, problem: null }

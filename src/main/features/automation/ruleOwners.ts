@@ -10,9 +10,10 @@ import type { AutomationDeps } from './deps.ts'
 const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
 
 /**
- * Earlier releases stored only the name of a rule's creator. This function makes the access token with that
- * name the rule's owner. Each rule is matched only once, so a token that is created later cannot inherit the
- * rule. A rule without a matching token keeps running, because an upgrade must not stop backups.
+ * Assigns an owner to each rule from an earlier release. Those releases stored only the creator's name, so
+ * the access token with that name becomes the owner. Each rule is matched only once, so a token that is
+ * created later cannot inherit the rule. A rule without a matching token keeps running, because an upgrade
+ * must not stop scheduled backups.
  */
 export function assignLegacyOwners({
   ruleStore,

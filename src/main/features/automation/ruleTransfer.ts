@@ -44,7 +44,9 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
               'engine.conflict',
               'Another cluster on the host already has a rule with the same ID.',
             )
-          // If the transfer is retried, do not reschedule a finished run or duplicate the run history.
+          // The transfer may be a retry, and the rule may already have runs on this host. In that case, keep
+          // the existing run history. If the rule is enabled here, also keep its next run time, so that a
+          // finished run is not scheduled again.
           const hasRuns = ruleStore.runs(rule.connectionId, 1, rule.id).length > 0
           const due = hasRuns && existing?.rule.on === true ? existing.nextAt : nextAt && new Date(nextAt)
           ruleStore.save(rule, due || null)

@@ -16,8 +16,8 @@ const STOP_TIMEOUT_MS = 10 * 60_000
 const idleLimitHours = ({ kind }: Action): number => (/^(?:service|stack|node)\./.test(kind) ? 25 : 1)
 
 /**
- * To stop the operation, abort `signal` with an AppError as the reason. Other abort reasons do not stop it.
- * Shutdown needs no AppError, because it already stops all operations.
+ * To stop the operation, abort `signal` with an AppError as the reason. Any other abort reason is ignored.
+ * Shutdown does not rely on `signal` to stop the operation, because it stops all operations directly.
  */
 export async function runOperation(
   operations: Pick<Operations, 'run' | 'watch' | 'find' | 'detach'>,

@@ -51,7 +51,8 @@ export function getBackupStatuses(
     backups.filter((backup) => ![swarm, ...others].some((each) => belongsTo(backup, each))),
     seriesIdOf,
   )
-  // An unresponsive network share keeps a node from listing its volumes. Such a node does not count as lost.
+  // A node cannot list its volumes while one of its network shares is unresponsive. The node itself is still
+  // up, so it does not count as lost.
   const hungNodes = new Set(
     nodes.flatMap(({ hostname, error }) => (error?.code === 'volume.mountFailed' ? hostname : [])),
   )

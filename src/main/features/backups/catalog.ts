@@ -151,8 +151,8 @@ export function openCatalog(
     const unclaimed = backupStore.listCached().filter(({ swarmId }) => swarmId === undefined)
     for (const [name, stored] of Map.groupBy(unclaimed, ({ destination }) => destination)) {
       const claims = claimLegacyBackups(stored, clusters.all())
-      // Load the latest stored destination. The `save` call below triggers `claimLegacy` again, and that
-      // nested call may already have updated this destination's `legacyOwners`.
+      // Read the destination again in each iteration. The `save` call below triggers a nested `claimLegacy`
+      // call, so an earlier iteration may already have updated this destination's `legacyOwners`.
       const saved =
         claims.length === 0 ? undefined : destinationStore.list().find((each) => each.name === name)
       const owners = saved?.legacyOwners ?? []

@@ -236,7 +236,8 @@ export class Destinations {
     const path = `swarmdeck-test/${name}`
     try {
       const storage = this.#createStorage(location, credentials, name, true)
-      // List first, because some servers create a missing bucket on the first write.
+      // List the bucket before writing, so that a missing bucket causes an error. Some servers create a
+      // missing bucket on the first write.
       await storage.list('swarmdeck-test', signal)
       if (requireBackups && !(await storage.list('', signal)).some((file) => file.path.endsWith('.age')))
         throw new AppError('backup.notFound', 'This location has no encrypted backups.', {

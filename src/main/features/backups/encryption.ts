@@ -63,7 +63,7 @@ export async function* cryptStream(
   } finally {
     signal.removeEventListener('abort', stop)
     await thread.terminate()
-    // A terminated worker cannot cancel the stream, so it is closed here.
+    // Close the input stream here, because the terminated worker can no longer cancel it.
     copied.return(undefined).catch(() => {})
   }
 }

@@ -84,9 +84,11 @@ export const isRunningOn = ({ users }: NodeVolume): boolean =>
 export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
 
 /**
- * If a database dump already covers this volume, removes nodes from the volume's `on` list so that the data
- * is not backed up twice. A node stays in the list only if the database does not run there and another
- * running container uses the node's local volume.
+ * Avoids backing up a volume whose data a database dump already covers. For such a volume, the `on` list
+ * keeps only the nodes where all of these conditions hold:
+ * - The database is not running on the node.
+ * - Another running container uses the volume on the node.
+ * - The volume is not a network share.
  */
 function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)

@@ -343,8 +343,8 @@ async function detectPackageManager(
           : 'yarn install --immutable'
     // Before Yarn 4, `workspaces focus` needs a plugin.
     const canFocus = !isClassic && Number.parseInt(versionOf('yarn') ?? (hasBundledYarn ? '' : '4'), 10) >= 4
-    // If a repository bundles a newer Yarn release, Yarn 1 runs that release, so Yarn 1 is enough. Images up
-    // to Node.js 25 already include Yarn 1.
+    // Yarn 1 is enough even if the repository bundles a newer Yarn release, because Yarn 1 delegates to the
+    // bundled release. Images up to Node.js 25 already include Yarn 1.
     const classicYarnSetup = hasYarn ? '' : 'npm install -g yarn@1'
     return {
       name: 'yarn',

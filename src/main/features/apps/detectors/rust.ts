@@ -49,7 +49,8 @@ export const rust: Detect = async (folder, overrides) => {
   const programs = await findPrograms(folder)
   const program = programs.find(({ name }) => overrides.build?.split(/[\s=]+/).includes(name)) ?? programs[0]
   if (program === undefined) return null
-  // Projects in other languages may include tools written in Rust.
+  // A Node.js or Python project may include a helper tool written in Rust. In such a project, treat the Rust
+  // binary as a tool unless it uses a web framework.
   const isTool =
     program.framework === undefined &&
     ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) => paths.has(file))

@@ -113,8 +113,8 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
     installImages(4)
     const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
     dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)
-    // Wait until the registry relay on the node responds, because pulls fail before that. Swarm would then avoid
-    // the node and would not move tasks back to it later.
+    // Wait until the registry relay on the new node responds, because image pulls fail until then. After a
+    // failed pull, Swarm would schedule the task on another node and would not move it back.
     const probe = ['curl', '-sm', '5', '-o', '/dev/null', '-w', '%{http_code}', `http://${swarmRegistry}/v2/`]
     await waitFor(() => expect(labScript('exec', 'node4', ...probe)).toBe('401'))
     dockerOn(1, 'service', 'scale', '-d', 'shop=4')

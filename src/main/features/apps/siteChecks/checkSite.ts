@@ -46,7 +46,7 @@ const DIAGNOSTICS_TIMEOUT_MS = 10_000
 /**
  * Sends a request to the site and diagnoses any problem.
  * @param history holds the address at which the site last worked. Only background checks pass this argument.
- * If it is set and the site works, no diagnostics are collected.
+ * A background check collects no diagnostics if the site works.
  */
 export async function checkSite(
   target: CheckedSite,

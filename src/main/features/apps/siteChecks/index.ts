@@ -167,7 +167,8 @@ export function createSites(core: Core, getTools: GetTools) {
           for (const id of monitors.keys()) if (!ids.includes(id)) monitors.delete(id)
           const connected = ids.filter((id) => isLive(clusters.snapshot(id)))
           for (const id of connected) refresh(id)
-          // Saving comes last, so that a full disk does not stop the checks.
+          // Save only after all checks have started, so that a write error, such as a full disk, cannot keep
+          // a check from starting.
           for (const id of connected) monitorOf(id).save()
         },
       }),

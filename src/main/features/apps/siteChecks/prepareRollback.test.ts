@@ -85,7 +85,8 @@ test('rolls back an automatic image update, and the rule does not deploy that di
   await runRule()
   expect(imageOf(service.Spec)).toContain(digest('b'))
   expect(await rollBack(signal)).toEqual(['web'])
-  // Any later update erases Docker's record of the rollback.
+  // Update the service again, which erases Docker's record of the rollback. The rule must still skip the
+  // rolled-back image.
   deploy(service.Spec)
   expect((await runRule()).follow.kind).toBe('nothing')
   expect(service.Spec).toEqual(specOf('a'))

@@ -51,8 +51,8 @@ async function isFromRegistry(
   const repository = toFamiliarImage(image).replace(/:[^:/]*$/, '')
   const digests = RepoDigests.filter((each) => each.startsWith(`${repository}@`))
   if (!digests.includes(`${repository}@${Id}`)) return digests.length > 0
-  // Query the registry to find out whether it has the image. A digest is no proof, because the containerd
-  // image store also assigns digests to images that were never pushed.
+  // An entry in `RepoDigests` does not prove that a registry has the image, because the containerd image
+  // store also assigns digests to images that were never pushed. Query the registry to find out.
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
   const auth = (await context.tools.logins(image)) ?? undefined
   return resolveImage(context.engine, image, auth, signal).then(
@@ -97,7 +97,8 @@ export async function saveImages(
   for (const [image, users] of Map.groupBy(services, (each) => textOf(containerField(each, 'Image')))) {
     const isOnlyInSwarm =
       image.startsWith(localImageName('')) || (isInSwarmRegistry(image) && !hasRegistryBackup)
-    // An image with a digest can be pulled again: Docker adds the digest only if it found the image in a registry.
+    // Skip an image whose reference in the service spec includes a digest. Docker adds that digest only if it
+    // found the image in a registry, so the image can be pulled again.
     if (image === '' || (!isOnlyInSwarm && image.includes('@'))) continue
     const names = users.map(({ name }) => name)
     const subject = `The image used by ${formatList(names)}`
