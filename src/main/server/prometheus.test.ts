@@ -92,7 +92,7 @@ const network: NetworkTest = {
   })),
   ways: { data: '-xoo-xoo-' },
   latencies: [],
-  // The second failure was seen only once, so it is not confirmed yet.
+  // The second path (n2 to n3) failed in only one test, so its failure is not confirmed yet.
   broken: [
     { ...brokenPath, remedies: [] },
     { ...brokenPath, remedies: [], from: 'n2', to: 'n3', tests: 1 },

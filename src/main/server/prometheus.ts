@@ -74,8 +74,8 @@ export async function scrape(
       }
     }),
   )
-  // Limit how many clusters report resource usage, because reading it requires an open connection to every
-  // node.
+  // Reading a cluster's resource usage requires an open connection to each of its nodes. To limit the number
+  // of connections, only some clusters are selected to report resource usage.
   const sizes = new Map(
     summaries.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
   )

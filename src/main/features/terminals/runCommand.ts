@@ -92,8 +92,8 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
 }
 
 /**
- * Returns null if the `interrupt` signal aborts before the command ends. Reading the output continues
- * until the `detach` signal aborts.
+ * Waits for the command to end and returns its outcome. Returns null if the `interrupt` signal aborts first.
+ * Even after an interrupt, the output is read until the `detach` signal aborts.
  */
 async function waitForOutcome(
   engine: Engine,

@@ -17,7 +17,7 @@ const errorBody = z.object({
   data: z.unknown().optional(),
 })
 
-/** Builds the document on the first request, so that converting the schemas does not slow down the start. */
+/** Builds the document on the first request, so that converting the schemas does not slow down startup. */
 export function serveOpenApi(getRoutes: () => readonly Route[]): Handler {
   let body: Json | undefined
   return {

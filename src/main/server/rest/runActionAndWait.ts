@@ -31,7 +31,7 @@ export class OperationError extends AppError {
   }
 }
 
-/** Copies the error with another field name. */
+/** Returns a copy of the error in which `field` names a different input field. */
 export function atField(error: AppError, field: string): AppError {
   const renamed = AppError.fromData({ ...error.toData(), field })
   return error instanceof OperationError ? new OperationError(renamed, error.operation, error.data) : renamed
@@ -57,7 +57,10 @@ export function waitFromQuery(request: RestRequest, defaultSeconds = 0): Wait {
   return { seconds, isDeadline: seconds > 0 }
 }
 
-/** Converts the `wait` field of a request body. A timeout is an error only if the field is set and above 0. */
+/**
+ * Converts the `wait` field of a request body to a `Wait`. A timeout counts as an error only if the client
+ * explicitly asked to wait for more than 0 seconds.
+ */
 export const waitFromBody = (wait: number | undefined, defaultSeconds: number): Wait => ({
   seconds: wait ?? defaultSeconds,
   isDeadline: wait !== undefined && wait > 0,

@@ -12,7 +12,10 @@ import { useConnections } from '../../api/clusterHooks.ts'
 export const useStackScope = (): readonly string[] | null =>
   useConnections().list?.[0]?.connection.stacks ?? null
 
-/** If the user's token is limited to certain stacks, returns the message for disabled cluster-wide controls. */
+/**
+ * Returns the reason that cluster-wide controls are disabled if the user's token is limited to certain
+ * stacks. Otherwise returns null.
+ */
 export const useStacksBlock = (): string | null =>
   useStackScope() === null ? null : allStacksRequiredMessage
 

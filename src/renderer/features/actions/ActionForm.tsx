@@ -139,7 +139,8 @@ export function ActionForm(props: ActionFormProps) {
   const canRecheck = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
   const content =
     typeof children === 'function' ? children({ preview, refusal, kind: isLater ? kind : 'now' }) : children
-  // Fields normally come first. If they include a consent checkbox, show them below the list of consequences.
+  // Fields normally appear above the list of consequences. A form with a consent checkbox (`held` is set)
+  // shows its fields below that list.
   const isFieldsFirst = hasField && props.held === undefined
   return (
     <ConfirmForm
@@ -244,8 +245,8 @@ export interface RunActions {
   readonly busy: boolean
   readonly error: AppErrorData | null
   /**
-   * The error heading if there are several actions, such as `The action on media_ftp was rejected; 2 of 3
-   * actions are in progress.` Undefined for a single action.
+   * The error heading if there are several actions. It names the target of the rejected action and says how
+   * many actions have already started. Undefined for a single action.
    */
   readonly errorTitle: string | undefined
   readonly run: (actions: readonly ActionInput[]) => void

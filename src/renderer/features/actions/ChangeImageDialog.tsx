@@ -28,9 +28,9 @@ const versionOptions = [
 ] as const
 
 /**
- * If no new image was chosen, defaults to the newest build of the service's tag. The tag is read when the
- * action runs. Otherwise, a saved automation rule could put the service back on an old tag after a newer
- * release.
+ * If the user did not choose a new image, the action defaults to the newest build of the service's tag. That
+ * tag is looked up each time the action runs. With a fixed tag, a saved automation rule could downgrade a
+ * service that has since moved to a newer tag.
  */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action

@@ -19,7 +19,10 @@ import {
   type ClusterSnapshot,
 } from '../../api/clusterHooks.ts'
 
-/** A role, or `cluster`, which means the operator role with a token that is not limited to specific stacks. */
+/**
+ * The access that a change requires. Besides the roles, there is `cluster`: the user must be at least an
+ * operator, and their token must not be limited to certain stacks.
+ */
 export type RequiredAccess = Role | 'cluster'
 
 export function getRequiredAccess(actions: readonly ActionInput[]): RequiredAccess {

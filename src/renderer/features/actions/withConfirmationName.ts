@@ -1,5 +1,6 @@
-// Adds the name that the user typed as confirmation to a `swarm.leave` action. The main process checks the
-// name again, because a confirmation may have become necessary after the dialog opened.
+// Adds the name that the user typed as confirmation to a `swarm.leave` action. The dialog's own check is not
+// enough, because a confirmation can become necessary after the dialog has opened. The main process therefore
+// checks the name again.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
 /** @param typed the name that the user typed, or an empty string if no confirmation was required */

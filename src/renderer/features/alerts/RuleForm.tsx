@@ -15,7 +15,7 @@ export interface RuleFormProps {
   readonly connectionId: string
   readonly rule: AlertRule
   readonly channels: readonly AlertChannel[]
-  /** The node, service and stack names to suggest in the "Only on" field. */
+  /** The node, service and stack names to suggest when the user limits the rule's scope. */
   readonly names: readonly string[]
   readonly isNew: boolean
   readonly onClose: () => void

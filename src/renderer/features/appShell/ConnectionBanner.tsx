@@ -103,7 +103,7 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
   return null
 }
 
-/** Excludes `docker.notRunning`, because a restarting Docker daemon recovers automatically. */
+/** `docker.notRunning` needs no user action, because the Docker daemon may just be restarting. */
 const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
 /**

@@ -64,7 +64,7 @@ export function SiteState({ app, domain, url, isRunning }: SiteStateProps) {
   )
 }
 
-/** Example: `Let's Encrypt, valid 61 d, renews in 31 d`. */
+/** Summarizes a certificate's issuer, the time until it expires and the time until it is renewed. */
 export function describeCertificate(
   { issuer, staging, validTo, renewsAt }: NonNullable<SiteCheck['certificate']>,
   now: number,

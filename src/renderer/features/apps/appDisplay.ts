@@ -74,7 +74,7 @@ export function getCommitStatus(
       : { status: 'warn', text: pendingText, commit: newCommit, detail: commits.problem }
   }
   const skippedCommit = app.autoDeploy && commits.newest === app.skipped ? commits.newest : null
-  // In this case, the latest commit has been built, but the user has switched to another version.
+  // The latest commit has already been built, but the user has switched the app to another version.
   if (
     newCommit === null &&
     skippedCommit !== null &&

@@ -108,8 +108,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       stack: initial?.stack,
       meanwhile: initial?.meanwhile ?? 'run',
       secretValues: initial?.secretValues ?? false,
-      // Include images by default, unless the user is editing an existing rule. Only an existing rule has an
-      // initial destination.
+      // Images are included by default, except when the user edits an existing rule. `initial.destination`
+      // identifies that case, because only an existing rule sets it.
       images: initial?.images ?? !initial?.destination,
       deletesOlder: false,
       copies: initial?.keep?.copies ?? 7,
@@ -144,8 +144,9 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? defaultDestination?.name ?? ''
-  // If the destination could not be read, assume that it is encrypted if the rule being edited includes
-  // secret values or images. Otherwise, saving the rule would turn off those options.
+  // If the destination could not be read, its encryption is unknown. Treat it as encrypted if the rule being
+  // edited includes secret values or images. Those options require encryption, so saving the rule would
+  // otherwise turn them off.
   const isEncrypted =
     destinations.find(({ name }) => name === destination)?.encrypted ??
     Boolean(initial?.secretValues || initial?.images)

@@ -17,7 +17,10 @@ export interface CertificateRow {
 }
 
 const DAY_SECONDS = 86_400
-/** Thresholds for an overdue renewal. Nodes normally renew a certificate after 50% to 80% of its lifetime. */
+/**
+ * Thresholds for an overdue renewal. A node normally renews its certificate when 50% to 80% of the
+ * certificate's lifetime has passed.
+ */
 const OVERDUE_SECONDS = 14 * DAY_SECONDS
 const OVERDUE_FRACTION = 0.2
 

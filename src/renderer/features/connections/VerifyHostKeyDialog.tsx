@@ -26,7 +26,9 @@ export interface VerifyHostKeyDialogProps {
   readonly name: string
   readonly hostKey: HostKeyDetails
   readonly onClose: () => void
-  /** Called after the host key is saved. A saved connection does not need this, as it reconnects automatically. */
+  /**
+   * Called after the host key is saved. Not needed for a saved connection, which reconnects automatically.
+   */
   readonly onTrusted?: () => void
 }
 

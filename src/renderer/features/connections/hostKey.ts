@@ -7,8 +7,8 @@ export type Comparison =
   | { readonly outcome: 'unreadable' }
   | { readonly outcome: 'agrees' }
   /**
-   * The fingerprints differ, which may indicate a man-in-the-middle attack. This outcome applies if the pasted
-   * text names the same key type as the server's key, or names no type.
+   * The fingerprints differ, which may indicate a man-in-the-middle attack. If the pasted text names a
+   * different key type than the server's key, the outcome is `otherKind` instead.
    */
   | { readonly outcome: 'differs'; readonly pasted: string }
   /** The pasted fingerprint is for another key type, so the two cannot be compared. */

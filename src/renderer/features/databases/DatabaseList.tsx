@@ -38,7 +38,10 @@ interface ListProps {
   readonly databases: readonly AppDatabase[]
 }
 
-/** A token that is limited to certain stacks cannot read backups, so its user sees no backup details. */
+/**
+ * Lists the databases. Backup details are omitted if the user's token is limited to certain stacks, because
+ * such a token cannot read backups.
+ */
 export const DatabaseList = ({ databases }: ListProps) =>
   useStacksBlock() === null ? (
     <WithBackups databases={databases} />

@@ -72,8 +72,8 @@ export function LogLines(props: LogLinesProps) {
    */
   const topRow = useRef({ key: 0, ms: 0, into: 0 })
   /**
-   * True if the user scrolled down or grabbed the scrollbar. Follow mode resumes at the end of the log only
-   * in that case, not after programmatic scrolling.
+   * True if the user scrolled down or grabbed the scrollbar. Reaching the end of the log resumes follow mode
+   * only if this is true, so programmatic scrolling never resumes it.
    */
   const isUserScrolling = useRef(false)
   /**
@@ -98,8 +98,9 @@ export function LogLines(props: LogLinesProps) {
     getScrollElement: () => viewport.current,
     estimateSize: (index) => (days.has(index) ? LINE_HEIGHT_PX + DAY_HEADER_HEIGHT_PX : LINE_HEIGHT_PX),
     overscan: following ? 4 : 20,
-    // The callback is recreated whenever the rows change, which makes the virtualizer recompute its layout.
-    // Stable keys are needed only to cache measured row heights. For fixed heights, the index is enough.
+    // This callback depends on `rows`, so the virtualizer recomputes its layout whenever the rows change. The
+    // virtualizer needs stable keys only to cache measured row heights. If rows have a fixed height, the
+    // index is enough.
     getItemKey: useCallback(
       (index: number) => (isMeasured ? (rows[index]?.line.key ?? index) : index),
       [rows, isMeasured],
@@ -152,7 +153,8 @@ export function LogLines(props: LogLinesProps) {
     if (!following || rows.length === 0) return
     isUserScrolling.current = false
     virtualizer.scrollToIndex(rows.length - 1, { align: 'end' })
-    // If the row count stays the same, no scroll event fires, so record the new top row here.
+    // If the row count is unchanged, the scroll position does not move and no scroll event fires. The top row
+    // may still have changed, so record it here.
     rememberTopRow()
   }, [following, rows, viewportHeight, virtualizer, rememberTopRow])
   useEffect(() => {
@@ -248,8 +250,8 @@ export function LogLines(props: LogLinesProps) {
           const row = rows[item.index]
           if (row === undefined) return null
           const { line } = row
-          // A margin fills the space of the rows that are not rendered. It is set only if needed, because
-          // inline styles stop Chromium from sharing computed styles between rows.
+          // A top margin takes the place of any unrendered rows above this row. The margin is set only if
+          // there is a gap, because inline styles stop Chromium from sharing computed styles between rows.
           const gap = item.start - (items[position - 1]?.end ?? 0)
           return (
             <div

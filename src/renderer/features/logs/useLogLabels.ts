@@ -20,8 +20,8 @@ export function useLogLabels(target: LogTarget, stream: LogStream) {
     const currentTasks = targetServices.flatMap(({ id }) => tasksByService.get(id) ?? [])
     return new Map([...stream.tasks, ...currentTasks.map((task) => [task.id, task] as const)])
   }, [stream.tasks, targetServices, tasksByService])
-  // The legend shows line counts from the buffer. The buffer is mutated in place, so a memoized legend would
-  // show stale counts.
+  // Do not memoize the legend. Its line counts come from the buffer, which is mutated in place, so a memoized
+  // legend would show stale counts.
   const legend = isMultiService
     ? serviceItems(stream.buffer, targetServices)
     : target.kind === 'node'

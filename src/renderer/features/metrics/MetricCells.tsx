@@ -223,7 +223,10 @@ export function TaskLoad({
   of: metric,
 }: {
   readonly task: Pick<Task, 'id' | 'nodeId' | 'phase'>
-  /** The task's service or node. The cell subscribes to the task metrics of that whole service or node. */
+  /**
+   * The service or node that the task belongs to. The cell subscribes to the metrics of all tasks in that
+   * scope.
+   */
   readonly tasksOf: TaskScope | null
   readonly of: LoadKind
 }) {

@@ -203,8 +203,8 @@ function Charts({
               marks={marks}
               // All charts have the same markers, so only the first chart's markers are keyboard-focusable.
               hasMarkStops={index === 0}
-              // The restarts chart has no gaps, because Swarm keeps track of recent restarts even while
-              // Swarmdeck is closed and records no metrics.
+              // Gaps mark periods without metrics, such as while Swarmdeck was closed. The restarts chart has
+              // no gaps, because Swarm itself keeps track of recent restarts.
               gaps={chart.id === 'restarts' ? none : gaps}
               cursor={cursor}
               onCursor={setCursor}

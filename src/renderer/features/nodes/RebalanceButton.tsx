@@ -13,7 +13,10 @@ import { useDisabledReason } from '../actions/useDisabledReason.ts'
  * on every cluster update would be too slow.
  */
 const MAX_LIVE_CHECK_SERVICES = 500
-/** If more services than this are unbalanced, the action includes those with the most tasks to move. */
+/**
+ * The maximum number of services in one rebalance action. If more are unbalanced, the services with the most
+ * tasks to move are chosen.
+ */
 const MAX_SERVICES_PER_ACTION = 500
 const balancedMessage = 'Already balanced'
 

@@ -47,7 +47,10 @@ const rootAccessLabels: Readonly<Record<Extract<NodeLinkState, { state: 'ready' 
   sudo: 'Yes, with sudo',
   none: 'No: the user has no root or sudo access, or sudo needs a password that Swarmdeck does not have',
 }
-/** TLS and demo connections cannot run commands at all. */
+/**
+ * Describes whether Swarmdeck has root access to a node. TLS and demo connections never do, because they
+ * cannot run commands.
+ */
 export const describeRootAccess = (root: keyof typeof rootAccessLabels, address: string): string =>
   /^(?:tls|demo) /.test(address) ? 'No: this connection type cannot run commands' : rootAccessLabels[root]
 

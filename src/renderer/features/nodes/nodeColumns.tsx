@@ -243,7 +243,7 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
   ]
 }
 
-/** Counts only the tasks that are currently on the node. */
+/** Sums the restart counts of the tasks that are currently on the node. */
 const countRestarts = ({ tasks }: NodeRow): number => tasks.reduce((sum, task) => sum + task.restarts, 0)
 
 /**

@@ -15,8 +15,10 @@ const pruneBody = z.object({
   /** IDs or hostnames. Defaults to all ready nodes. */
   nodes: z.array(z.string()).min(1).optional(),
   /**
-   * `false` removes only untagged images. `true` also removes images that have been unused for an hour. Pass a
-   * duration such as `24h` to change that age.
+   * Which images to remove:
+   * - `false`: only untagged images
+   * - `true`: also images that have been unused for an hour
+   * - a duration such as `24h`: also images that have been unused for that long
    */
   unused: z.union([z.boolean(), z.string()]).default(false),
   /** If true, also removes images that Swarmdeck has never seen in use, and images that are not in a registry. */

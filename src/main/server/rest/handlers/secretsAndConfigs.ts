@@ -104,7 +104,7 @@ function readValue({ text, base64, generate }: Json): unknown {
       field: 'text',
     })
   }
-  // Existing scripts may send true as a string.
+  // The string "true" is accepted too, because existing scripts may send it.
   if (
     generate !== true &&
     generate !== 'true' &&

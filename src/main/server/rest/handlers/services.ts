@@ -46,8 +46,8 @@ export const logs: Handler = {
     const { client, param, signal } = request
     const { tail, since, follow, timestamps } = parseQuery(logsQuery, request)
     const connectionId = await resolveConnection(request)
-    // Look up the service's ID, which the log stream needs. An unknown service fails here, while it is still
-    // possible to send a normal error response.
+    // The log stream needs the service's ID. Looking it up first also means that an unknown service gets a
+    // normal error response, which is no longer possible once streaming has started.
     const { id } = await client.services.get({ connectionId, service: param('service') }, { signal })
     const range = { ...(tail !== undefined && { tail: parseTail(tail) }), ...(since !== '' && { since }) }
     const items = client.logs.read(

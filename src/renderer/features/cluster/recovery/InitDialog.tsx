@@ -53,7 +53,8 @@ export function InitDialog({ connection, control }: InitDialogProps) {
         description="Other nodes connect to this address. Enter one of this server’s IP addresses or an interface name."
         placeholder="10.0.0.11"
         data={[...available]}
-        // This field is already filled in when the dialog focuses it, so an open dropdown would only cover the form.
+        // Do not open the suggestions on focus. The field is already filled in when the dialog focuses it, so
+        // the suggestions would only cover the rest of the form.
         openOnFocus={false}
         {...form.field('advertiseAddr')}
         classNames={{ input: classes.mono ?? '' }}

@@ -2,8 +2,8 @@ import type { Connection } from '../../../../shared/model/connection.ts'
 
 /**
  * Suggests the address that a node should advertise to the swarm. The first choice is the address that
- * Swarmdeck connects to. If the host has no such address (for example, behind NAT), the host's first address
- * is used. Returns an empty string if there is no suitable address.
+ * Swarmdeck connects to. If that is not one of the host's own addresses (for example, behind NAT), the first
+ * of `hostAddresses` is used. Returns an empty string if there is no suitable address.
  * @param hostAddresses The host's IP addresses, best candidate first. Empty if unknown.
  */
 export function suggestAdvertiseAddress(
