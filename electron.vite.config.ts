@@ -65,7 +65,8 @@ export const renderer = {
     emptyOutDir: true,
     rollupOptions: {
       input: fromRoot('src/renderer/index.html'),
-      // Bundle the startup code into one file instead of 50, because each request keeps the main process busy.
+      // Bundle the startup code into one file instead of 50. The main process serves these files, and each
+      // request costs it time.
       output: { codeSplitting: { groups: [{ name: 'startup', tags: ['$initial' as const] }] } },
     },
   },

@@ -32,7 +32,8 @@ export default defineConfig<object, HostOptions>({
     viewport: { width: 1280, height: 800 },
     actionTimeout: 40_000,
     navigationTimeout: 60_000,
-    // Electron then shows its save dialog, as it does for users. Specs that read a download turn this on.
+    // With this off, Electron shows its save dialog, as it does for users. Specs that read a downloaded file
+    // turn this on.
     acceptDownloads: false,
     screenshot: 'only-on-failure',
     // Tracing uses more CPU than the specs. Turn it on with SWARMDECK_TRACE=1.
@@ -51,7 +52,7 @@ export default defineConfig<object, HostOptions>({
       use: {
         browserName: 'chromium',
         hostKind: 'browser',
-        // Headless Chromium cannot prompt for these.
+        // Grant clipboard access up front, because headless Chromium cannot show a permission prompt.
         permissions: ['clipboard-read', 'clipboard-write'],
       },
     },

@@ -24,7 +24,10 @@ const ADDED_LATENCY_MS = 50
 const SERVICE_COUNT = 6
 /** A pause before each sample, so that the previous method's connections and processes can close. */
 const SETTLE_MS = 100
-/** The number of requests that are sent without a pause, to measure the latency without cold-start overhead. */
+/**
+ * Swarmdeck is also timed for this many requests in a row, with no pause between them. This shows its latency
+ * without the cold-start overhead that follows a pause.
+ */
 const BACK_TO_BACK_REQUESTS = 5
 const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
 

@@ -49,8 +49,8 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
       for (const each of [empty, swarmdeck]) {
         await withProfile(session, async (folders) => {
           each.first.push(await measureStart(session, each, folders))
-          // The second start is not counted. Chromium caches a page's compiled code during the second load, so
-          // only the third start benefits from the cache.
+          // The second start is not counted. Chromium writes a page's compiled code to its cache during the
+          // second load, so the third start is the first to use that cache.
           await measureStart(session, each, folders)
           each.later.push(await measureStart(session, each, folders))
         })

@@ -4,7 +4,10 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type ProcessResult, run } from './processes.ts'
 
-/** Maps each package to its programs or shared libraries. The package counts as installed if any of them exists. */
+/**
+ * Maps each package to its programs or shared libraries. A package counts as installed if any of these files
+ * exists.
+ */
 export type RequiredPackages = Readonly<Record<string, readonly string[]>>
 
 export const labPackages: RequiredPackages = {

@@ -40,7 +40,8 @@ const viteServer = await createServer({
   server: {
     host: loopback,
     port: Number(values.port),
-    // Paths with a dot are not proxied, so that Vite still serves the source files in the renderer's `api` folder.
+    // Forward API requests to the browser host, except for paths that contain a dot. Such paths are source
+    // files in the renderer's `api` folder, which Vite must serve itself.
     proxy: {
       '/wire': { target: host, ws: true },
       '^/(api|metrics)(/[^.]*)?$': { target: host },
@@ -72,7 +73,10 @@ createInterface({ input: hostProcess.stdout }).on('line', (line) => {
   else void printUrl()
 })
 
-/** Prints the URL to open in a browser. The path is the browser host's redirect target for `/`. */
+/**
+ * Prints the URL to open in a browser. To find the start page, it asks the browser host where `/` redirects
+ * to.
+ */
 async function printUrl(): Promise<void> {
   const { headers } = await fetch(host, { redirect: 'manual' })
   const route = headers.get('location') ?? '/'

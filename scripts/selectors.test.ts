@@ -1,5 +1,6 @@
-// Rejects CSS selectors that slow down long lists. Chromium decides which elements to restyle from the last
-// part of a selector. A selector such as `.card div + div` therefore affects the whole app, not only `.card`.
+// Rejects CSS selectors that slow down long lists. Chromium looks only at the last part of a selector to
+// decide which elements to restyle. With `.card div + div`, it therefore restyles sibling divs throughout the
+// app, not only inside `.card`.
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'

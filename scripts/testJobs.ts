@@ -69,7 +69,7 @@ export const packageJob = (run: TestRun): TestJob => ({
   },
 })
 
-/** The VM uses a whole core at a high priority, so fewer other jobs run at the same time. */
+/** Takes three worker slots, because the VM uses a whole core at a high priority. */
 export const vmJob: TestJob = { name: 'vm', estimatedSeconds: 2400, slots: 3, run: () => runScript('testVm') }
 
 async function runScript(script: string): Promise<Outcome> {

@@ -119,7 +119,7 @@ export interface StepTimes extends Stats {
   readonly first?: number
 }
 
-// At the slow speed, a user can just barely read the rows.
+// Scroll speeds. At the slower speed, a user can just barely read the rows.
 const FAST_SCROLL_PX_PER_SECOND = 4_000
 const SLOW_SCROLL_PX_PER_SECOND = 1_000
 

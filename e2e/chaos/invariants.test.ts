@@ -22,7 +22,10 @@ const writes = (letters: string): Set<string> => new Set(letters)
 const outcome = (status: Outcome['status']): Outcome => ({ status, detail: '' })
 const violated = (violations: readonly Violation[]): string[] => violations.map(({ invariant }) => invariant)
 
-/** The service starts with the writes `a` and `b`. It then stores `c`, restarts, and stores `d`. */
+/**
+ * Builds the history of a service that starts with the writes `a` and `b`, stores `c`, restarts, and stores
+ * `d`. `after` and `anywhere` are write IDs, one per letter.
+ */
 const history = (after: string, anywhere?: string): History => ({
   workload: 'floating',
   taskBefore: oldTask,

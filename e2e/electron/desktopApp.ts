@@ -48,8 +48,10 @@ export class DesktopApp {
   }
 
   /**
-   * Starts the app unless it is already running. Does not wait for a window. `options` apply to this start only.
-   * Also makes the app's user the owner of any files that the test has written to the home and data folders.
+   * Starts the app unless it is already running. Does not wait for a window. `options` apply to this start
+   * only.
+   * The app may run as a different user than the test, so that user first gets ownership of the home and data
+   * folders.
    */
   async launch(options: LaunchOptions = {}): Promise<ElectronApplication> {
     this.session.giveToUser(this.#rootDir)
@@ -142,8 +144,9 @@ export class DesktopApp {
   }
 
   /**
-   * Links Chromium's code cache to a folder that all app instances in the session share. `#env` shares other
-   * caches in the same way. Together, these caches cut the CPU time for startup by 25%.
+   * Makes all app instances in the session share Chromium's code cache, through a symlink. `#env` points
+   * Node's compile cache and XDG_CACHE_HOME to the session's cache folder too. Sharing these caches cuts the
+   * CPU time for startup by 25%.
    */
   #shareCodeCache(): void {
     const shared = join(this.session.cacheDir, 'chromium')

@@ -13,8 +13,8 @@ import { captureNoSwarm, captureFailures } from './failures.ts'
 
 export const captureLab = (session: DesktopSession, camera: Camera): Promise<void> =>
   withLab(session, { hosts: 3, more: { node4: 'bare' } }, async (machines) => {
-    // Use a separate app instance, because the setup screenshots require that this server has no saved
-    // connection.
+    // Use a separate app instance for this screenshot. It needs a saved connection to node3, but the setup
+    // screenshots require that node3 has no saved connection.
     await withWindow(session, async (open, { data }) => {
       const id = saveConnection(data, { name: 'edge-1', endpoint: machines.ssh('node3') })
       await captureNoSwarm({ page: await open(`/c/${id}/overview`), machines, camera })

@@ -13,7 +13,9 @@ export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a win
   --version    show the version
   --help       show this help`
 
-/** The options from `port` to `listen` apply only if Swarmdeck falls back to the browser. */
+/**
+ * `port`, `token`, `token-file`, `key-file` and `listen` apply only if Swarmdeck falls back to the browser.
+ */
 const options = {
   demo: { type: 'boolean' },
   data: { type: 'string' },

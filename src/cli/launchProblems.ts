@@ -25,10 +25,10 @@ export function explainLaunchFailure(electron: string, stderr: string): string |
 }
 
 /**
- * Chromium's sandbox needs either user namespaces or a setuid root helper. AppArmor can restrict user
- * namespaces, unless a profile allows them.
- * This check assumes that any AppArmor profile for Electron allows them, because it cannot test a profile
- * without starting Electron.
+ * Chromium's sandbox needs either user namespaces or a setuid root helper. AppArmor can be set to block user
+ * namespaces for all programs except those whose profile allows them.
+ * A profile cannot be tested without starting Electron. This check therefore assumes that any AppArmor
+ * profile that mentions Electron allows user namespaces.
  * @param root the file system root, which is `/` except in tests
  */
 export function isSandboxBlocked(electron: string, root: string): boolean {

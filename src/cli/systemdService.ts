@@ -68,7 +68,8 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
     ...(isCopied
       ? ([
           ['mkdir', '-p', installDir],
-          // The command may be running from the installed copy, which must not be deleted.
+          // Skip files that are already in the install folder. This command may be running from that folder,
+          // and would otherwise delete the files that it is about to copy.
           ...(node === nodePath
             ? []
             : ([

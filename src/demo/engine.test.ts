@@ -238,7 +238,8 @@ describe.skipIf(process.platform === 'win32' || !hasDocker())(
       await expectRollout('rollback_completed', original)
       expect(await docker('node', 'update', '--availability', 'drain', 'demo-node5')).toContain('demo-node5')
       expect(await docker('service', 'logs', '--tail', '1', 'shop_api')).toContain('shop_api.1')
-      // The CLI rounds a relative time such as `0s` down to the second, which would drop the latest events.
+      // Pass an exact time to --until. The CLI rounds a relative time such as `0s` down to the second, which
+      // would drop the latest events.
       expect(await docker('events', '--since', '5m', '--until', new Date().toISOString())).toContain(
         'updatestate.new=rollback_completed',
       )

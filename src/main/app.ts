@@ -81,7 +81,10 @@ export interface CloseResult {
 }
 
 const CLOSE_TIMEOUT_MS = 1800
-/** How often to connect to all saved clusters, including any that another process has added. */
+/**
+ * How often to connect to all saved clusters. Repeating this picks up clusters that another process has
+ * added.
+ */
 const CONNECT_INTERVAL_MS = 10_000
 
 /** Everything that the features provide. A missing handler, action kind or tool is a compile error. */

@@ -1,4 +1,5 @@
-// Simulates an application that loses most of its files. Retention must still keep the last full backup.
+// Backs up a workload, deletes most of its files, and then backs it up several more times. The retention
+// policy must not delete the last full backup in favor of the nearly empty backups.
 import type { Random } from '../random.ts'
 import type { Action } from '../step.ts'
 import { BULK_PREFIX } from '../workloads.ts'

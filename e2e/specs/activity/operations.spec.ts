@@ -16,7 +16,8 @@ test(
     await dialog.confirm('Restart web')
     await expect(screen.operations.item('Restarting web')).toContainText('of 2')
     await screen.page.reload()
-    // The restart can finish during the reload. Only the expanded list would then show the operation.
+    // Look in the expanded list. The restart may have finished during the reload, in which case the collapsed
+    // tray does not show it.
     await screen.operations.expand()
     await expect(screen.operations.entry('Restarting web')).toContainText('Done', { timeout: 90_000 })
     await screen.operations.collapse()

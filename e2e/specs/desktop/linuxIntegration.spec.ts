@@ -125,7 +125,8 @@ test('saving secrets requires a keyring, and uses the same keyring entry as the 
 
   bus.start('gnome-keyring-daemon', '--foreground', '--unlock', '--components=secrets').stdin?.end('password')
   await expect.poll(hasName(bus, 'org.freedesktop.secrets')).toBe(true)
-  // The first release had no productName, so Electron named its keychain entry after the package.
+  // Encrypt a secret as the first release did. That release had no productName, so Electron named its
+  // keychain entry after the package (`swarmdeck`). The current app must still be able to decrypt the secret.
   const released = writeApp(
     { name: 'swarmdeck' },
     `import { app, safeStorage } from 'electron'

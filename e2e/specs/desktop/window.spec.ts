@@ -134,7 +134,8 @@ test(
       })
       expect(await native.answer('Reload')).toContain('This window crashed')
       expect(desktop.log()).toContain('The page crashed')
-      // Playwright cannot access a page that has crashed before, so read its text through the main process.
+      // Playwright cannot access a page after a crash, even once it has reloaded. Read the page's text
+      // through the main process.
       const text = () =>
         app.evaluate(({ webContents }) => {
           const [contents] = webContents.getAllWebContents()

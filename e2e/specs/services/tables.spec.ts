@@ -11,7 +11,8 @@ test('services stay filtered and sorted after a reload', { tag: '@core' }, async
   const screen = await cluster.open('services')
   const services = screen.table('Services')
   await expect(services.rows).toContainText(['alpha', 'beta', 'gamma', 'omega'])
-  // Rows are not re-sorted while the pointer is over the table, so wait for the final values before sorting.
+  // Wait for the final values before sorting. Clicking a header leaves the pointer over the table, and rows
+  // are not re-sorted while the pointer is there.
   for (const name of ['alpha', 'omega'])
     await expect(services.row(name)).toContainText('3/3', { timeout: 60_000 })
 
@@ -48,7 +49,8 @@ test('filters nodes by role and label, and sorts them by tasks', async ({ cluste
   const nodes = screen.table('Nodes')
   await expect(nodes.rows).toContainText(['node1', 'node2', 'node3'])
   await expect(nodes.row('node1')).toContainText('Leader')
-  // Rows are not re-sorted while the pointer is over the table, so wait for the final values before sorting.
+  // Wait for the final values before sorting. Clicking a header leaves the pointer over the table, and rows
+  // are not re-sorted while the pointer is there.
   await expect(nodes.row('node2').getByRole('img', { name: 'Tasks of node2: 2 running' })).toBeVisible()
   await nodes.header('Tasks').click()
   await nodes.header('Tasks').click()

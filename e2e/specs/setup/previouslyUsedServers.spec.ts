@@ -45,7 +45,8 @@ test(
     await expect(main).not.toContainText('swarmdeck-verify')
     expect(await cli('node1', 'network', 'inspect', 'ingress')).toContain('10.200.0.0/24')
 
-    // Setup avoided the subnet of the existing bridge network, but a stack file can still request that subnet.
+    // The setup wizard chose subnets that do not overlap node2's bridge network. A stack file can still
+    // request an overlapping subnet, and the service's page must then explain the conflict.
     await page.getByRole('link', { name: 'New stack' }).click()
     await page.getByRole('button', { name: 'Start with an empty file' }).click()
     await page.getByLabel('Stack name').fill('shop')

@@ -74,7 +74,8 @@ async function readVariables({ envFiles }: Options, terminal: Terminal): Promise
   for (const path of envFiles) {
     const text = decodeText(stackFileOf(path, await readInputFile(resolve(terminal.cwd, path))), problems)
     if (text === null) continue
-    // A line such as `URL=$HOST` must use this file's HOST, even if an earlier file also sets HOST.
+    // A line such as `URL=$HOST` must use this file's HOST, even if an earlier file also sets HOST. So read
+    // the file twice: first to find the variables that it sets, and then with their earlier values removed.
     const redefined = readEnvFile(text, variables, new Problems())
     const inherited = Object.fromEntries(Object.entries(variables).filter(([name]) => !redefined.has(name)))
     Object.assign(

@@ -38,7 +38,7 @@ export const statsRoutes: readonly Route[] = [
     handle: ({ simulation: { cluster } }) => ({ json: generateMetricsHistory(cluster) }),
   },
   {
-    // One response covers all containers, which keeps large demos fast.
+    // Returns the counters of all the node's containers in one response, which keeps large demos fast.
     method: 'GET',
     path: '/demo/counters',
     handle: ({ simulation: { cluster }, localNode }) => {

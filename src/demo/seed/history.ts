@@ -6,7 +6,10 @@ import type { Cluster } from '../swarm/cluster.ts'
 
 const MINUTE_MS = 60_000
 
-/** Past updates. Each began `ago` minutes before the simulation starts, and lasted `took` minutes. */
+/**
+ * Past service updates. `ago` is how many minutes before the start of the simulation the update began. `took`
+ * is its duration in minutes.
+ */
 const rollouts = [
   { service: 'shop_web', ago: 15, took: 1, from: 'registry.example.com/shop/web:4.11.3' },
   { service: 'monitoring_grafana', ago: 290, took: 0.3, from: 'grafana/grafana:11.2.2' },
@@ -96,8 +99,8 @@ function seedNodeEvents(cluster: Cluster, addEvent: AddEvent): void {
   }
   const from = minutesAgo(cluster, nodePause.ago)
   const until = minutesAgo(cluster, nodePause.ago - nodePause.took)
-  // In the seeded history, one node was paused for a while. A paused node gets no new tasks, so pick a node
-  // that has no task created during the pause.
+  // Pick the node that the seeded history shows as paused for a while. A paused node gets no new tasks, so
+  // none of its tasks may have been created during the pause.
   const pausedNode = cluster.nodeList.find(
     (node) =>
       node !== last &&

@@ -28,7 +28,7 @@ export interface NodeLoad {
   readonly tasks: number
 }
 
-/** Docker also keeps only this many past events for `docker events --since`. */
+/** The number of past events that are kept for `docker events --since`. Docker has the same limit. */
 const MAX_EVENTS = 256
 
 export class Cluster {
@@ -46,7 +46,7 @@ export class Cluster {
   readonly secretValues = new Map<string, string>()
   readonly configs = new Map<string, DemoSecret>()
   readonly events: SwarmEvent[] = []
-  /** The demo simulates a port that a firewall blocks. These are the IDs of the nodes where the user opened it. */
+  /** The IDs of the nodes on which the user has opened the port that the demo's simulated firewall blocks. */
   readonly openPorts = new Set<string>()
   /** The addresses that may reach the swarm ports, by node ID. Null allows every address. */
   readonly allowLists = new Map<string, Record<'saved' | 'active', string[] | null>>()

@@ -10,8 +10,8 @@ type Filter = 'ready' | 'resources' | 'constraints' | 'hostPort' | 'maxReplicas'
 export type Placement = { readonly node: DemoNode } | { readonly reason: string }
 
 /**
- * Above this swarm size, the scheduler compares only two nodes per task. That is much faster than comparing all
- * nodes, and spreads tasks almost as evenly.
+ * If the swarm has more nodes or tasks than this, the scheduler compares only two nodes per task. That is
+ * much faster than comparing all nodes, and spreads tasks almost as evenly.
  */
 const smallSwarm = { nodes: 100, tasks: 1000 } as const
 const LARGE_SWARM_CANDIDATES = 2

@@ -18,7 +18,7 @@ export interface StepTools {
 /** Runs an action on a saved connection, as `Operations.run` does. */
 export type RunAction = (connectionId: string, action: Action, caller: Caller) => Promise<Operation>
 
-/** Status of a multi-step action. Every status except the last has the state `running`. */
+/** Status of a multi-step action. `state` is `running` in every update except the final update. */
 export interface StepStatus {
   readonly state: OperationState
   readonly progress: { readonly done: number; readonly total: number } | null

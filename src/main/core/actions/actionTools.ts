@@ -179,7 +179,7 @@ export interface FoundVolume {
 export type VolumesByNode = ReadonlyMap<string, readonly FoundVolume[]>
 
 export interface NewestImageOptions {
-  /** Image references whose tags must not be chosen. Each reference may include a digest. */
+  /** Image references to skip when choosing the newest tag. A digest in a reference is ignored. */
   readonly except?: readonly string[] | undefined
   /** True for a preview. Previews refresh every few seconds, so they may use a cached tag list. */
   readonly isPreview?: boolean

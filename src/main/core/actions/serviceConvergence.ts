@@ -12,7 +12,7 @@ import { formatTimeout, STALL_TIMEOUT_MS } from './timeouts.ts'
 import { StallTimer, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 
-/** The result of one poll: the service and the tasks of its current spec. */
+/** The result of one poll: the service, and its tasks that use the current spec. */
 export interface ServiceSnapshot {
   readonly service: Pick<Service, 'mode' | 'restart' | 'constraints' | 'ports' | 'update'>
   /** The raw spec. It is compared between polls to detect that someone else has changed the service. */
@@ -257,8 +257,8 @@ function describeStall(snapshot: ServiceSnapshot, { why, settled }: TaskCounts):
   if (stopping.length > 0) return `the tasks are not stopping${onNodes(stopping, nodes)}`
   if (service.update.state !== 'updating' && service.update.state !== 'rollback_started')
     return settled || tasks.length > 0 ? 'the tasks keep stopping' : 'the tasks are not starting'
-  // Report every node that is down. The update may be waiting for an old task, and `tasks` contains only
-  // tasks with the new spec.
+  // Report all down nodes, not only the nodes of `tasks`. That list has only tasks with the new spec, but the
+  // update may be waiting for an old task on another node.
   const down = describeDownNodes(
     [...nodes.keys()].map((nodeId) => ({ nodeId })),
     nodes,

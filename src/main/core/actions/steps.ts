@@ -274,7 +274,7 @@ class StepTracker {
     this.#halting.abort()
   }
 
-  /** The number of running steps that Docker has not accepted yet. */
+  /** The number of running steps whose request Docker has not accepted yet. */
   get busy(): number {
     return this.#list.filter(({ state }, index) => state === 'running' && !this.#accepted.has(index)).length
   }

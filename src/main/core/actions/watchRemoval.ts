@@ -27,7 +27,7 @@ export function watchRemoval(serviceId: string, name: string): ProgressPoller {
   }
 }
 
-/** Also true for a task that is still starting, because it is about to get a container. */
+/** A task that is still starting counts too, because it is about to get a container. */
 const hasContainer = ({ phase }: Task): boolean =>
   phase === 'running' || phase === 'starting' || phase === 'stopping'
 

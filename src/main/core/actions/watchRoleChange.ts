@@ -27,8 +27,8 @@ export function watchRoleChange(nodeId: string, role: Role, isConnectedNode: boo
       try {
         const node = await getNode(engine, nodeId, signal)
         name = node.hostname
-        // A demoted node still responds to manager requests for a moment. Tell the user now to connect to
-        // another manager, because later requests will fail.
+        // The node that Swarmdeck is connected through has been demoted. It responds to manager requests for
+        // only a moment longer, so finish now and tell the user to connect to another manager.
         if (isConnectedNode && role === 'worker' && node.role === 'worker' && node.manager === null) {
           return finalStatus('converged', describeSelfDemotion(name))
         }

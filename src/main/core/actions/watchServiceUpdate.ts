@@ -108,7 +108,10 @@ const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
   }
 }
 
-/** Slightly longer than the poll interval, so that all watched services are read in the same request. */
+/**
+ * The minimum time between batch requests. It is slightly longer than the poll interval, so that every
+ * watched service has joined the batch before the request is sent.
+ */
 const BATCH_INTERVAL_MS = 1200
 const READ_TIMEOUT_MS = 25_000
 

@@ -201,8 +201,8 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
   for (const { service, node, markChanged } of definitions) {
     if (removed.has(service ?? '') || !hasKey(node, 'profiles')) continue
     dropKey(node, 'profiles')
-    // Proposing a change normally marks the service as changed. But each profile is proposed only once, for the
-    // first service that uses it, so the other services must be marked here.
+    // `propose` marks a service as changed, but it is called only for the first service that uses each
+    // profile. The other services also lose their `profiles` key, so mark them here.
     markChanged()
   }
   return removed

@@ -50,8 +50,8 @@ export const withStackLabel = (
 ): Record<string, string> => ({ ...labels, [namespaceLabel]: stack })
 
 /**
- * Returns `{}` if the value is empty, zero or false. This mirrors Go's `omitempty`, which the Docker CLI
- * uses.
+ * Returns `{ [key]: value }`, or `{}` if the value is empty, zero or false. This mirrors Go's `omitempty`,
+ * which the Docker CLI uses.
  */
 export function fieldIfNotEmpty(key: string, value: unknown): Record<string, unknown> {
   const empty =

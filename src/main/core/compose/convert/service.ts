@@ -184,7 +184,8 @@ export function imageProblem(reference: string): string | null {
   const slash = nameAndTag.indexOf('/')
   const first = slash === -1 ? '' : nameAndTag.slice(0, slash)
   const isHost = /[.:]/.test(first) || first === 'localhost' || first.toLowerCase() !== first
-  // A host with an underscore, as in my_registry.lan/app, is parsed as a path component.
+  // A host name cannot contain an underscore. Accept my_registry.lan/app anyway, because Docker parses its
+  // first part as a path component.
   if (isHost && !hostPattern.test(first) && !componentPattern.test(first))
     return `${first} is not a valid registry name.`
   const rest = isHost ? nameAndTag.slice(slash + 1) : nameAndTag

@@ -94,11 +94,11 @@ export const objectRequest = (live: LiveObject | null, desired: Json): SpecReque
     : { kind: 'update', id: live.ID, version: live.Version.Index, body: desired }
 
 export interface ObjectChange {
-  /** Whether any label differs. Docker officially supports only label updates. */
+  /** Whether any label differs. According to Docker, labels are the only part that can be updated. */
   readonly labels: boolean
   /** True if the data has changed. Docker rejects such an update. Null for secrets, whose data cannot be read. */
   readonly data: boolean | null
-  /** Whether the driver or templating differs. Docker accepts these changes in an update. */
+  /** Whether the driver or templating differs. In practice, Docker accepts an update of these fields too. */
   readonly driver: boolean
 }
 

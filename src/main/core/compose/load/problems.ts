@@ -15,9 +15,9 @@ export function formatKeyPath(path: Path): string {
 }
 
 /**
- * Problems beyond this limit are dropped, because so many problems almost always have a single cause. Errors
- * have their own count. Otherwise, warnings could use up the limit, and an invalid file would report no
- * errors.
+ * Problems beyond this limit are dropped, because such a long list almost always has a single cause. An error
+ * is dropped only if there are already this many errors. If warnings counted too, they could use up the
+ * limit, and an invalid file would report no errors.
  */
 const MAX_PROBLEMS = 500
 

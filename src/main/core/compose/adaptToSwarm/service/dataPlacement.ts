@@ -121,7 +121,9 @@ function hasSingleReplica(context: RuleContext): boolean {
   return Number(expandVariables(context, replicas.at(-1) ?? '1')) <= 1
 }
 
-/** If no nodes are known, the user has to enter a node name. */
+/**
+ * Whether the user has typed a node name. The user has to type it if there are no known nodes to choose from.
+ */
 const hasEnteredNode = ({ stack, path }: RuleContext): boolean =>
   (stack.choices[`${path}.${ID_SUFFIX}`]?.text ?? '').trim() !== ''
 

@@ -24,7 +24,10 @@ export function adaptEnvFile(context: RuleContext): void {
   adaptLongSyntax(context)
 }
 
-/** Marks a generated env file, so that adapting the stack again does not strip quotes from its values. */
+/**
+ * The first line of a generated env file. If the stack is adapted again, files with this line are not
+ * rewritten, because that would strip quotes that belong to their values.
+ */
 const copyHeader = '# For docker stack deploy: all that follows the = is the value, quotes and # too.\n'
 
 interface EnvFileCopy {
@@ -184,8 +187,8 @@ function adaptLongSyntax(context: RuleContext): void {
 // comments, `export` and variables. `docker stack deploy` treats everything after the = as the value.
 
 /**
- * The variables from the env files that have been read so far. Later files override earlier ones. `$` is
- * escaped as in a stack file.
+ * The variables from the env files that have been read so far. Later files override earlier ones. In the
+ * values, a literal `$` is written as `$$`, as in a stack file.
  */
 interface EnvState {
   readonly values: Map<string, string>
@@ -201,7 +204,7 @@ interface RewrittenEnv {
   readonly multiline: readonly string[]
 }
 
-/** If a variable is defined both by `externalLookup` and earlier in an env file, `externalLookup` wins. */
+/** When a value refers to `$NAME`, `externalLookup` takes precedence over earlier lines of the env files. */
 function rewriteEnv(
   text: string,
   { values, unresolved }: EnvState,

@@ -22,8 +22,9 @@ import {
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
- * Removes mounts that a later file overrides. Normally, merging the files keeps only the last mount for each
- * target. But if one mount is converted to a config, the merged service would have two mounts at that target.
+ * Removes mounts that a later file overrides. Merging the files normally keeps only the last mount for each
+ * target. But a mount that is converted to a config moves out of `volumes`, so the merge would keep both the
+ * config and the other mount at that target.
  */
 export function dropOverriddenMounts(context: RuleContext): void {
   const { node } = context
@@ -62,7 +63,7 @@ const configFilePattern =
 /** Folders that applications write to. They cannot become configs, which are read-only. */
 const dataFolderPattern =
   /(^|\/)([^/]*(data|db)|var\/(lib|log|mail|cache)|cache|logs?|uploads?|media|files|storage|state|backups?|letsencrypt|acme|certs?|volumes?|repos(itories)?|www|workspace|root|home)(\/|$)/i
-/** Many images write their own settings to a folder such as `/config`. */
+/** Folders such as `/config` are treated as writable, because many images save their own settings there. */
 const writableConfigPattern = /^\/(config|settings|conf)(\/|$)/i
 /** Traefik stores its certificates in acme.json. */
 const writableFilePattern = /(^|\/)acme\.json$/
@@ -152,8 +153,9 @@ export function adaptRelativeBind(
     at: item,
   })
   if (!choice.on) return [item]
-  // `out` removes the mount, because the files are in this service's image. Do not reuse that choice for
-  // other services, because their images may not contain the files.
+  // The option `out` removes the mount, because the files are in this service's image. Return before the
+  // choice is saved for other services that mount the same path, because their images may not contain the
+  // files.
   if (choice.way === 'out') return []
   if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
   const enteredText = (choice.text ?? '').trim()

@@ -97,14 +97,15 @@ export function inlineIncludedVariables(context: RuleContext): void {
 }
 
 /**
- * Writes `${NAME:-value}` instead of the plain value. The loader converts a string to a number or boolean
- * only if the string contains a variable, so the variable must stay.
+ * Writes `${NAME:-value}` instead of the plain value. The variable must stay, because the loader converts a
+ * string to a number or boolean only if the string contains a variable.
  */
 function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)
   if (isAlternative || /[$}]/.test(value)) return substitute(raw, () => value).text.replaceAll('$', '$$$$')
   if (value !== '') return `\${${name}:-${value}}`
-  // Forms with a colon, such as `${NAME:-x}`, already treat an empty value as unset, so they can stay unchanged.
+  // The value is empty, so write `${NAME-}`. A form with a colon, such as `${NAME:-x}`, can stay unchanged,
+  // because it gives the same result for an empty and an unset variable.
   return /^\$\{\w+:/.test(raw) ? raw : `\${${name}-}`
 }
 
