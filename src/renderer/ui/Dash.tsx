@@ -17,7 +17,8 @@ export function Dash({ label }: DashProps) {
 /** A dash for a value that could not be read. A tooltip shows the reason on hover and focus. */
 export function UnknownValue({ reason }: { readonly reason: string }) {
   return (
-    // In tables, only controls can receive focus. Render a button so that keyboard users can open the tooltip.
+    // Table rows manage the tab order only for links, buttons and inputs. Render a button so that keyboard
+    // users can focus the dash and open its tooltip.
     <button type="button" className={classes.unknown} data-tip={reason} aria-label={`Unknown: ${reason}`}>
       –
     </button>

@@ -274,7 +274,7 @@ export const changeApp = describeAction(
     secrets: secretNames.optional(),
     /** The container port. */
     port: z.number().int().min(1).max(65_535).optional(),
-    /** Makes Traefik retry failed certificate requests, by triggering a change in its configuration. */
+    /** If true, changes Traefik's configuration, which makes Traefik retry failed certificate requests. */
     asksCertificates: z.literal(true).optional(),
     ...settingsFields,
     acceptDataLoss,

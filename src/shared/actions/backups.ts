@@ -7,8 +7,9 @@ import { volumeName } from './storage.ts'
 const onVolume = labelsFor('volume')
 const onService = labelsFor('service')
 /**
- * Identifies one backup. A backup destination holds the backups of all clusters. Actions with these fields
- * must therefore set `isShared`, which rejects tokens that are limited to certain clusters.
+ * Identifies one backup. Actions with these fields must set `isShared`, so that a token limited to certain
+ * clusters cannot run them. Such a token could otherwise reach other clusters' backups, because all clusters
+ * share the backup destinations.
  */
 const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
 const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
@@ -22,9 +23,9 @@ export const backUpData = describeAction(
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * Services to mention in the backup report if some of their data cannot be backed up. Such data may be in
-     * an unsupported mount or on an unreachable node. This field affects only the report: `sources` selects
-     * the data to back up.
+     * If any data of these services cannot be backed up, the backup report says so. For example, the data may
+     * be in an unsupported mount or on an unreachable node. This field affects only the report: `sources`
+     * selects the data to back up.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
@@ -122,7 +123,10 @@ export const restoreBackup = describeAction(
       /** Restores into the original volume. Its current data is preserved in a separate volume. */
       z.object({ kind: z.literal('inPlace') }),
     ]),
-    /** Whether to also update the volume and placement constraints in the stack files when services switch volumes. */
+    /**
+     * If true and services switch volumes, their stack files are updated with the new volume and placement
+     * constraints.
+     */
     stackFile: z.boolean().default(true),
     acceptDataLoss,
   }),

@@ -467,7 +467,8 @@ export const restoreSwarm = describeAction(
       stopEngineCommand,
       `sudo mv ${rootDir}/swarm ${rootDir}/swarm.before-restore`,
       shellLine(['sudo', 'tar', '-C', rootDir, '-xzf', `${backup}.tar.gz`]),
-      // If this file remained, Docker would rejoin the old swarm and pick up changes made after the backup.
+      // Delete `docker-state.json`. Otherwise Docker would rejoin the old swarm and pick up changes made
+      // after the backup.
       `sudo rm ${rootDir}/swarm/docker-state.json`,
       startEngineCommand,
       forceNewCommand(advertiseAddr),

@@ -8,8 +8,9 @@ import { describeAction, labelsFor } from './describeAction.ts'
 export const volumesConfirmation = 'volumes'
 
 /**
- * A wildcard for all nodes that are ready when the action runs. If a rule frees space in response to an alert
- * about specific nodes, the wildcard selects only those nodes.
+ * A wildcard that selects all nodes that are ready when the action runs. Exception: if an alert about
+ * specific nodes triggers an automation rule that frees space, the wildcard selects only the nodes in the
+ * alert.
  */
 export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>

@@ -157,8 +157,8 @@ export const removeNode = describeAction(
     force: z.boolean().default(false),
     together,
     /**
-     * The node's role before the removal started. The backend sets this field, so that a retry can tell that a
-     * manager was already demoted.
+     * The node's role before the removal started, set by the backend. Removing a manager demotes it first. If
+     * the removal is interrupted, this field shows that the worker used to be a manager.
      */
     was: role.optional(),
     acceptDataLoss,

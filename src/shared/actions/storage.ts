@@ -111,7 +111,10 @@ export const migrateVolume = describeAction(
      * accident. The field may be omitted only when the action is previewed.
      */
     copy: z.boolean().optional(),
-    /** IDs of the nodes to copy from. Use this to avoid mixing data from several nodes on one network share. */
+    /**
+     * IDs of the nodes to copy from. If the volume has different data on several nodes, copying all of it to
+     * one network share would mix the data. Use this field to choose the node with the correct data.
+     */
     copyFrom: z.array(node).max(500).optional(),
     /**
      * The image of the container that copies the data. It needs a shell and `cp`. Required if `copy` is true.

@@ -97,8 +97,9 @@ export interface PreviewNames {
 }
 
 /**
- * The name and domain of a new preview, such as `shop-preview-search` at `search.shop.example`. If they are too
- * long or already taken, a hash is appended, so that a branch named `api` cannot take over `api.shop.example`.
+ * Returns the name and domain of a new preview, such as `shop-preview-search` at `search.shop.example`. A
+ * hash is appended if the name is too long, or if the name or domain is already in use. For example, a branch
+ * named `api` cannot take `api.shop.example` from another service.
  * @param domain the app's domain, or empty if it has none
  */
 export function previewNames(

@@ -65,7 +65,10 @@ export type AppRecord = z.infer<typeof appRecordSchema>
 /** Prefix of the labels that mark a node as having an app's image. */
 export const imageLabelPrefix = 'swarmdeck.app.'
 
-/** Detects the constraint that restricts an app without a registry to the nodes that have its image. */
+/**
+ * If an app has no registry, a placement constraint limits it to the nodes that have its image. Returns true
+ * for such a constraint.
+ */
 export const isImageConstraint = (constraint: string): boolean =>
   labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
 
@@ -86,9 +89,9 @@ export const withVersion = (versions: readonly AppVersion[], newest: AppVersion)
 const claimKey = 'swarmdeck.app.claim'
 const claimSchema = z.object({ commit: z.string(), by: z.string(), at: z.iso.datetime() })
 /**
- * Records the commit of the last deploy and who started it. The record remains even if the deploy fails or is
- * interrupted. As a result, each commit is auto-deployed only once, even if several Swarmdeck instances watch
- * the repository.
+ * Records the commit of the last deploy and who started it. Auto-deploy skips the recorded commit, so several
+ * Swarmdeck instances that watch the same repository do not deploy it twice. The record remains even if the
+ * deploy fails or is interrupted.
  */
 export type DeployClaim = z.infer<typeof claimSchema>
 export const readDeployClaim = (labels: Readonly<Record<string, string>>): DeployClaim | null =>
@@ -141,8 +144,9 @@ export function weightsFor(
 const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
- * Returns the repository's latest commit, or null if that commit is already running or was built last.
- * A commit from an earlier build counts as new, because a force push can reset the branch to that commit.
+ * Returns the repository's latest commit if it needs to be deployed. Returns null if it is the commit of the
+ * running version or of the most recent build. The commit of any older build counts as new, because a force
+ * push can reset the branch to that commit.
  */
 export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,

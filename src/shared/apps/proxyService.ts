@@ -20,8 +20,8 @@ export const proxyNetwork = {
 export const isTraefik = (image: string): boolean => /(?:^|\/)traefik(?:[:@]|$)/.test(image)
 
 /**
- * Docker Engine 29 rejects the API version that Traefik used before 2.11.31 and 3.6.1. Those older Traefik
- * releases cannot discover any services on it.
+ * Returns true if this Traefik image cannot discover services on this Docker Engine. Traefik releases before
+ * 2.11.31 and 3.6.1 use an API version that Docker Engine 29 and later reject.
  */
 export function isTooOldFor(engineVersion: string, image: string): boolean {
   const [, major, minor, patch] = /traefik:v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(image)?.map(Number) ?? []
@@ -60,8 +60,8 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     '--providers.swarm.endpoint=unix:///var/run/docker.sock',
     '--providers.swarm.exposedByDefault=false',
     `--providers.swarm.network=${proxyNetwork.name}`,
-    // Refresh every second. Traefik has only 2 seconds to stop routing to a task before Docker stops the
-    // task.
+    // Docker waits only 2 seconds before it stops a task. Refresh every second, so that Traefik stops routing
+    // to the task in time.
     '--providers.swarm.refreshSeconds=1',
     '--providers.providersThrottleDuration=0',
     // Connections to a removed task hang instead of being refused. Time out quickly to try another task.

@@ -37,12 +37,9 @@ export interface MapShape extends Versioned {
     /** If true, a key that does not match `pattern` is rejected instead of ignored. */
     readonly strict: boolean
   }
-  /**
-   * The first 3.x file version that ignores unknown keys instead of rejecting them, as a minor version
-   * number.
-   */
+  /** The first 3.x minor version that ignores unknown keys instead of rejecting them. */
   readonly allowsUnknownSince?: number
-  /** The first 3.x file version that accepts `x-` keys, as a minor version number. */
+  /** The first 3.x minor version that accepts `x-` keys. */
   readonly extensions?: number
   readonly required?: readonly string[]
 }

@@ -45,7 +45,10 @@ export const alwaysOnContract = {
    * Lists, for each cluster, what would be moved to the always-on host. Throws the same errors as `attach`.
    */
   plan: query(z.void(), z.array(alwaysOnMove), admin),
-  /** Called on the always-on host. Returns hashes of its webhook and heartbeat URLs, because the URLs are secrets. */
+  /**
+   * Called on the always-on host. Returns hashes of the host's webhook and heartbeat URLs. The URLs are
+   * secrets, so the desktop app compares hashes to find out which URLs the host already has.
+   */
   urlDigests: query(
     z.void(),
     z.object({ channels: z.record(z.string(), z.string()), heartbeat: z.string().nullable() }),

@@ -25,8 +25,9 @@ export const appContract = {
         persistent: z.boolean(),
         reason: z.string().nullable(),
         /**
-         * Connections and registries whose saved passwords were deleted because they were not stored securely. The user
-         * must enter these passwords again after a restart.
+         * Connections and registries whose saved passwords were deleted because they were not stored
+         * securely. Swarmdeck remembers these passwords until it closes. After that, the user must enter them
+         * again.
          */
         deleted: z.array(z.string()).optional(),
       }),

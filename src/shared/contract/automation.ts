@@ -64,8 +64,8 @@ export const automationContract = {
     }),
     {
       show: (all, access) => {
-        // The ID is needed only to filter runs. A cluster without rules has no runs, so the empty fallback
-        // has no effect.
+        // `visibleRun` needs the connection ID, so take it from any rule. If there are no rules, there are no
+        // runs either, and the empty string is never used.
         const connectionId = all.rules[0]?.connectionId ?? ''
         return {
           ...all,
@@ -100,8 +100,8 @@ export const automationContract = {
         connectionId,
         runs: runs.map((run) => visibleRun(run, access, connectionId)),
       }),
-      // The handler filters the runs by stack and then truncates the list. Filtering here would be too late,
-      // because the truncated list might contain only the runs of other stacks.
+      // No stack filter is declared here, because the handler filters by stack before it truncates the list.
+      // If the list were truncated first, it might contain only the runs of other stacks.
       stacks: { about: () => [] },
     },
   ),

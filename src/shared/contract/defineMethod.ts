@@ -13,8 +13,9 @@ interface StackInputRule<I extends Schema> {
   /** Returns the objects that must belong to the token's stacks. */
   about(input: z.output<I>): StackResources
   /**
-   * If true, a read-only call is checked as if it changed the objects, as for an action's preview. The call
-   * is rejected if a stack outside the token's scope also uses one of the objects.
+   * If true, a read-only call requires permission to change the objects, not just to view them. An action's
+   * preview is one example. The call is rejected if a stack outside the token's scope also uses one of the
+   * objects.
    */
   readonly toChange?: boolean
 }

@@ -71,7 +71,7 @@ export function ValueField({
   const choose = (file: File | null) => {
     setFileError(null)
     if (file === null) return onChange({ file: null })
-    // Do not read a file that is far over the limit.
+    // Do not read a file that is far over the limit. Validation needs only the size to reject it.
     if (file.size > SIZE_LIMIT_KIB[kind] * 1024 * 4)
       return onChange({ file: { name: file.name, bytes: file.size, base64: '' } })
     readFileValue(file).then(

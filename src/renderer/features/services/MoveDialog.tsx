@@ -56,8 +56,8 @@ function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
           value={nodeOf(state, node)?.id ?? null}
           onChange={(id) => form.set({ node: id ?? '' })}
           error={available.length === 0 && 'No other node is available. Add or activate a node first.'}
-          // Choosing a node with Enter must not start the move. The form would remember the key press and
-          // submit itself as soon as the preview has loaded.
+          // Keep Enter from reaching the form, so that choosing a node does not start the move. The form
+          // would remember the key press and submit itself as soon as the preview has loaded.
           onKeyDown={(event) => event.key === 'Enter' && event.stopPropagation()}
           allowDeselect={false}
           searchable={targets.length > 8}

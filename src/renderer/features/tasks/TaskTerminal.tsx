@@ -39,8 +39,8 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const [error, setError] = useState<AppErrorData | null>(null)
   const [isSearching, setSearching] = useState(false)
   const activeTerminal = terminals?.find(({ id }) => id === pageTerminalId) ?? null
-  // A terminal is missing from the list both before it opens and after it closes.
-  // Remember the last displayed terminal to tell these two cases apart.
+  // If the page's terminal is not in `terminals`, it has either not opened yet or already closed. Remember
+  // the ID of the last terminal shown, to tell these two cases apart.
   const [lastShownId, setLastShownId] = useState<string | null>(null)
   if (activeTerminal !== null && activeTerminal.id !== lastShownId) setLastShownId(activeTerminal.id)
   const isClosed = activeTerminal === null && lastShownId !== null && lastShownId === pageTerminalId

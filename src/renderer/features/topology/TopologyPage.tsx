@@ -241,8 +241,8 @@ const SCROLL_STEP_PX = 200
 const NO_EXPANDED_GROUPS: readonly string[] = []
 
 /**
- * Returns the stacks or zones to expand: the group of the selected item, and the groups that match the filter.
- * A group stays expanded when the selection moves to another column.
+ * Returns the stacks or zones to expand: the group that contains the selected item, and the groups that match
+ * the filter. If the user then selects an item in another column, the last selected group stays expanded.
  */
 function useExpandedGroups(
   selected: MapItemRef | null,

@@ -311,8 +311,10 @@ function filterHighlightOf(topology: Topology, filter: Filter): MapHighlight | n
 }
 
 /**
- * Picks a label to group nodes by, such as `zone` or `rack`. At least 80% of the nodes must have the label.
- * The label must have at least two different values, and at most one value for every two nodes.
+ * Picks a label to group nodes by, such as `zone` or `rack`. A label qualifies if:
+ * - at least 80% of the nodes have it
+ * - it has at least two distinct values
+ * - the number of distinct values is at most half the number of nodes
  */
 function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
   const keys = new Map<string, Set<string>>()

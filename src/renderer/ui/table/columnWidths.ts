@@ -81,8 +81,8 @@ export function tableLayout<Row>(
   available: number,
 ): TableLayout<Row> {
   const requested = new Map(columns.map(({ id }, index) => [id, preferred[index] ?? 0]))
-  // Name columns get enough width for their text first. This may leave no room for optional columns such as
-  // sparklines.
+  // Widen the name columns to fit their text before deciding which columns fit. As a result, optional columns
+  // such as sparklines may be hidden.
   const adjustedColumns = columns.map((column) =>
     column.hideable === false && column.characters !== undefined
       ? {

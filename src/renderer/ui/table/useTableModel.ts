@@ -94,7 +94,7 @@ function nestChildRows<Row>(
 
 interface FilterResult<Row> {
   readonly rows: readonly Row[]
-  /** For each facet ID, the rows that this facet hides even though they pass all other filters. */
+  /** Maps each facet ID to the rows that are hidden only by that facet. These rows pass all other filters. */
   readonly withoutFacet: ReadonlyMap<string, readonly Row[]>
 }
 

@@ -86,8 +86,8 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
 }
 
 /**
- * The form for a new service has more settings than `ServiceDraft` has fields. Returns those extra settings as
- * a list of changes, which is sent along with the draft.
+ * `ServiceDraft` has no field for some of the settings in the Create form. This function returns those
+ * settings as a list of changes, which is sent along with the draft.
  */
 export function getExtraSettings(values: FormValues, names: SpecNames): ServiceEdits {
   const { changes, errors } = computeEdits({}, values, names)
@@ -112,9 +112,9 @@ export const findConflicts = (
   changes.filter((change) => !isSameSetting(change, readSetting(current, change, names), change.from))
 
 /**
- * Returns the form's new baseline after someone else has changed the service. The baseline is the current
- * spec with each edited setting reset to its original value. The original values are needed to detect
- * conflicts.
+ * Returns the form's new baseline (the spec that edits are compared with) after someone else has changed the
+ * service. Starts from the current spec, and resets each setting that the user edited to its value from
+ * before the edit. Those earlier values are needed to detect conflicts.
  */
 export const rebaseBaseline = (current: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {

@@ -45,8 +45,9 @@ export function DefaultSshSettingsPanel() {
   const sharedLoginMachines = machines.filter((each) => each.way.kind === 'shared')
   const missingCount = sharedLoginMachines.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [values.login, ...values.jump]
-  // The API never returns secrets. Assume that the password is saved if no server lists it as missing. This
-  // assumption does not hold for a key passphrase, which is listed as missing only once the key is used.
+  // The API never returns secrets, so infer whether one is saved. A password counts as saved if no server
+  // lists it as missing. This does not work for a key passphrase, because a missing passphrase is not
+  // detected until the key is used.
   const isSecretSaved =
     isSaved ||
     (sharedLoginMachines.length > 0 && missingCount === 0 && hops.some((hop) => hop.auth === 'password'))

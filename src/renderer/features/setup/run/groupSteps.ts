@@ -1,6 +1,7 @@
 // Groups the steps of a running setup by server.
-// An operation's steps have no server ID, so the ID comes from the planned step or fix with the same title.
-// If there is no such step or fix, the step belongs to the server that its title mentions.
+// The steps of an operation have no server ID, so each step's server is found from its title:
+// 1. If a planned step or fix has the same title, use its server.
+// 2. Otherwise, use the server whose name appears in the title.
 import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
 import type { Setup } from '../../../../shared/model/setup.ts'
 

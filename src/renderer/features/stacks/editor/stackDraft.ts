@@ -79,7 +79,8 @@ export function deleteDraft(key: string): void {
 }
 
 /**
- * Moves a draft to another storage key. After a new stack's first deploy, its key includes the stack name.
+ * Moves a draft to another storage key. A new stack's draft is stored without a stack name, so it must move
+ * to the key for that name when the first deploy starts.
  */
 export function moveDraft(from: string, to: string): void {
   const draft = readDraft(from)
@@ -134,11 +135,11 @@ export const isDirty = (draft: StackDraft): boolean => fingerprint(draft.source)
 const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name, value) || /key/i.test(name)
 
 /**
- * Returns the source without the files and variables that may contain secrets, for saving in session storage.
- * After a reload, validation reports them as missing.
+ * Returns a copy of the source that is safe to save in session storage. Files and variables that may contain
+ * secrets are removed. After a reload, validation reports them as missing.
  *
- * `.env` is normally saved with only its secret values removed. But if a service loads it with `env_file`,
- * validation would not notice the missing values. In that case the whole file is omitted.
+ * `.env` is normally kept, with only its secret values removed. But if a service loads `.env` with
+ * `env_file`, validation would not notice that values are missing, so the whole file is removed.
  */
 export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => toStorableFile(source, file) ?? [])

@@ -40,7 +40,8 @@ export function useDraft(key: string): DraftState {
       notifications.hide(id)
       const other = readDraft(key)
       restoreDraft(key, discarded)
-      // Restoring the discarded draft overwrites any newer draft. Let the user undo that overwrite too.
+      // If the user had started a newer draft, Undo has just overwritten it. Show another Undo button that
+      // brings the newer draft back.
       if (other !== null) notifyDiscarded(other, path)
       void navigate(path)
     }
