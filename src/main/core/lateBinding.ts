@@ -1,5 +1,8 @@
 export interface LateBinding<T> {
-  /** Throws until `set` has been called, so do not call `get` while the two objects are still being created. */
+  /**
+   * Returns the value. Throws if `set` has not been called yet, so do not call `get` while creating the
+   * objects that depend on each other.
+   */
   readonly get: () => T
   /** Stores the value and returns it. */
   readonly set: (value: T) => T

@@ -54,7 +54,8 @@ export function loadStack(source: StackSource): LoadResult {
   )
   const isComplete = problems.errors === 0 && trees.length === source.compose.length
   const file = isComplete ? buildComposeFile(loaded, versions[0]?.written ?? '') : null
-  // Skip these checks for single-host Compose files, which must be adapted first.
+  // Run these checks only on a valid Swarm stack file. A Compose file that was written for a single host must
+  // first be adapted for Swarm.
   if (file !== null && isSwarmCompatible && problems.errors === 0) {
     const nearestTo = (path: Path): Span | null => nearestSpanTo(trees, path)
     reportConversionProblems(file, nearestTo, problems)

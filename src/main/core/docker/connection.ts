@@ -32,8 +32,9 @@ export class EngineConnection {
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
   /**
-   * Used to restart slow connection attempts after the computer wakes up. Set to null once the server has
-   * prompted the user, because a restart would show the prompt again.
+   * When the current attempt started. After the computer wakes up, this time is used to find and restart a
+   * slow attempt. It is set to null once the server prompts the user, because restarting the attempt would
+   * show the prompt again.
    */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined

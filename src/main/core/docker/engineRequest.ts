@@ -49,7 +49,8 @@ function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Prom
       {
         method,
         path: `${path}?`,
-        // Without `_body`, docker-modem sends these options as the body. An empty `_body` sends nothing.
+        // If `_body` is missing, docker-modem sends the whole `options` object as the request body. Passing
+        // an empty `_body` makes it send no body.
         options: { _query: query ?? {}, _body: body ?? {} },
         abortSignal: signal,
         statusCodes: { 200: true, 201: true, 204: true },

@@ -3,8 +3,9 @@ import { delayAbort } from '../platform/delayAbort.ts'
 const FINISH_TIMEOUT_MS = 30_000
 
 /**
- * Lets a create request finish even if `signal` aborts while it is in progress. Docker may create the object
- * after the client disconnects, and the caller needs the response in order to remove that object.
+ * Lets a create request finish even if `signal` aborts while it is in progress. Aborting the request would
+ * not help, because Docker may still create the object. With the response, the caller can remove the unwanted
+ * object.
  */
 export async function finishRequest<T>(
   signal: AbortSignal,

@@ -21,7 +21,8 @@ export class JsonArrayParser {
       return []
     }
     const items = parseItems(Buffer.concat([...this.#rest, chunk.subarray(0, end)]).toString('utf8'))
-    // Keep the comma, because `parseItems` always drops the first character (an opening bracket or a comma).
+    // The unparsed remainder must start with the comma, because `parseItems` always drops the first character
+    // (an opening bracket or a comma).
     this.#rest = [chunk.subarray(end)]
     return items
   }

@@ -24,8 +24,8 @@ export class SshLink {
   readonly #session: SshSession
   readonly #stopListening: Array<() => void> = []
   /**
-   * Functions that close the channels opened through this object. They are needed because a shared SSH session
-   * may stay open after this object is closed.
+   * Functions that close the channels opened through this `SshLink`. A shared SSH session may stay open after
+   * this link is closed, so the link must close its own channels.
    */
   readonly #cleanups = new Set<() => void>()
   #closed = false

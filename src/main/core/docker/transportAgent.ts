@@ -72,8 +72,8 @@ export class TransportAgent extends http.Agent {
 
   override createConnection(): Duplex {
     const socket = this.#dial()
-    // Node removes its error listener when a response ends, and adds one again when the socket returns to the
-    // pool. Without this listener, an abort in between would cause an uncaught exception.
+    // The socket has no error listener from Node between the end of a response and the socket's return to the
+    // pool. Add a permanent listener, so that an abort during that gap does not cause an uncaught exception.
     socket.on('error', () => {})
     // Node stops counting a socket after an HTTP upgrade. Track it here, so that `maxSockets` is not exceeded.
     socket.once('agentRemove', () => this.#trackUpgraded(socket))

@@ -49,7 +49,7 @@ describe('a script', () => {
         writeFileSync(go, '')
       },
     })
-    expect(seen).toContain('while [ $i -lt $1 ]') // The wrapper command is visible.
+    expect(seen).toContain('while [ $i -lt $1 ]') // Proves that the process list was captured while the script ran.
     expect(seen).not.toContain('a secret of')
   })
   it('fails with the last line of stderr', async () => {

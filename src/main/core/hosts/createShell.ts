@@ -19,7 +19,10 @@ export interface RunningCommand {
    * Resolves to the exit code (null if killed) after all output has arrived. Rejects if the connection drops.
    */
   readonly ended: Promise<number | null>
-  /** Stops the command, so that a queued command can start. Safe to call after the command has exited. */
+  /**
+   * Stops the command and frees its slot for the next queued command. Safe to call after the command has
+   * exited.
+   */
   kill(): void
 }
 

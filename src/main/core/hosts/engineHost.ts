@@ -130,8 +130,8 @@ export class EngineHost implements Host {
   }
 
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
-    // Container addresses are reachable only if Docker runs directly on this computer. `shell` throws
-    // otherwise.
+    // Container addresses are reachable only if Docker runs directly on this computer. Call `shell` as a
+    // check, because it throws if Docker runs in a VM or on another host.
     await this.shell(signal)
     const socket = net.connect({ host: address, port })
     try {
@@ -186,7 +186,7 @@ async function startLocalCommand(
       child.stdin.destroy()
       child.stdout.resume()
       child.stderr.resume()
-      // If the command has a watchdog process, closing stdin above has already told the watchdog to stop it.
+      // A command with a watchdog process needs no signal: the watchdog stops the command when stdin closes.
       if (!hasExited && !command.hasWatchdog) stopProcessTree(child, { env })
     },
   }

@@ -48,10 +48,12 @@ const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
   ].join('; ')
 
 /**
- * Verifies the password in a separate sudo process before the script runs. sudo reads the password from stdin
- * one byte at a time. After a wrong password, it would prompt twice more and read script lines as passwords.
- * If the separate process prompts again, it is killed. Closing its stdin instead would count as another
- * failed attempt, and three failed attempts lock the account.
+ * Verifies the password with a separate test run of sudo before the script starts. The password and the
+ * script share stdin. Without the test, a wrong password would make sudo prompt twice more and read the
+ * following lines as passwords. (sudo reads one byte at a time, so it consumes only the lines it needs.)
+ *
+ * If the test run prompts a second time, the password was wrong and the test run is killed. Closing its stdin
+ * instead would count as another failed attempt, and three failed attempts lock the account.
  */
 const sudoWithPassword = [
   'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || { (unset p; IFS= read -r p;',
@@ -62,13 +64,18 @@ const sudoWithPassword = [
 ].join(' ')
 
 /**
- * Reads the caller's script from stdin and runs it. Reading line by line leaves the input after the script
- * untouched. Lines before the marker are skipped, because they hold the password if sudo did not prompt.
+ * Reads the caller's script from stdin and runs it. The script is read line by line, so that the input that
+ * follows it stays unread. Lines before the marker are skipped, because they hold the password if sudo did
+ * not prompt.
  *
- * In `alone` mode, the script has no input. In `text` mode, its input is read line by line too. In both
- * modes, a watchdog then waits for stdin to close, which means that the connection dropped or the caller
- * aborted. The watchdog sends SIGTERM to the process group, because sshd would let the script keep running.
- * In `stream` mode, the script reads the rest of stdin.
+ * The stdin mode determines what the script receives as input:
+ * - `alone`: no input.
+ * - `text`: input that is read line by line before the script starts.
+ * - `stream`: the rest of stdin.
+ *
+ * In `alone` and `text` mode, a background process (the watchdog) waits for stdin to close, which means that
+ * the connection dropped or the caller aborted. The watchdog then sends SIGTERM to the process group, because
+ * sshd would let the script keep running.
  *
  * A shell that receives SIGTERM while it spawns a child (vfork in dash) exits without stopping that child.
  * The watchdog sends SIGHUP 3 s later to stop such orphans. A script that needs longer to clean up must

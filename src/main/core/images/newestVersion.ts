@@ -6,7 +6,11 @@ type UpgradeLevel = NonNullable<NewerTag['step']>
 interface Version {
   readonly tag: string
   readonly numbers: readonly number[]
-  /** `steps[i]` is the kind of upgrade if `numbers[i]` changes. A change in any later number is a patch. */
+  /**
+   * The upgrade level for each position in `numbers`. For example, `['major', 'minor']` means that a change
+   * in the first number is a major upgrade and a change in the second is a minor upgrade. A change in any
+   * later number is a patch.
+   */
   readonly steps: readonly UpgradeLevel[]
   /** The tag's format: prefix, component count and variant. Only tags with the same format are compared. */
   readonly kind: string

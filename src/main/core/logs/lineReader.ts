@@ -62,8 +62,8 @@ export class LineReader {
     // Bytes beyond the limit are counted but not stored.
     if (line.bytes <= MAX_LINE_BYTES) line.pieces.push(parsed.text)
     line.bytes += parsed.text.length
-    // Docker splits lines only at PIECE_BYTES. A shorter line without a line break was therefore not split,
-    // and no further piece will follow.
+    // Docker splits a line only when it reaches PIECE_BYTES. If the first piece of a line is shorter than
+    // that, the line is complete even without a line break.
     if (!hasLineBreak && (isContinuation || parsed.text.length >= PIECE_BYTES))
       this.#unfinished.set(key, line)
     else {

@@ -41,9 +41,9 @@ export const driverOfTask = (raw: unknown): LogDriver | null =>
   taskSchema.safeParse(raw).data?.Spec.LogDriver ?? null
 
 /**
- * Returns the swarm's default log driver (GET /swarm). If the swarm has no default, each node uses its own.
- * Swarmdeck can read only the connected node's default (GET /info). It returns that driver if all tasks run
- * on the connected node, and null otherwise.
+ * Returns the log driver for services that do not set one. This is the swarm's default driver (GET /swarm),
+ * if there is one. Otherwise, each node uses its own default, and Swarmdeck can read only the connected
+ * node's default (GET /info). In that case, the result is null unless all tasks run on the connected node.
  */
 export async function getDefaultDriver(
   engine: Engine,

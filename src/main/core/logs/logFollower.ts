@@ -293,7 +293,8 @@ export class LogFollower {
       this.#serviceNamesById.set(id, name)
       if (this.#getNodeEngine === null) this.#startStream({ kind: 'service', id }, signal)
     }
-    // There are now more streams than sockets available. Abort the streams, so that they restart as polls.
+    // The number of streams has just exceeded `maxStreams`. Abort all streams, so that they switch to
+    // polling.
     if (before <= maxStreams && this.#streams.size > maxStreams) this.#abortStreams()
   }
 
@@ -389,7 +390,8 @@ export class LogFollower {
    * streaming their logs.
    */
   async #checkSilentTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
-    // Only streams that go through a manager stall in this way. Direct streams from a node need no check.
+    // A node can silently stop sending logs only if they go through a manager. Skip the check if the logs are
+    // read directly from the node.
     if (this.#getNodeEngine !== null) return
     const now = Date.now()
     const silent = context.tasks

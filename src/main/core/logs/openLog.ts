@@ -81,8 +81,8 @@ async function* readBatches(
 }
 
 /**
- * Uses the container's logs endpoint on a direct connection to the task's node. Otherwise, uses the task's
- * logs endpoint.
+ * Chooses the Docker endpoint for a task's logs. With a direct connection to the task's node (`isDirect`),
+ * this is /containers/ID/logs. Through a manager, or if the task has no container, it is /tasks/ID/logs.
  */
 export const getLogSource = (task: Task, isDirect: boolean): Pick<LogRequest, 'kind' | 'id' | 'writer'> =>
   isDirect && task.containerId !== null

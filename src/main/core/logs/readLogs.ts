@@ -12,8 +12,9 @@ import { readManagerTime } from '../state/read/readManagerClock.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 
 /**
- * Timeouts for connecting directly to a node. If that times out, the node's logs are read through the
- * manager.
+ * Timeouts for connecting directly to a node. The first applies when the user views one node's logs, and the
+ * second when Swarmdeck connects to all nodes that have tasks. After a timeout, the node's logs are read
+ * through the manager.
  */
 const TARGET_NODE_TIMEOUT_MS = 8_000
 const NODE_TIMEOUT_MS = 2_000

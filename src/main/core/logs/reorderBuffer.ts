@@ -93,8 +93,9 @@ export class ReorderBuffer {
 }
 
 /**
- * Extracts and sorts the lines that are ready to send. A line is ready if it arrived no later than
- * `arrivalCutoff`. To keep the output in order, all lines with earlier log timestamps are sent with it.
+ * Splits the buffer into lines that are ready to send (sorted) and lines that must wait. A line is ready if
+ * it arrived no later than `arrivalCutoff`. A line that arrived later is also ready if its log timestamp is
+ * not after that of a ready line. Otherwise, it would be sent out of order.
  */
 export function splitReady(
   lines: readonly BufferedLine[],

@@ -207,8 +207,9 @@ export class ClusterNodeLinks {
   }
 
   /**
-   * Connects to a manager with the method that worked last time, and checks that Docker responds. Returns null
-   * if no method has worked before. The node ID is not verified, because that takes 20 s without a leader.
+   * Connects to a manager with its custom endpoint or with the method that worked last time, and checks that
+   * Docker responds. Returns null if the manager has neither. The node ID is not verified, because that check
+   * takes 20 s if the swarm has no leader.
    */
   async #tryKnownRoute(row: LinkRow, signal: AbortSignal): Promise<RouteCandidate | null> {
     const way = (await this.#routes.getCandidates(row)).find(

@@ -76,7 +76,7 @@ async function readInfoAndClockOffset(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<{ readonly info: Info; readonly clockOffsetMs: number | null }> {
-  await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Opens the socket before timing.
+  await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Opens the socket, so that connecting is not timed.
   const startedAt = Date.now()
   const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
   const midpoint = (startedAt + Date.now()) / 2
@@ -143,7 +143,7 @@ ${ipvsCheckScript}`,
     ipvs: getField('ipvs') === null ? null : getField('ipvs') === 'yes',
     uptimeSeconds: number(getField('uptime')?.split(' ')[0]),
     disk: total && free ? { totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 } : null,
-    // `date` truncates to whole seconds, so add the average error of 500 ms.
+    // `date` rounds down to whole seconds, so its result is 500 ms too early on average. Add that back.
     clockOffsetMs: now === null ? null : Math.round(now * 1000 + 500 - midpoint),
   }
 }

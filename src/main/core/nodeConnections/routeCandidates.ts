@@ -162,8 +162,8 @@ const isUsableAddress = (address: string): boolean =>
   !address.startsWith('127.')
 
 /**
- * Returns a key made of the hosts and ports on the way to a node. If one connection attempt cannot reach the
- * node, other attempts with the same key are skipped.
+ * Identifies the network path to a node: the host and port of each jump host and of the node itself. If one
+ * attempt cannot reach the node, the other attempts that use the same path are skipped.
  */
 export const getRouteKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh'

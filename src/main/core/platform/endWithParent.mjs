@@ -58,7 +58,10 @@ export async function runInstead(command, args, { onStart, ...options } = {}) {
   }
 }
 
-/** On Linux, npm runs scripts through `sh -c`. That shell outlives npm, so its parent must be watched too. */
+/**
+ * Whether the process is a `sh -c` shell. On Linux, npm runs scripts through such a shell, which keeps
+ * running after npm exits. To notice that npm has exited, `endWithParent` also watches the shell's parent.
+ */
 const isShell = (pid) => /^([^\0]*\/)?(ba|da)?sh\0-c\0/.test(readProc(pid, 'cmdline') ?? '')
 
 /** Returns the parent process ID, or null on systems without /proc. */

@@ -68,8 +68,9 @@ export function planSpawn(command: Command, options: ProcessOptions, exists = is
   }
   const [program, ...args] = command
   if (!isWindows(options)) return { file: program, args }
-  // If the program is not in PATH, pass an absolute path in System32. With only a name, `spawn` would search
-  // the working directory. With the absolute path, a missing program causes the usual ENOENT.
+  // Never pass a bare program name, because `spawn` would search the working directory. If the program is not
+  // in PATH, use its path in System32. If the program is not there either, `spawn` fails with the usual
+  // ENOENT.
   const file = win32.isAbsolute(program)
     ? program
     : (findProgram(program, options, exists) ?? systemProgram(`${program}.exe`, options))

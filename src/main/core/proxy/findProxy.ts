@@ -68,8 +68,9 @@ export async function findProxy(
     return {
       ...proxyConfig,
       network: proxyConfig.network || (attachedNetwork?.name ?? ''),
-      // If Swarmdeck manages Traefik, apps always get a plain HTTP route too. A redirect to HTTPS overrides
-      // that route, so the redirect can be turned on or off without updating any apps.
+      // If Swarmdeck manages Traefik, every app also gets a plain HTTP route. When Traefik's redirect to
+      // HTTPS is on, it takes precedence over these routes. The redirect can therefore be turned on or off
+      // without updating any apps.
       plainEntryPoint: isManaged ? 'web' : null,
     }
   }

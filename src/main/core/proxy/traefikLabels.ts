@@ -37,7 +37,10 @@ export interface Proxy {
  */
 export type RetryMode = 'untaken' | 'unanswered' | 'none'
 
-/** Traefik 3.7 can retry interrupted requests. In 3.7.0 to 3.7.7, retries break WebSockets and are disabled. */
+/**
+ * Chooses the retry mode from the Traefik version. Traefik 3.7 added retries for interrupted requests. In
+ * 3.7.0 to 3.7.7, retries break WebSockets, so Swarmdeck turns off all retries for those versions.
+ */
 export function getRetryMode(image: string): RetryMode {
   const [, major = NaN, minor = NaN, patch = NaN] = (
     /traefik:v?(\d+)(?:\.(\d+))?(?:\.(\d+))?/.exec(image) ?? []

@@ -32,8 +32,8 @@ export interface HostKeyRecord {
   /** Algorithms of known keys come first, so that the server presents a key that can be verified. */
   readonly algorithms: readonly ServerHostKeyAlgorithm[]
   /**
-   * Whether another saved connection has a fingerprint for this host. The fingerprint may belong to a host
-   * key of a different type.
+   * Whether another saved connection has pinned a fingerprint for this host. If so, an unknown key is not
+   * conclusive: a server has several host keys, and the fingerprint may belong to a key of another type.
    */
   readonly isPinnedElsewhere: boolean
 }
@@ -226,7 +226,8 @@ export async function trustHostKey(
   const name = toKnownHostsName(trust.host, trust.port)
   const gate = trust.gate ?? null
   // known_hosts may already list a different server with the same private address. In that case, save the new
-  // key only for connections through this jump host. Otherwise, each server could impersonate the other.
+  // key only for connections through this jump host. If both keys were saved for the plain address, each
+  // server could impersonate the other.
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
   const isAddressTaken = direct?.verdict(key).kind === 'changed'
   const names = [...(isAddressTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]

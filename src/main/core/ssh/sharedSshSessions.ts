@@ -84,8 +84,9 @@ export class SharedLogin {
     } catch (error) {
       if (this.#attempt.signal.aborted) this.#joinedSession?.release()
       else if (this.#joinedSession) return this.#joinedSession
-      // This login failed while another connection was prompting the user, so wait for that connection and
-      // use its session. Such a failure occurs if this login cannot prompt or if the server times out.
+      // This login failed, for example because it cannot prompt the user or because the server timed out.
+      // Another connection is currently prompting the user for the same login, so wait for that connection
+      // and use its session.
       else if (this.#settlePrompt === null && pendingPrompts.has(this.#key)) {
         const sharedSession = await this.#join(false)
         if (sharedSession) return sharedSession

@@ -45,8 +45,8 @@ export interface SystemSshFallback {
   readonly settings: SshSettings
   readonly ask: PromptUser | null
   /**
-   * Whether the ssh command may show login prompts. True only if the server requires a key first, because a
-   * prompt then asks for a second factor and cannot replace the key.
+   * Whether the ssh command may show login prompts. True only if the server requires a key first. Any prompt
+   * is then for a second factor, and not for a password as an alternative to the key.
    */
   readonly asksNext: boolean
 }
@@ -346,9 +346,9 @@ function createLogin(
       // Try the `none` method first. The server rejects it with a list of the supported methods, and does not
       // count it as a failed login.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // If authentication continues after the server accepted an agent key, the server needs a second factor.
-      // ssh2 does not report this for agent keys. Try keyboard-interactive next. If the server needs another
-      // method, it replies with the methods it supports.
+      // For agent keys, ssh2 does not report that the server wants a second factor. Infer it instead: the
+      // server accepted the key, but authentication is still in progress. Try keyboard-interactive next. If
+      // the server needs another method, it replies with the methods it supports.
       const wasAgentKeyAccepted = offered?.agentKey?.hasSigned === true
       offered = null
       needsSecondFactor ||= partial || wasAgentKeyAccepted

@@ -21,12 +21,13 @@ import { logInWithSystemSsh } from './systemSsh.ts'
 import { openTcp } from './tcp.ts'
 
 /**
- * Connects to each hop, verifies its host key and authenticates. If another connection shares its session to
- * a hop, only the hops after it are opened. The caller must release the returned session.
+ * Connects to each hop, verifies its host key and authenticates. If another connection already has a shared
+ * session to one of the hops, that session is reused and only the later hops are opened. The caller must
+ * release the returned session.
  * On failure, sessions that required a prompt stay open for a while, so that a retry does not prompt again.
  * All other sessions are closed.
- * @throws AppError `ssh.*` if a host fails. `details.hop` identifies that host: 0 is the target, and jump hosts
- * are numbered from 1. If `attempt.signal` aborts, its reason is thrown.
+ * @throws AppError `ssh.*` if a host fails. `details.hop` identifies that host: 0 is the target, and jump
+ * hosts are numbered from 1. If `attempt.signal` aborts, its reason is thrown.
  */
 export async function openChain(
   endpoint: SshEndpoint,

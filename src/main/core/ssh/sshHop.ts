@@ -202,8 +202,9 @@ function toSshError(
 ): AppError {
   const text = error.message
   if (error.level === 'client-authentication') return hop.login.getError()
-  // Some servers disconnect without a message after too many rejected keys. A booting server also disconnects
-  // during login, but after it accepts a key. The number of rejected keys tells the two cases apart.
+  // A disconnect without a message has two possible causes: the server rejected too many keys, or the server
+  // is still booting. A booting server disconnects after it has accepted a key, so the number of rejected
+  // keys tells the two cases apart.
   if (/too many authentication failures/i.test(text) || (authenticating && hop.login.countRejectedKeys() > 2))
     return hop.login.getError(true)
   if (authenticating)

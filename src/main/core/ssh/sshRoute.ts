@@ -86,8 +86,9 @@ function toRouteHop(hop: SshHop, index: number, settings: SshSettings): RouteHop
 }
 
 /**
- * Returns the jump hosts that the SSH config puts in front of `hop`. Stops at a host that was already
- * visited. Otherwise, a ProxyJump under `Host *` would loop, because it also applies to the jump host itself.
+ * Returns the jump hosts through which the SSH config reaches `hop`. The recursion stops at a host that was
+ * already visited. Without this check, a ProxyJump under `Host *` would recurse forever, because it also
+ * applies to the jump host itself.
  */
 async function resolveConfiguredJumps(
   hop: RouteHop,

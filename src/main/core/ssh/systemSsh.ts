@@ -78,8 +78,8 @@ export interface SystemLogin {
   /** Null if the user cannot be prompted. */
   readonly ask: PromptUser | null
   /**
-   * True if the server requires a key before any other authentication method. Only then may ssh prompt the
-   * user, because the prompt must be for a second factor.
+   * Whether ssh may prompt the user. True only if the server requires a key first. Any prompt is then for a
+   * second factor, and not for a password as an alternative to the key.
    */
   readonly asksNext: boolean
 }
@@ -255,7 +255,8 @@ function createHopClient({
   stop,
   stream,
 }: ControlMaster): HopClient {
-  // ProxyCommand=false stops ssh from connecting to a host named "target" if the master has exited.
+  // If the ControlMaster has exited, ssh would open a new connection to the placeholder hostname "target".
+  // ProxyCommand=false makes that attempt fail.
   const spawnViaMaster = (args: readonly string[]) => {
     const all = [...options, '-q', '-o', 'ProxyCommand=false', ...args]
     return startProcess(['ssh', ...all], { env })

@@ -285,8 +285,9 @@ export class ClusterFeed {
   }
 
   /**
-   * The setters below add the results of Swarmdeck's own checks to the state. A full sync would discard these
-   * values, because they do not come from Docker. They are therefore also stored in fields and reapplied.
+   * The setters below add the results of Swarmdeck's own checks to the state. A full sync rebuilds the state
+   * from Docker's data and would lose these results. Each setter therefore also stores its value in a field,
+   * so that the value can be reapplied after a sync.
    */
   setGoneAddress(gone: LostAddress | null): void {
     if ((this.state.goneAddress ?? null) === gone) return
@@ -433,8 +434,8 @@ export class ClusterFeed {
     if (!mayIndicateRestart(problem)) return false
     this.#connection.doubt?.(problem)
     this.#restartingSince ??= performance.now()
-    // The grace period is shorter before the first sync. Docker has just accepted the connection, so it may
-    // be starting but cannot be shutting down. Starting takes less time than a full restart.
+    // Use a shorter grace period before the first sync. Docker has only just accepted the connection, so it
+    // cannot be shutting down. At worst it is still starting, which takes less time than a full restart.
     const graceMs = this.state.synced ? this.#restartMs : this.#restartMs / 3
     if (performance.now() - this.#restartingSince >= graceMs) {
       this.#wasManager = false

@@ -10,8 +10,8 @@ const RETRY_INTERVAL_MS = 500
 export const isManagerTimeout = (error: unknown): boolean =>
   error instanceof Error &&
   (/deadline ?exceeded/i.test(error.message) ||
-    // `toSwarmError` wraps Docker's deadline error in a `timeout` error, so check the cause too. The code
-    // must be `timeout`, because a failed swarm join has the same cause and must not match.
+    // `toSwarmError` wraps Docker's deadline error in a `timeout` error, so check the cause too. Do this only
+    // for the code `timeout`: a failed swarm join also wraps a deadline error, but is not a manager timeout.
     (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))
 
 /** Whether the managers report that they have no leader, or time out. */

@@ -46,8 +46,8 @@ export async function lacksOverlays(
 }
 
 /**
- * Returns null if Docker lists no ingress network. An existing ingress network can be missing from the list
- * briefly after a manager restarts.
+ * Whether this node has joined the ingress network as a peer. Returns null if Docker lists no ingress
+ * network. The network can also be missing from the list briefly after a manager restarts.
  */
 async function isIngressPeer(engine: Engine, signal: AbortSignal): Promise<boolean | null> {
   const ingressNetwork = (await listNetworks(engine, signal)).find(({ ingress }) => ingress)

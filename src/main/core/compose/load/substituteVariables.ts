@@ -16,8 +16,8 @@ export interface Substitution {
   /** In order of appearance. */
   readonly issues: readonly TemplateIssue[]
   /**
-   * The offset of the last valid variable, or -1. The Docker CLI ignores errors that occur before this
-   * offset.
+   * The offset of the last valid variable reference, or -1 if there is none. The Docker CLI ignores an
+   * interpolation error if a valid reference follows it, so it ignores all errors before this offset.
    */
   readonly lastValidAt: number
 }

@@ -26,7 +26,10 @@ export class Variables {
     return Object.hasOwn(this.#explicit, name) ? this.#explicit[name] : this.#fromFile.get(name)
   }
 
-  /** Looks up a variable without using `.env`. Variables defined only in `.env` are not marked as referenced. */
+  /**
+   * Looks up a variable that is set on the stack, ignoring `.env`. The name is added to `referenced`, unless
+   * only `.env` defines it.
+   */
   readonly lookupGiven: Lookup = (name) => {
     const isGiven = Object.hasOwn(this.#explicit, name)
     if (isGiven || !this.#fromFile.has(name)) this.#referenced.add(name)

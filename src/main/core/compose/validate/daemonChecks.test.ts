@@ -3,7 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { outcomeOf, textSource } from '../../../../testing/compose/corpus/corpusSource.ts'
 import { loadStack } from '../loadStack.ts'
 
-/** Returns the problems for a service with these keys, which start on line 5. */
+/**
+ * Loads a stack with one service and returns its problems. `keys` is YAML that is added to the service,
+ * starting on line 5 of the file.
+ */
 function warningsFor(keys: string, extra = '', name = 'web'): readonly string[] {
   const text = `version: "3.13"\nservices:\n  ${name}:\n    image: app:1\n    ${keys}\n${extra}`
   const { file, problems } = loadStack({

@@ -21,8 +21,8 @@ const SERVICES_INTERVAL_MS = 1_500
 const NODES_INTERVAL_MS = 4_000
 const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
 /**
- * A poll result is reused for this many times as long as the poll took. For example, the result of a 200 ms
- * poll is reused for 2 s. This reduces the load on slow swarms.
+ * A poll result stays fresh for the poll's duration multiplied by this factor. For example, the result of a
+ * 200 ms poll is reused for 2 s. This reduces the load on slow swarms.
  */
 const MAX_AGE_FACTOR = 10
 

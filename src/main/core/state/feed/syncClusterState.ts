@@ -19,8 +19,8 @@ const UNWATCHED_POLL_MS = 8_000
 const POLL_MS_PER_SERVICE = 0.5
 const MAX_POLL_MS = 15_000
 /**
- * A slow poll delays the next poll. This is the maximum delay for a small swarm. Larger swarms have a higher
- * maximum, because their polls put more load on the manager.
+ * After a slow poll, Swarmdeck waits longer before the next one. This constant caps that wait in a small
+ * swarm. In a larger swarm the cap is higher, because each poll puts more load on the manager.
  */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5
@@ -114,7 +114,10 @@ async function pollLoop(
   }
 }
 
-/** Returns two delays before the next poll. A Docker event can cut `waitMs` short, but not `pauseMs`. */
+/**
+ * Returns the two delays that run between polls, one after the other. `waitMs` comes first and ends early if
+ * a Docker event arrives. `pauseMs` always runs in full.
+ */
 export function delayAfterPoll(tookMs: number, intervalMs: number, objectCount: number) {
   const limitMs = Math.min(MAX_POLL_MS, Math.max(MIN_BACKOFF_LIMIT_MS, objectCount * BACKOFF_PER_OBJECT_MS))
   return {

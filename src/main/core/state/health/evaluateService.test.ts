@@ -184,7 +184,7 @@ describe('a crash loop', () => {
     for (const [index, at] of [30, 60, 90].entries()) {
       const back = new Map([['node2', sampleNode({ id: 'node2', updatedAt: time(at) })]])
       const tasks = ends.slice(0, index + 1)
-      // Simulate the node's update arriving one poll later than its tasks.
+      // Simulate a delay: one poll reports the task exit, and only the next poll reports the node update.
       exits = updateExits(exits, service, tasks, { before: tasks, history: 5, nodes })
       exits = updateExits(exits, service, tasks, { before: tasks, history: 5, nodes: back })
     }

@@ -407,8 +407,9 @@ function checkDataLocation(
 }
 
 /**
- * Reports a database whose data is not in its volume. This happens if the volume is mounted on a parent of the
- * image's data directory, because Docker then stores the data in an anonymous volume.
+ * Reports a database that writes its data outside the service's volume. This happens if the volume is mounted
+ * on a parent of the image's data directory. Docker then mounts an anonymous volume on the data directory
+ * itself, and the data goes there.
  */
 function checkDatabaseMount({ id, name, database }: Service): Finding[] {
   if (!database?.hiddenMount) return []
@@ -482,7 +483,10 @@ function checkService(service: Service): Finding[] {
   return findings
 }
 
-/** If the problem started with the last update, a rollback is the quickest fix. */
+/**
+ * Suggests a rollback if the service is unhealthy and its last update has completed or is paused. If that
+ * update caused the problem, a rollback is the quickest fix.
+ */
 function suggestRollback({ name, canRollBack, update, health, reason }: Service): Finding['action'] {
   const isUnhealthy = health === 'crashLooping' || health === 'degraded' || health === 'paused'
   const isUpdated = update.state === 'paused' || update.state === 'completed'

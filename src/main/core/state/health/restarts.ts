@@ -39,8 +39,8 @@ export interface Exits {
   /** The most recent exits, oldest first. Each `count` also includes exits that were dropped from this list. */
   readonly list: readonly Exit[]
   /**
-   * The slots with an incomplete history, because Docker pruned tasks before Swarmdeck saw them. Each value is
-   * the creation time of the oldest remaining task in that slot.
+   * The slots whose history is incomplete, because Docker pruned tasks before Swarmdeck saw them. Maps each
+   * slot to the creation time of its oldest remaining task.
    */
   readonly cut: ReadonlyMap<string, number>
   /** Tasks that exited because Docker stopped on their node. */
@@ -292,8 +292,8 @@ function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const isDense = exits.some(
     (exit, index) => exit.at - (exits[index + MIN_LOOP_EXITS - 1]?.at ?? -Infinity) <= LOOP_WINDOW_MS,
   )
-  // A service has recovered after `recoveryMs` without an exit. To get `recoveryMs`, multiply the lifetime of
-  // the longest-lived failed task by four, and clamp the result to between 1 and 10 minutes.
+  // A service counts as recovered once it has run for `recoveryMs` without an exit. `recoveryMs` is four
+  // times the longest lifetime of a failed task, but at least 1 minute and at most 10 minutes.
   const longestRunMs = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
   const recoveryMs = Math.min(LOOP_WINDOW_MS, Math.max(MINUTE_MS, 4 * longestRunMs))
   return isDense && now - last.at < recoveryMs

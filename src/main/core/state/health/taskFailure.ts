@@ -97,7 +97,8 @@ const exitCauses: Readonly<Record<string, string>> = {
   137: 'killed',
   139: 'segmentation fault',
   143: 'terminated',
-  // Docker also reports 255 for a container that it finds dead when the daemon starts.
+  // Shown as "exit 255 (or its node restarted)", because Docker also reports 255 for a container that it
+  // finds dead when the daemon starts.
   255: 'or its node restarted',
 }
 

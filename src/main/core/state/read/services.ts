@@ -24,7 +24,10 @@ export const noHistory: FeedHistory = { exits: () => noExits, now: Date.now }
 /** The task history limit that `docker swarm init` sets. */
 const DEFAULT_TASK_HISTORY = 5
 
-/** All services, sorted by name. The array is frozen, so that it needs to be validated only once. */
+/**
+ * All services, sorted by name. The array is frozen, so that `stripResponseInBatches` treats the services as
+ * immutable and checks each of them only once.
+ */
 export const servicesByName = ({ services }: Pick<ClusterState, 'services'>): Service[] => sorted(services)
 
 const sorted = memoize((services: ClusterState['services']) => {

@@ -56,7 +56,7 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   const service = names.service(record.ServiceID)
   const shared = names.shared ?? String
   const nodeId = record.NodeID === '' ? null : shared(record.NodeID)
-  // Docker omits slot 0, which only jobs use.
+  // The slots of a replicated job start at 0, but Docker omits `Slot` if it is 0.
   const slot = service?.mode.kind === 'replicated-job' ? (record.Slot ?? 0) : (record.Slot ?? null)
   const status = record.Status
   const currentState = status?.State ?? 'new'
