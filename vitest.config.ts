@@ -32,7 +32,8 @@ export default defineConfig({
     hookTimeout: 60_000,
     // Tests spend half their time waiting for child processes, so no CPU needs to be reserved.
     maxWorkers: '100%',
-    // `test:all` starts Vitest once for each file. The cache saves transforming the whole app every time.
+    // `test:all` starts Vitest once for each file. Without this cache, each start would transform the whole
+    // app.
     fsModuleCache: true,
     restoreMocks: true,
     unstubEnvs: true,
@@ -61,17 +62,18 @@ export default defineConfig({
         },
       },
       {
-        // Too slow for every run. Run a module's slow tests when you change that module.
+        // These tests are too slow for every run. Run a module's slow tests when you change that module.
         extends: true,
         test: { name: 'slow', environment: 'node', include: slow },
       },
       {
-        // The built browser host and the npm package.
+        // Tests the production build of the browser host, and the npm package.
         extends: true,
         test: { name: 'shell', environment: 'node', include: ['e2e/shell/**/*.test.ts'] },
       },
       {
-        // Needs the real swarm lab: SWARMDECK_LAB names its folder, SWARMDECK_LAB_NET its first three octets.
+        // Needs the real test swarm. Set SWARMDECK_LAB to its folder, and SWARMDECK_LAB_NET to the first
+        // three octets of its subnet.
         extends: true,
         test: {
           name: 'lab',
@@ -83,7 +85,8 @@ export default defineConfig({
         },
       },
       {
-        // Needs the swarm in the virtual machine (npm run test:vm): SWARMDECK_VM names its folder.
+        // Needs the test swarm in the virtual machine (`npm run test:vm`). Set SWARMDECK_VM to the VM's
+        // folder.
         extends: true,
         test: {
           name: 'vm',

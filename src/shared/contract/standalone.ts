@@ -46,7 +46,10 @@ export const standaloneContract = {
   hold: command(
     z.object({
       source: stackSource,
-      /** A local folder to upload in full along with the files, for builds and relative mounts. */
+      /**
+       * A local folder whose entire contents are uploaded with the Compose files. Builds and bind mounts with
+       * relative paths need these contents.
+       */
       folder: z.string().trim().min(1).optional(),
     }),
     z.object({ id: z.string(), files: z.number().int(), bytes: z.number().int() }),

@@ -80,7 +80,10 @@ export const terminalsContract = {
     ]),
     terminalAccess,
   ),
-  /** Resolves once the input is forwarded. Wait for that before the next call to keep keystrokes in order. */
+  /**
+   * Resolves once the input is forwarded. To keep keystrokes in order, await each call before making the
+   * next.
+   */
   write: command(byId.extend({ text: z.string().max(MAX_INPUT_CHARS) }), z.void(), terminalAccess),
   resize: command(byId.extend({ size: terminalSize }), z.void(), terminalAccess),
   /** Stops the current shell and starts a new one in the same terminal, keeping the scrollback. */

@@ -31,8 +31,8 @@ const databaseRecordSchema = z.object({
   prefix: z.string(),
   passwordAs,
   /**
-   * The data volumes of other versions that this database has run, most recent first. The user can switch the
-   * database to any of these volumes.
+   * The volumes that hold this database's data from other versions, most recent first. The user can switch
+   * the database to any of these volumes.
    */
   others: z.array(storedData).default([]),
 })

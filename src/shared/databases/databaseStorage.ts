@@ -29,11 +29,14 @@ const COPIED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   redis: [],
 }
 /**
- * Docker Hub accounts that publish official database images or variants of them. Other registries may be
- * mirrors, so any account is accepted there.
+ * Docker Hub accounts that publish official database images or variants of them. The account is checked only
+ * for Docker Hub images, because any other registry may be a mirror.
  */
 const HUB_ACCOUNT = /^(?:library|amd64|arm64v8|arm32v\d|postgis|pgvector|ankane|tensorchord|redis|valkey)$/
-/** Vendors whose images have the official names but different entrypoints and data folders. */
+/**
+ * Vendors whose images have the same names as the official images, but different entrypoints and data
+ * folders.
+ */
 const OTHER_VENDOR = /(?:^|\/)(?:bitnami\w*|linuxserver|supabase|chainguard|dhi\.io)\//
 
 const nameOf = (image: string): string => /([^/:]*)(?::[^/]*)?$/.exec(image.split('@')[0] ?? '')?.[1] ?? ''

@@ -59,8 +59,8 @@ export const alwaysOnMove = z.object({
   /** Whether any channel will be notified if a rule fails on the host. */
   notifies: z.boolean(),
   /**
-   * Whether the always-on host takes over sending the heartbeat. It does not if it already has a different
-   * heartbeat URL (`hostHasOwn`), or if the URL points to this computer (`local`).
+   * Whether the always-on host takes over sending the heartbeat. The heartbeat is not moved if the host
+   * already has a different heartbeat URL (`hostHasOwn`), or if the URL points to this computer (`local`).
    */
   heartbeat: z.enum(['none', 'moves', 'hostHasOwn', 'local']),
   /** Whether passwords are copied. */

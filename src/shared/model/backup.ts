@@ -33,8 +33,8 @@ export const clusterData = z.object({
   /** True if the volume, or every service that uses it, has the label `swarmdeck.backup=false`. */
   excluded: z.boolean(),
   /**
-   * The normalized address of the share, if this is an NFS or CIFS volume. `node` is then any node that can
-   * read the share.
+   * The normalized address of the share, if this is an NFS or CIFS volume. For such a volume, `node` is any
+   * node that can read the share.
    */
   share: z.string().nullish(),
 })
@@ -118,8 +118,8 @@ export const backupManifest = z.object({
    */
   earlierTest: restoreTest.optional(),
   /**
-   * If a backup is much smaller than the previous one, the user can confirm that this is expected. This field
-   * holds the creation time of the confirmed backup, and is copied to each later backup.
+   * The creation time of the last backup whose small size the user confirmed as expected. Size drops up to
+   * that backup are no longer reported. Each later backup inherits this value.
    */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })

@@ -50,7 +50,8 @@ export const dataWithBackups = clusterData.extend({
    * - `undersized`: a backup was empty or much smaller than the previous one.
    * - `outOfDate`: the newest backup is older than its rule allows.
    * - `unreached`: the node that has the data is unreachable.
-   * - `unused`: only backups exist. The data is gone, not in use, covered by a dump, or in another swarm.
+   * - `unused`: old backups exist, but the data is gone, not in use, included in a database dump, or in
+   *   another swarm.
    */
   state: z.enum([
     'none',

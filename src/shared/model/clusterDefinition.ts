@@ -74,7 +74,7 @@ const savedData = z.object({
 })
 export type SavedData = z.infer<typeof savedData>
 
-/** An image that no registry has. */
+/** An image that cannot be pulled, because it is not in any registry. */
 const savedImage = z.object({
   /** The reference in the service specs. */
   image: z.string(),

@@ -25,7 +25,9 @@ export const containerFolder = z.object({
   missing: z.string().nullable(),
 })
 
-/** Limited because the browser buffers the whole transfer. Use `docker cp` for anything larger. */
+/**
+ * Transfers are limited in size, because the browser buffers all the data. Use `docker cp` for larger ones.
+ */
 export const MAX_TRANSFER_BYTES = 4 * 2 ** 30
 
 /** Larger sets of files must be uploaded as an archive. */

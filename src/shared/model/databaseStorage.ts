@@ -24,8 +24,8 @@ export const databaseStorage = z.object({
   /** The target of `mount`, or the path where a volume must be mounted. */
   mountAt: z.string(),
   /**
-   * A mount that receives no data, even though its target is a parent of the data folder. Docker mounts an
-   * anonymous volume inside this mount, and the database writes to that volume instead.
+   * A mount at a parent of the data folder that does not receive the database's files. Docker mounts an
+   * anonymous volume at a deeper path, and the database writes to that anonymous volume instead.
    */
   hiddenMount: dataMount.nullable(),
   /** If `mount` is null, explains why and names the path to mount. */

@@ -56,7 +56,7 @@ export const overlayTest = z.object({
 })
 export type OverlayTest = z.infer<typeof overlayTest>
 
-/** Consecutive tests with the same result. */
+/** A series of consecutive network tests that all had the same result. */
 export const networkRun = z.object({
   since: z.iso.datetime(),
   until: z.iso.datetime(),

@@ -174,7 +174,8 @@ export const commandResults = ({ steps }: Pick<Operation, 'steps'>): CommandResu
 const MAX_STORED_OUTPUT_LENGTH = 16_384
 
 /**
- * Truncates command output before it is stored, because the history keeps 100 runs of each automation rule.
+ * Truncates command output before it is stored. The history keeps 100 runs of each automation rule, so the
+ * full output would take too much space.
  */
 export function storedResults(results: readonly CommandResult[]): CommandResult[] {
   const maxLength = Math.ceil(MAX_STORED_OUTPUT_LENGTH / results.length)

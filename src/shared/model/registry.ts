@@ -44,8 +44,8 @@ export type RegistrySecret = z.infer<typeof registrySecret>
 
 export const registryLogin = z.object({
   /**
-   * The registry, such as `docker.io`. Empty if this entry stands for a global credential helper that could
-   * not list its registries.
+   * The registry, such as `docker.io`. If a global credential helper fails to list its registries, the helper
+   * gets one placeholder entry in which this field is empty.
    */
   server: z.string(),
   /** Empty if only the credential helper knows it. */

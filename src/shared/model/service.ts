@@ -217,8 +217,8 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
 /**
- * Marks a regular service that Swarmdeck has run as a job. Before its first run, such a service is recognized
- * by having 0 replicas. Running it raises the replica count, so the label is needed afterward.
+ * Marks a regular service that Swarmdeck has run as a job. `isRunOnce` normally recognizes such a service by
+ * its 0 replicas. The first run raises the replica count, so from then on this label identifies the service.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 
@@ -234,7 +234,10 @@ export const isRunOnce = ({ mode, restart, labels }: Pick<Service, 'mode' | 'res
   !isJob({ mode }) &&
   ((mode.kind === 'replicated' && mode.replicas === 0) || hasJobLabel({ labels }))
 
-/** Whether a run-once service is between runs. Stopping and starting it would trigger an unscheduled run. */
+/**
+ * Whether a run-once service is between runs. Callers must not scale such a service to 0 and back up, because
+ * that would trigger an unscheduled run.
+ */
 export const isIdleRunOnce = (service: Service): boolean => service.running === 0 && isRunOnce(service)
 
 export const runsToCompletion = (service: Pick<Service, 'mode' | 'restart' | 'labels'>): boolean =>

@@ -276,7 +276,7 @@ export const planItem = z.object({
   /** The number of tasks that will start or restart. */
   tasks: z.number().int(),
   fields: z.array(planField),
-  /** The total number of fields, including unchanged fields. For `7 of 41 fields`, the value is 41. */
+  /** The total number of fields, including unchanged fields, such as the 41 in `7 of 41 fields`. */
   fieldCount: z.number().int(),
   /** A short explanation, such as why the tasks will restart or what is left unchanged. */
   note: z.string(),
@@ -285,7 +285,10 @@ export const planItem = z.object({
 })
 export type PlanItem = z.infer<typeof planItem>
 
-/** A new name for a secret or config whose content changed, so that it is created as a new object. */
+/**
+ * A new name for a secret or config whose content changed. Docker cannot update the content of an existing
+ * object, so the deploy must create a new one.
+ */
 export const newObjectName = z.object({
   kind: z.enum(['secret', 'config']),
   /** The key of the secret or config in the Compose file. */

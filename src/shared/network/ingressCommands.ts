@@ -1,4 +1,5 @@
-// Commands that recreate the ingress network for nodes whose MTU is lower than Docker assumes.
+// Commands that recreate the ingress network with a lower MTU. They are needed if the MTU of the nodes'
+// network is lower than Docker's default.
 
 /**
  * The commands must run on a manager, and they work only if no service publishes a port in ingress mode.

@@ -86,7 +86,7 @@ function findDockerSocket({
     enable === 'true' ||
     (enable !== 'false' && Object.keys(labels).some((key) => /^traefik\.\w+\.routers\./i.test(key)))
   if (ports.length === 0 && !isRouted) return null
-  // Traefik needs both public ports and the Docker API to work, so the risk is not marked as serious for it.
+  // Traefik cannot work without public ports and the Docker API, so this finding is not serious for Traefik.
   const isProxy = isTraefik(image)
   return {
     kind: 'dockerSocket',

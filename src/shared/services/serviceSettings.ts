@@ -352,7 +352,9 @@ const toStringRecord = (value: unknown): Record<string, string> =>
 const without = (record: Json, ...keys: readonly string[]): Json =>
   Object.fromEntries(Object.entries(record).filter(([key]) => !keys.includes(key)))
 
-/** Returns the parts of the spec that Swarmdeck has no setting for. Editing a service never changes them. */
+/**
+ * Returns the parts of the spec that cannot be edited in Swarmdeck. Editing a service leaves them unchanged.
+ */
 export function getUneditableFields(spec: Json): Json {
   let rest: Json = without(spec, 'Name', 'Labels')
   for (const path of [

@@ -82,7 +82,10 @@ export function shareAddress(options: Options): string | null {
 export const shareFromAddress = (text: string): Share | null =>
   shareSchema.safeParse(parseShareAddress(text)).data ?? null
 
-/** Names the stack variable for a share's password. Passwords can differ, so each share gets its own variable. */
+/**
+ * Returns the name of the stack variable that holds a share's password. Each share gets its own variable,
+ * because shares can have different passwords.
+ */
 export const passwordVariable = (name: string): string =>
   `SHARE_PASSWORD_${name.toUpperCase().replace(/[^A-Z0-9]+/g, '_')}`
 

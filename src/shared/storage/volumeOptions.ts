@@ -17,7 +17,7 @@ const KNOWN_OPTION = `(?:(?:no)?${anyOf(FLAGS)}|(?:${anyOf(KEYS)}=|${PASSWORD_KE
 
 /**
  * Matches a password in comma-separated mount options. A password can contain commas, so the match does not
- * stop at the first comma. It continues until only known options remain.
+ * stop at the first comma. It stops when the rest of the text consists only of known mount options.
  * @param end a pattern for the end of the options
  */
 const passwordPattern = (end: string, flags: string): RegExp =>
@@ -43,8 +43,8 @@ export const maskMountError = (text: string): string => text.replace(passwordInM
 /** Masks `password=` and `pass=` within one option's value. */
 export const maskOptionValue = (value: string, mask = '…'): string =>
   value.replace(passwordInOptions, (match, name: string) => {
-    // If the password is a placeholder or a variable, it is clear where the password ends. The options after
-    // it can stay visible, even if they are unknown.
+    // The match can include unknown options, because they might be part of the password. That is not possible
+    // if the password is the placeholder `…` or a variable such as `${NAME}`, so keep those options visible.
     const rest = /^(?:…|\$+\{\w+\})(,[^,].*)$/s.exec(match.slice(name.length))?.[1] ?? ''
     return `${name}${mask}${maskOptionValue(rest, mask)}`
   })

@@ -305,8 +305,8 @@ export function assignTasks(
 /**
  * Detects a `start-first` update that would hang because the old tasks still hold the ports or resources that
  * the new task needs.
- * Returns one failure for each node that the old tasks block. Returns null if any node can take the new task,
- * or if no node could take it even without the old tasks.
+ * Returns one failure for each node that the old tasks block. Returns null if the old tasks are not the
+ * obstacle: either some node can take the new task now, or no node could take it even after they stop.
  * @param service the new service settings, with the ID of the running service
  */
 export function findStartFirstObstacles(

@@ -76,7 +76,7 @@ export function spreadOf(
     .filter((each) => each.tasks > 0 || nodesWithCapacity.has(each.node))
     .sort((a, b) => b.tasks - a.tasks || a.node.hostname.localeCompare(b.node.hostname, 'en'))
   const mean = activeTasks.length / spread.length
-  // A full node cannot receive more tasks. It takes part in the rebalance only if it has more tasks than the
+  // A full node can give up tasks but cannot receive any. Include it only if it has more tasks than the
   // average.
   const adjustable = spread.filter((each) => each.tasks > mean || nodesWithCapacity.has(each.node))
   return { service, spread, moves: countMoves(adjustable.map((each) => each.tasks)) }

@@ -1,7 +1,7 @@
 /**
  * Returns a function that works like `Promise.race([work, failure])`, but does not leak memory in a loop.
- * `Promise.race` retains every result for as long as `failure` is pending, so every chunk of a stream would
- * stay in memory until the stream ends.
+ * `Promise.race` keeps each result of `work` in memory for as long as `failure` is pending. A loop that reads
+ * a stream that way would retain every chunk until the stream ends.
  */
 export function raceAgainst(failure: Promise<never>): <T>(work: Promise<T>) => Promise<T> {
   const waiting = new Set<(error: unknown) => void>()

@@ -49,8 +49,8 @@ const fakeEngineFunctions =
   'is_engine() { [ -e "$FAKE/engine" ] && [ ! -e "$FAKE/stop-fails" ]; }; find_engine() { echo 1; }'
 
 /**
- * Returns a script that pauses the job, so that a test can interrupt it. The script continues with `then`
- * once the file `go` exists or the test folder is deleted.
+ * Returns a script that pauses the job, so that a test can interrupt it. The script waits until the file `go`
+ * exists or the test folder is deleted, and then runs the shell command in `then`.
  */
 export const blockingChange = (then: string): string =>
   `: >"$FAKE/reached"; while [ -d "$FAKE" ] && [ ! -e "$FAKE/go" ]; do sleep 0.05; done; ${then}`

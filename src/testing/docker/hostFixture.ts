@@ -8,8 +8,8 @@ import { openHost } from '../../main/core/hosts/openHost.ts'
 export const localDeps = (folder: string): TransportDeps => ({
   homeDir: folder,
   env: { PATH: process.env['PATH'] },
-  // Report macOS as Linux. Tests use this computer as a swarm node, and Swarmdeck runs commands on a local
-  // node only if it runs Linux.
+  // Pretend that macOS is Linux. Tests use this computer as a swarm node, and Swarmdeck runs commands on the
+  // local computer only if its platform is Linux.
   platform: process.platform === 'darwin' ? 'linux' : process.platform,
   dataDir: folder,
   log: () => {},

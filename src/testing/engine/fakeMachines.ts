@@ -116,7 +116,8 @@ export class FakeMachines {
   }
 
   #respond(machine: FakeMachine, { method, path, query, headers, body }: FakeRequest): FakeResponse {
-    // A simulated crash does not stop the client's code, so drop any requests that the client still sends.
+    // After a simulated crash, the client's code keeps running in the test process. Drop its requests,
+    // because a client that had really crashed could not send any.
     if (this.#senders.get(String(headers[senderHeader]))?.() === false) return { disconnect: true }
     const line = `${method} ${path}`
     this.onRequest(`${machine.name} ${line}`)

@@ -39,7 +39,10 @@ export interface FakeMachine {
   newSwarmId?: string
   /** Simulates a power loss, so that neither SSH nor Docker responds. */
   dead: boolean
-  /** Replaces the response to the next matching request. If `after` is true, the request still takes effect. */
+  /**
+   * Replaces the response to the next matching request. If `after` is true, the fake first applies the
+   * request, and then sends the replacement response.
+   */
   fault: { readonly path: RegExp; readonly response: FakeResponse; readonly after?: boolean } | null
   /** The number of upcoming overlay network tests from this server that should fail. */
   overlayFailures: number

@@ -1,6 +1,6 @@
-// Docker CLI releases differ in a few request fields that have no effect. Swarmdeck sends the same fields as
-// the CLI release that matches the daemon's API version. If the expected requests were recorded with a newer
-// CLI, tests have to ignore these fields.
+// Docker CLI releases differ in a few request fields that have no effect. Swarmdeck imitates the CLI release
+// that matches the daemon's API version. Some expected requests were recorded with a newer CLI than that, so
+// tests ignore these fields when they compare against those recordings.
 import type { RecordedRequest } from './recordingEngine.ts'
 
 export const cliByApiVersion = { '1.41': '20.10', '1.45': '26.1', '1.51': '28.5' } as const

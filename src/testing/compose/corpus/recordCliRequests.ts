@@ -76,9 +76,9 @@ function replaceLocalPaths(requests: readonly RecordedRequest[], folder: string)
 const kindOrder = ['networks', 'secrets', 'configs', 'services']
 
 /**
- * Sorts requests by object type and name. Also sorts the ports, secrets and configs within each request. The
- * CLI's order is unpredictable if two ports have the same published number, or if a secret or config is
- * referenced twice.
+ * Sorts requests by object type and name. Also sorts the ports, secrets and configs within each request,
+ * because the CLI can send them in an unpredictable order. This happens if two ports have the same published
+ * number, or if a secret or config is referenced twice.
  */
 export const sortRequests = (requests: readonly RecordedRequest[]): RecordedRequest[] =>
   requests
