@@ -1,6 +1,6 @@
 // Replaces the data of a local volume with a staged backup by renaming Docker's data folders. Renaming is
-// instant and needs no extra space. The old data moves directly to a third volume, so the staging volume is
-// always safe to remove.
+// instant and needs no extra space. The old data moves directly to a third volume. The staging volume never
+// holds the old data, so it is always safe to remove.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -36,7 +36,10 @@ export const volumeScripts = {
     '[ -e "$target" ] || [ -z "$before" ] || mv "$before" "$target"',
     'exit 1',
   ].join('\n'),
-  /** Finishes an interrupted swap. This is safe because no task can start while the volume's folder is missing. */
+  /**
+   * Finishes an interrupted swap by moving the staged data into the target volume, if the target's data
+   * folder is missing. This is safe because no task can start while that folder is missing.
+   */
   repair: [
     START,
     'if [ -d "$3" ] && [ ! -e "$target" ]; then mv "$staged" "$target" || exit 1; fi',

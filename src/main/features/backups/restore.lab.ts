@@ -240,8 +240,8 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     await addDestination(setup)
     await setup.close()
 
-    // Hold up the restore just before it replaces the data. The name of this container looks like that of a
-    // running backup, so the restore waits for it.
+    // Block the restore just before it replaces the data. The restore waits for running backups, so create a
+    // container with the kind of name that a backup uses.
     const blocker = 'swarmdeck-backup-rs-blocker'
     const image = dockerOn(2, 'inspect', '-f', '{{.Image}}', containerOf(2, 'rs-crash'))
     dockerOn(2, 'create', '--name', blocker, '--volume', 'rs-crash:/data', image)

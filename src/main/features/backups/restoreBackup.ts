@@ -247,8 +247,9 @@ export class Restore {
     const { copies, logins } = this.#tools
     const host = await this.#tools.nodeHost(node.id, signal)
     const staging = await this.#prepare(host, signal)
-    // If the target is a network share, files are uploaded to it directly. A database dump is loaded on the
-    // node's local disk first, because the running database is still using the share.
+    // If the target is a network share, a file backup is uploaded directly to a staging folder on the share.
+    // A database dump is loaded into the staging volume on the node's local disk first, because the running
+    // database is still using the share.
     const folder = share === null || staging === null ? null : shareStagingFolder(staging.staging)
     const isUpload = folder !== null && server === null
     const target = {
@@ -480,9 +481,10 @@ async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal):
     const engine = await host.engine(signal)
     const names: string[] = []
     for (const container of await listVolumeContainers(engine, volume, signal)) {
-      // `running` is also true for a container that was created but not started. Such a container blocks the
-      // restore in only two cases. A task's container may be about to start. A backup's temporary container
-      // is never started, but the backup reads the volume through it.
+      // `running` is also true for a container that was created but never started. Such a container blocks
+      // the restore in only two cases:
+      // - It belongs to a task, so it may be about to start.
+      // - It is a backup's temporary container, which reads the volume without being started.
       if (
         container.running &&
         (container.task || isScratch(container) || (await hasStarted(engine, container.id, signal)))

@@ -424,8 +424,8 @@ export const toVolumeMove = (
 const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
 
 /**
- * Returns the spec changes for the services that the restore moves. The restored mount is omitted, so that
- * only their other volumes are checked for data loss.
+ * Returns the spec changes to check for data loss when the restore moves services. The specs omit the mount
+ * that is being restored, so only the services' other volumes are checked.
  */
 export async function getOtherVolumeChanges(
   plan: RestorePlan,

@@ -42,7 +42,7 @@ const acceptedAt = (series: Series): string | undefined =>
  */
 export function findSizeDrops(series: Series): SizeDrop[] {
   const since = acceptedAt(series)
-  // Include backups that failed a restore test, because one may be the only copy of the data.
+  // Include backups that failed a restore test, because such a backup may still be the only copy of the data.
   const compared = series.filter(
     ({ createdAt, fileProblem }) => fileProblem === undefined && createdAt >= (since ?? ''),
   )

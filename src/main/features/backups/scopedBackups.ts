@@ -78,8 +78,8 @@ export function createScopedBackups(
       return [...new Set(dataIds)].flatMap((dataId) => {
         const series = byData.get(dataId) ?? []
         if (series[0] === undefined) return []
-        // Assume that the next backup is healthy and has the same size as the newest backup. Retention deletes the
-        // most backups in that case.
+        // Predict the worst case, in which retention deletes the most backups: the next backup is healthy and
+        // has the same size as the newest backup.
         const { tested: _, fileProblem: __, empty: ___, ...newest } = series[0]
         const next = { ...newest, dataId, ruleId, createdAt: now().toISOString() }
         return findExpiredBackups([next, ...series], ruleId, keep, now())
@@ -88,8 +88,8 @@ export function createScopedBackups(
     prune: async (added, requested, signal) => {
       const keep = getEffectiveRetention(requested)
       if (keep === undefined) return []
-      // Backups of the same data can be in several folders. This happens after renaming the connection or the
-      // volume of a network share.
+      // Backups of the same data can be in several folders, for example if the connection was renamed, or if
+      // a network share's volume was renamed.
       const folders = [added, ...selectSeries(store.listCached(), added)].map(({ path }) => folderOf(path))
       const series = selectSeries(await store.listFolders(added.destination, folders, signal), added)
       // Never delete the backup that was just added, even if a concurrent run created a newer one.

@@ -13,8 +13,8 @@ import type { BackupTools } from './backupTools.ts'
 const DEFAULT_TEST_EVERY_DAYS = 7
 /**
  * A restore test becomes due this much early. Without the margin, a weekly test of daily backups would run
- * only every eight days. The reason is that a test finishes after its backup starts, so slightly less than a
- * week has passed when the backup starts seven days later.
+ * only every eight days. For example, if a test finishes on Monday at 02:10, less than a week has passed when
+ * the next Monday's backup starts at 02:00.
  */
 const TEST_MARGIN_MS = DAY_MS / 4
 

@@ -99,9 +99,9 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
-    // Falling back to the Docker API is possible only if nothing has been yielded. However, the compressor
-    // writes a few bytes even if the Docker CLI fails immediately. `batchChunks` buffers those bytes, so the
-    // error is thrown before they are yielded.
+    // This function can fall back to the Docker API only if it has not yielded any data yet. If the Docker
+    // CLI fails immediately, the compressor still writes a few bytes. `batchChunks` holds those bytes back,
+    // so the CLI's error is thrown before anything is yielded.
     const compressed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'

@@ -51,8 +51,8 @@ export async function setAutolock(
 }
 
 /**
- * If Swarmdeck has saved the unlock key, the new key replaces it. The old key is retained while an unreachable
- * manager needs it.
+ * Rotates the unlock key. If Swarmdeck had saved the old key, it also saves the new key. The old key is kept
+ * as long as an unreachable manager still needs it.
  * Throws `engine.conflict` if autolock is off.
  */
 export async function rotateUnlockKey(

@@ -150,7 +150,7 @@ export async function unlockKeyPreview(
   }
 }
 
-/** Reads the swarm only to verify that the node is a working manager. */
+/** The result of `readSwarm` is unused. The call only verifies that the node is a working manager. */
 export async function tokenPreview(
   engine: Engine,
   { role }: RotateTokenAction,

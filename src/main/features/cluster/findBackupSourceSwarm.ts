@@ -1,6 +1,6 @@
-// Checks whether the swarm that a backup came from is still running. If it is, a restore on a spare server
-// counts as a test restore. A restore on one of the swarm's managers would break the swarm, because the
-// other managers would keep contacting that node.
+// Checks whether the swarm that a backup came from is still running. If it is, the backup can be restored on
+// a spare server as a test restore, but not on one of that swarm's managers. Restoring on a manager would
+// break the swarm, because the other managers would keep contacting that node.
 import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'

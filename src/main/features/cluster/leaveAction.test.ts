@@ -94,7 +94,7 @@ describe('leaving a swarm', () => {
       typedName: 'prod',
       note: 'The node can rejoin only after quorum is restored.',
     })
-    // REST callers need only `force`.
+    // Unlike UI callers, REST callers do not have to type a name to confirm. `force` is enough.
     await run(swarm, leave(true), { unlockKeys })
     expect(forgotten).toEqual([])
   })

@@ -55,7 +55,8 @@ export async function readLeaveImpact(
 }
 
 export function computeLeaveImpact(nodes: readonly SwarmNode[], leaving: string | null): LeaveImpact {
-  // Do not filter by role. A node promoted while down has the manager role but is not a Raft member.
+  // Filter by `manager`, not by role. A node that was promoted while it was down has the manager role, but is
+  // not a Raft member yet.
   const managers = nodes.filter(({ manager }) => manager !== null)
   const others = managers.filter(({ id }) => id !== leaving)
   if (others.length === 0) return { kind: 'swarm', workers: nodes.length - managers.length }
@@ -84,8 +85,8 @@ export async function runLeave(
   if (membership.state === 'inactive') throw notInSwarmError(membership)
   const impact = await readLeaveImpact(engine, membership, signal)
   if (!action.force) assertSafeToLeave(membership, impact)
-  // REST callers need only `force`. UI callers must also type a name to confirm. That is checked here, because the
-  // impact may have changed since the preview.
+  // UI callers must type a name to confirm, while REST callers only need to pass `force`. Check the name
+  // here, because the impact of leaving may have changed since the preview.
   if (requiresTypedName(impact) && caller.via !== 'rest')
     assertNameTyped(membership, impact, action, connection.name)
   await leaveWithTimeout(engine, action.force, membership, signal)

@@ -263,7 +263,8 @@ export async function* saveRestoredKey(
 ): AsyncGenerator<StepProgress> {
   if (backupKeys.get(backup) === null) return
   try {
-    // Save the key for the backup first, since the restore has proven it correct.
+    // First store the key as this backup's own key, because the restore has proven that it unlocks the
+    // backup.
     await backupKeys.save(backup, key)
     const { swarmId } = backup
     if (unlockKeys.current(swarmId) !== null && otherConnections(swarmId).length > 0) {

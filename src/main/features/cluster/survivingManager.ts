@@ -73,8 +73,9 @@ export async function readSurvivor(
   }
   const machine = await inspectDisk(engine, connectedHost, signal)
   if (state === 'error' && !manager && !machine.expired) throw notManagerError(name)
-  // A running manager keeps working with an expired certificate, but cannot rejoin once Docker restarts. With
-  // autolock on, a restart is unavoidable because the node key must be decrypted.
+  // If the certificate has expired, a manager keeps working until Docker restarts, and then cannot rejoin.
+  // Docker must therefore start outside the swarm if the manager has already dropped out, or if autolock is
+  // on. With autolock, Docker has to be restarted so that the node key can be decrypted.
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { standing: membership, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)
@@ -111,8 +112,8 @@ async function hasLeader(
 
 /**
  * Reads the autolock status from disk, because the API cannot report it without a leader. Throws if the disk
- * is unreadable, because guessing is unsafe. If the node key is encrypted, forcing a new cluster removes the
- * node from the swarm and can erase its swarm state.
+ * is unreadable. Assuming that autolock is off would be unsafe: forcing a new cluster with an encrypted node
+ * key removes the node from the swarm and can erase its swarm state.
  */
 async function inspectDisk(
   engine: Engine,

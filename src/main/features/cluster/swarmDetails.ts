@@ -38,7 +38,8 @@ export async function readSwarmDetails(
   const details = normalizeSwarmDetails(raw, { joinAddress, oldAddress, unlockKeyKept: false })
   const savedKeys = details.autolock ? unlockKeys.all(details.swarmId) : []
   if (savedKeys.length === 0) return details
-  // A saved key is useless if it was rotated outside Swarmdeck, so do not report it as saved.
+  // Report the key as saved only if it matches the swarm's current key. The key may have been rotated outside
+  // Swarmdeck.
   return { ...details, unlockKeyKept: savedKeys.includes(await readUnlockKey(engine, signal)) }
 }
 
@@ -53,9 +54,9 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
 }
 
 /**
- * Returns the address that this manager advertises, or else the address of any known manager. This differs
- * from `docker swarm join-token`, which uses the address in the Raft state. The Raft address is stale after a
- * restore on another server. In that case, the result's `old` field describes the stale address.
+ * Returns the address that this manager advertises, or else the address of any known manager. `docker swarm
+ * join-token` prints the address from the Raft state instead, but that address is stale after a restore on
+ * another server. The result's `old` field describes the stale address, if there is one.
  */
 async function readJoinAddress(
   engine: Engine,

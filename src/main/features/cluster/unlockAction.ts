@@ -118,7 +118,8 @@ export async function sendKey(
     } catch (error) {
       if (error instanceof AppError && error.code === 'swarm.unlockKeyWrong')
         await pause(WRONG_KEY_DELAY_MS, signal)
-      // Retry if Docker is busy. It may still be processing an earlier wrong key, so the current key may be correct.
+      // Retry if Docker is busy. It may still be processing an earlier wrong key, so this error says nothing
+      // about the current key.
       if (!isBusy(error) || Date.now() > deadline || signal.aborted) throw error
       await pause(RETRY_DELAY_MS, signal)
       if ((await readLockState(engine, signal)) === 'open') return { isSettled: true, error: null }
@@ -261,8 +262,8 @@ async function* waitForLeader(
       return
     } catch (error) {
       if (signal.aborted) break
-      // A locked node proves that the key was wrong only after Docker has responded to the unlock request.
-      // Before that, Docker may not have checked the key.
+      // If the node is still locked after Docker has responded to the unlock request, the key was wrong.
+      // Before the response, Docker may not have checked the key yet.
       if (attempt.isSettled && error instanceof AppError && error.code === 'swarm.locked') {
         throw (
           attempt.error ??

@@ -191,8 +191,8 @@ function createRenewSteps(
       progress.demoted = true
       const outcome = yield* changeRole(toolsFor(helper.id, tools), manager, 'worker', signal)
       if (outcome.state !== 'done') return outcome
-      // Wait until the node has noticed its demotion. If it were promoted earlier, it would resume its old Raft
-      // membership.
+      // Wait until the node has noticed its demotion. If it were promoted again before then, it would resume
+      // its old Raft membership.
       yield { detail: `Waiting for ${name} to become a worker` }
       for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
         const membership = yield* retryRequest(toolsFor(manager.id, tools), signal, readMembership)

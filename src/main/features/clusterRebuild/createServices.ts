@@ -15,10 +15,10 @@ const idsByName = (objects: LiveSwarm['secrets']) =>
   Object.fromEntries(objects.map(({ id, name }) => [name, id]))
 
 /**
- * Returns a function that builds the step to create one service. The function takes `unpinned`, the spec
- * without the constraints that keep the service with its restored data. If the final spec has such
- * constraints, the step also writes them to the stack file.
- * @param specs the final specs, by service name
+ * Returns a function that builds the step to create one service. That function takes `unpinned`, the
+ * service's spec before placement constraints were added to keep the service on the nodes with its restored
+ * data. If such constraints were added, the step also writes them to the stack file.
+ * @param specs the final specs, including the added constraints, by service name
  */
 export function createServiceSteps(
   {

@@ -95,9 +95,9 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const volumes = new Map(
     services.flatMap((service) =>
       service.data.localVolumes.map((volume) => {
-        // Prefer a backup from the lost node. If the volume moved there recently, only another node may have
-        // a backup. Use that backup only if no service could be using a volume with this name elsewhere,
-        // because it might otherwise be a backup of a new, empty volume.
+        // Prefer a backup from the lost node. If the volume moved to that node recently, its only backups may
+        // come from another node. Such a backup could also be of a new, empty volume with the same name, so
+        // use it only if no service could be using a volume with this name on another node.
         const candidates = findBackups(volume, services)
         const isOnlyCopy =
           isStranded(service) && !other.some(({ data }) => data.localVolumes.includes(volume))
@@ -165,8 +165,8 @@ async function planReplacement(
   for (const [from, backup] of impact.volumes) {
     if (backup === undefined) continue
     const users = impact.services.filter(({ data }) => data.localVolumes.includes(from))
-    // Do not reuse the original volume name if a service is already allowed to run on the node. That service
-    // could mount the volume before it is fully restored.
+    // Do not reuse the original volume name if a service that mounts the volume is already allowed to run on
+    // the target node. That service could start and mount the volume before it is fully restored.
     const isNameFree = !users.some(({ constraints }) => meetsConstraints(node, constraints))
     const wasRenamed =
       (await readVolumeState({ node, volume: `${from}-restored`, backup }, context)) === 'restored'

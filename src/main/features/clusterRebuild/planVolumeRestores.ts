@@ -181,13 +181,13 @@ export async function planData(
   }
   return {
     restores,
-    // Restore a share before its subfolders. A restored subfolder would put files in the share, and the
-    // restore skips a share that is not empty.
+    // Restore a share before its subfolders. The restore skips a share that is not empty, so restoring a
+    // subfolder first would cause the share to be skipped.
     shareRestores: shareRestores.toSorted((a, b) => a.share.address.length - b.share.address.length),
     risks,
     /**
-     * Returns the nodes that will hold the service's data. Prefers nodes that replace an old node on which
-     * the service ran. The other old nodes may have had stale volumes with the same name.
+     * Returns the nodes that will hold the service's data. Prefers the replacements of the old nodes on which
+     * the service ran, because other old nodes may have had stale volumes with the same name.
      */
     findDataNodes: (service: string): SwarmNode[] => {
       const all = locations.filter(({ services }) => services.includes(service))

@@ -98,8 +98,8 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
   const nodes = new Map<string, SwarmNode>(
     [...state.nodes].map(([id, node]) => [id, { ...node, labels: { ...labels.get(id), ...node.labels } }]),
   )
-  // Recreate the volumes that have driver options. A service may mount one by name only, and Docker would
-  // then create an empty local volume instead.
+  // Recreate the volumes that have driver options. A service can mount such a volume by name alone. If the
+  // volume were missing, Docker would create an empty local volume with that name.
   const volumes = definition.volumes
     .filter(({ driver, options }) => volumeKind(driver, options) !== 'local')
     .flatMap((volume) =>
@@ -163,7 +163,8 @@ function planLabels({ definition, state, mapping }: ObjectsInput) {
   const placements = JSON.stringify(
     definition.services.map(({ spec }) => getPath(spec, 'TaskTemplate', 'Placement')),
   )
-  // Adding a label that an existing service depends on could move that service away from its data.
+  // Skip the labels that appear in the constraints of existing services. Adding such a label to a node could
+  // move a service away from its data.
   const constraintLabelKeys = new Set(
     [...state.services.values()].flatMap(({ constraints }) => constraints.map(labelKeyOf)),
   )

@@ -104,8 +104,8 @@ export function restoreVolumeStep(
       if (server === null && image !== null) {
         yield { detail: 'Pulling the image' }
         const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
-        // The restore runs in a helper container, which needs an image, and a new node may have none. Ignore
-        // a failed pull, because any other image on the node also works.
+        // The restore runs in a helper container, which needs an image. A new node may have no images, so
+        // pull one. Ignore a failed pull, because the helper can use any other image on the node.
         await pullImage(engine, image, tools.logins, signal).catch(() => signal.throwIfAborted())
       }
       const id = randomUUID()

@@ -93,7 +93,7 @@ function mergeCredentials(hostConfig: string, credentials: readonly RegistryAuth
     const auth = Buffer.from(`${username}:${password}`).toString('base64')
     auths[serveraddress] = identitytoken === undefined ? { auth } : { auth, identitytoken }
     // Docker ignores `auths` if a credential helper is configured. An empty helper name disables the helper
-    // for this registry. Set it only when needed, because it breaks builds in Compose v1.
+    // for this registry. Set the empty name only when needed, because it breaks builds in Compose v1.
     if (config['credsStore'] || credHelpers[serveraddress]) credHelpers[serveraddress] = ''
   }
   return JSON.stringify({ ...config, auths, credHelpers })

@@ -66,8 +66,9 @@ async function planUpgrade(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
-    // Never reuse the volume name of a stored version, because the name identifies that version. Pass the
-    // names explicitly: if the database has moved, those volumes are on its previous node.
+    // Never reuse the volume name of a stored version, because the name identifies that version. Listing the
+    // node's volumes is not enough to find these names: if the database has moved, those volumes are on its
+    // previous node.
     record.others.map((each) => each.volume),
   )
   const [oldVersion, newVersion] = [

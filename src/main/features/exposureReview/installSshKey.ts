@@ -16,7 +16,10 @@ type InstallAction = ActionOf<'cluster.installSshKey'>
 
 const NODE_TIMEOUT_MS = 90_000
 
-/** Skips a key that is already listed, because a second entry would bypass the restrictions of the first. */
+/**
+ * Skips a key that is already listed. The existing entry may have restrictions, such as `command=`, which a
+ * second, unrestricted entry would bypass.
+ */
 const APPEND_KEY_SCRIPT = String.raw`
 set -e
 read -r type key
@@ -66,8 +69,8 @@ async function installKey(
     await logIn()
     return false
   } catch (error) {
-    // Install the key only if the server rejected it. Any other error, such as a missing passphrase, would
-    // also make the login test after the installation fail.
+    // Install the key only if the server rejected it. Installing would not fix any other error, such as a
+    // missing passphrase, so the test login would still fail.
     if (!(error instanceof AppError) || error.code !== 'ssh.authFailed') throw error
   }
   await shell.runOrThrow(APPEND_KEY_SCRIPT, { signal, input: keyLine })

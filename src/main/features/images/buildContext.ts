@@ -206,7 +206,10 @@ const canRead = (path: string, entry: Dirent): Promise<boolean> =>
     () => false,
   )
 
-/** Never ignores Dockerfiles, because the user may still choose any of them. `applyIgnoreFile` filters them later. */
+/**
+ * The filter never excludes Dockerfiles, because the user has not chosen one yet. `applyIgnoreFile` filters
+ * them later.
+ */
 const createIgnoreFilter = (text: string): ((path: string) => boolean) => {
   const isExcluded = readDockerignore(text)
   return (path) => path !== '.dockerignore' && !/(^|\/)[^/]*Dockerfile[^/]*$/i.test(path) && isExcluded(path)

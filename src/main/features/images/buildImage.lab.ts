@@ -36,8 +36,8 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     const digest = /sha256:[0-9a-f]{64}/.exec(done.detail)?.[0] ?? ''
     expect(done.detail).toContain(`${image}@${digest}`)
     expect(formatOperation(done)).toContain('[3/3] RUN')
-    // The build argument's value must not be recorded. The log is exempt, because BuildKit expands build
-    // arguments in step names, as it does for the Docker CLI.
+    // The build argument's value must not be recorded in the operation. The log is not checked, because
+    // BuildKit expands build arguments in step names, as it does for the Docker CLI.
     expect(JSON.stringify([done.action, done.commands, done.title])).not.toContain('it$1')
     expect(
       labScript(

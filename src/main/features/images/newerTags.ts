@@ -57,8 +57,8 @@ const DAY_MS = 24 * 3_600_000
 const RETRY_AFTER_MS = 10 * 60_000
 const CONCURRENCY = 4
 /**
- * Do not suggest a higher version if its build is older than the current version's build by more than this. A
- * smaller gap is normal, because publishers keep rebuilding the older versions that they maintain.
+ * A higher version is not suggested if it was built more than this long before the current version. A smaller
+ * gap is normal, because publishers keep rebuilding the older versions that they maintain.
  */
 const MAX_BUILD_AGE_GAP_MS = 365 * DAY_MS
 const MAX_MAJOR_CHECKS = 3

@@ -135,8 +135,9 @@ export async function readNodeContents(
 const DISK_USAGE_TIMEOUT_MS = 30_000
 
 /**
- * Docker 20.10 always measures volumes, even if they are not requested. If that times out, this falls back to the
- * image list, without shared sizes or build cache.
+ * Reads the node's disk usage. Docker 20.10 always measures volumes, even if they are not requested, so the
+ * request can time out. In that case, this function falls back to the image list, which has no shared sizes
+ * or build cache.
  */
 async function readSpaceUsed(
   engine: Engine,

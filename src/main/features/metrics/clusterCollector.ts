@@ -44,8 +44,8 @@ const LATE_BATCH_RATIO = 0.1
 /** How long a poll waits for slow nodes when no client is watching. */
 const BACKGROUND_WAIT_MS = 20_000
 /**
- * The connections that read metrics from the nodes stay open for this many polls after the last client stops
- * watching. The next page that the user opens can then reuse them.
+ * After the last client stops watching, the connections to the nodes stay open for this many polls, so that
+ * the next page the user opens can reuse them.
  */
 const IDLE_POLLS_BEFORE_CLOSE = 6
 const MAX_PARALLEL_CONNECTS = 12
@@ -156,8 +156,8 @@ export class ClusterCollector {
       const intervalMs = this.#watchers > 0 ? watchedIntervalMs : BACKGROUND_INTERVAL_MS
       const remainingMs = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
       if (state !== null) await this.#pollTimer.wait(remainingMs(intervalMs), signal)
-      // Opening a page ends the wait above early. Enforce a minimum interval anyway, because reading all nodes
-      // takes seconds in a large cluster.
+      // The wait above ends early when a client opens a page. Still wait for a minimum interval, because
+      // reading all nodes takes seconds in a large cluster.
       await pause(remainingMs(watchedIntervalMs - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
     }
   }

@@ -25,7 +25,10 @@ const CHECK_TIMEOUT_MS = 30_000
 const MAX_PARALLEL_CHECKS = 4
 /** Smaller offsets cannot be distinguished from network latency. */
 const MAX_CLOCK_SKEW_MS = 5_000
-/** Nodes renew their certificate at 50% to 80% of its lifetime, so an older certificate means renewal failed. */
+/**
+ * Nodes renew their certificate at 50% to 80% of its lifetime. If a certificate is past this fraction of its
+ * lifetime, its renewal has failed.
+ */
 const RENEWAL_OVERDUE_RATIO = 0.85
 
 export class HostMonitor {

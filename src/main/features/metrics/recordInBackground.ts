@@ -21,8 +21,9 @@ export interface BackgroundRecordingDeps {
  */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
- * Limits background recording, because each node needs an open connection, often through a shared jump host. Recently
- * viewed clusters have priority. The remaining clusters are recorded only while a client watches their metrics.
+ * The maximum number of nodes to record in the background. Each node needs an open connection, often through
+ * a shared jump host. Recently viewed clusters have priority. The remaining clusters are recorded only while
+ * a client watches their metrics.
  */
 export const MAX_BACKGROUND_NODES = 60
 

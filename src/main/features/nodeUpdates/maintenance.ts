@@ -68,8 +68,8 @@ export function readWorkload(context: NodeContext): Work<Workload> {
     const stableIds = ids.filter((id) => state.services.get(id)?.health !== 'crashLooping')
     const expected = new Map(stableIds.map((id) => [id, countRunning(id)]))
     if (isUnfinished(node) && node.availability === 'drain') {
-      // An earlier attempt already drained the node, so the node has no tasks that show which services it
-      // ran. Assume that it ran one task of each global or pending service that is allowed on it.
+      // If an earlier attempt already drained the node, its tasks no longer show which services it ran.
+      // Assume that it ran one task of each global or pending service that is allowed on it.
       const pendingServiceIds = new Set(
         drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
       )
@@ -148,9 +148,9 @@ export async function* emptyNode(context: NodeContext, { moves, tasks, nodes, ex
     )
   }
   if (stopSignal.aborted) return
-  // Start extra replicas before the drain to avoid downtime, because earlier drains may have moved all
-  // replicas of a service to this node. Skip services with only one replica, because running a second task
-  // may be unsafe for them.
+  // Earlier drains may have moved all replicas of a service to this node. To avoid downtime, start extra
+  // replicas before draining it. Skip services with only one replica, because running a second task may be
+  // unsafe for them.
   const { follow } = yield* request(context, (engine, signal) =>
     drainNode(
       engine,

@@ -163,8 +163,8 @@ tail -n 15 $dir/log`
 
     async *waitUntilIdle(signal) {
       const isIdle = async (each: AbortSignal) => (await run(printLockState, each)) === 'idle'
-      // Check once before `poll`, which retries connection errors, so that an unreachable node fails
-      // immediately.
+      // Run the first check outside `poll`, so that an unreachable node fails immediately. `poll` would keep
+      // retrying the connection.
       const limit = withTimeout(signal, INSPECT_TIMEOUT_MS)
       if (!(await isOverSsh(limit)) || (await isIdle(limit))) return
       yield* poll(hostname, INSTALL_TIMEOUT_MS, signal, async (each) =>

@@ -97,8 +97,8 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
 }
 
 /**
- * Pauses the node, then lists its tasks. Pausing first prevents Swarm from starting a new task with local
- * data that the list would miss.
+ * Pauses the node, then lists its tasks. Without the pause, Swarm could start a new task with local data on
+ * the node after the list was taken.
  */
 async function* pauseNode(context: NodeContext) {
   const { node, run } = context

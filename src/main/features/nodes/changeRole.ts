@@ -44,8 +44,8 @@ export async function changeRole(
     return { ...common, follow: { kind: 'nothing', detail: `${hostname} is already a ${role}` }, undo: null }
   }
   if (role === 'worker') {
-    // The first quorum check makes an unsafe demotion fail immediately. The second one catches a manager that
-    // went down during the wait.
+    // Check the quorum twice. The first check makes an unsafe demotion fail immediately. The second catches a
+    // manager that went down during `waitForManagers`.
     await guardDemotion(engine, node, force, signal)
     await waitForManagers(engine, id, signal)
     await guardDemotion(engine, node, force, signal)

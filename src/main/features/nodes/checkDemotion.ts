@@ -13,10 +13,12 @@ import type { RoleAction } from './rolePreview.ts'
 const NODE_TIMEOUT_MS = 10_000
 
 /**
+ * Detects managers that have lost their peer list, by calling GET /nodes on each remaining manager. If
+ * Swarmdeck cannot connect to a manager, that manager is assumed to be healthy.
+ *
  * A manager that loses power just after its promotion restarts without any record of the other managers (seen
- * with Engine 20.10). The leader still reports it as reachable, but it cannot help elect a new leader. To
- * detect this, GET /nodes is called on each remaining manager. If Swarmdeck cannot connect to a manager, that
- * manager is assumed to be healthy.
+ * with Engine 20.10). The leader still reports that manager as reachable, but the manager cannot help elect a
+ * new leader.
  *
  * Throws `swarm.quorumAtRisk` if too few healthy managers would remain. Errors from `getNode` are passed on.
  */

@@ -36,9 +36,10 @@ export interface ServiceMove {
   /** Number of the service's tasks on the node. */
   readonly tasks: number
   /**
-   * `moves`: replacements start on other nodes, capacity permitting. `ends`: there are no replacements,
-   * because the service is global or never restarts. `finishes`: the service is a job, which a drain does not
-   * stop.
+   * What happens to the tasks:
+   * - `moves`: replacements start on other nodes, if there is capacity.
+   * - `ends`: there are no replacements, because the service is global or never restarts.
+   * - `finishes`: the service is a job, which a drain does not stop.
    */
   readonly fate: 'moves' | 'ends' | 'finishes'
   /** Number of tasks that currently fit on other nodes. */
@@ -55,8 +56,8 @@ export interface ServiceMove {
   readonly hostPaths: readonly string[]
   /**
    * True if all running tasks of the service are on this node, so the service is down until a replacement
-   * starts. If several nodes are drained together and hold all of the tasks between them, this is true only
-   * for the node with the lowest ID, so that the service is scaled up only once.
+   * starts. The tasks may also be spread over several nodes that are drained together. In that case, this is
+   * true only for the node with the lowest ID, so that the service is scaled up only once.
    */
   readonly runsOnlyHere: boolean
 }
@@ -181,9 +182,8 @@ const earlierNodeIds = ({ node, together }: DrainContext): string[] =>
   [...together].filter((id) => id < node.id).sort()
 
 /**
- * Plans the moves of services that run only on this node. To save time, it skips the full simulation for a
- * service that is certain to fit on another node. This is certain if that node would still have room after
- * taking all of this node's tasks.
+ * Plans the moves of the services that run only on this node. As a shortcut, it skips the full simulation if
+ * another node could take all of this node's tasks and still have room for the service.
  */
 export function* planSingleNodeMoves(
   context: DrainContext,
@@ -315,8 +315,8 @@ const findDataLeftBehind = (
 
 /**
  * Predicts what SwarmKit does with the service's tasks when their node is drained. A job's tasks keep
- * running, because SwarmKit ignores drains for jobs. For a global job, SwarmKit rechecks the nodes only when
- * one of the job's tasks finishes.
+ * running, because SwarmKit ignores drains for jobs. (For a global job, SwarmKit notices the drain only when
+ * one of the job's tasks finishes.)
  */
 function fateOf({ mode, restart }: Service): ServiceMove['fate'] {
   if (isJob({ mode })) return 'finishes'

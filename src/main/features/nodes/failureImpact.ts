@@ -37,9 +37,11 @@ export const acceptsTasks = ({ state, availability }: SwarmNode): boolean =>
 export interface ServiceImpact {
   readonly move: ServiceMove
   /**
-   * `down`: the service stops and cannot restart elsewhere. `interrupted`: it is down until a replacement
-   * task starts. `fewer`: it keeps running with fewer replicas. `moves`: it keeps running normally on other
-   * nodes.
+   * What happens to the service:
+   * - `down`: it stops and cannot restart elsewhere.
+   * - `interrupted`: it is down until a replacement task starts.
+   * - `fewer`: it keeps running with fewer replicas.
+   * - `moves`: it keeps running normally on other nodes.
    */
   readonly outcome: 'down' | 'interrupted' | 'fewer' | 'moves'
   readonly remaining: number
@@ -47,7 +49,7 @@ export interface ServiceImpact {
 
 /**
  * Predicts how the failure of `node` affects a service. Returns null for jobs. A global service is never
- * reported as short of replicas, because it is meant to run only one task per available node.
+ * reported as short of replicas, because it needs a task only on each node that is available.
  */
 export function impactOf(
   move: ServiceMove,

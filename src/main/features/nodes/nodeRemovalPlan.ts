@@ -20,8 +20,8 @@ export interface RemovePlan {
   /** Only a ready node can be drained. The tasks of a down node have already been rescheduled. */
   readonly drain: boolean
   /**
-   * True if the managers report the node as down. If Swarmdeck can still reach the node, it uses `swarm leave
-   * --force`.
+   * True if the managers report the node as down. If such a node is still reachable, Swarmdeck forces it to
+   * leave the swarm.
    */
   readonly isDown: boolean
   /**
@@ -39,8 +39,9 @@ export interface RemovePlan {
 
 /**
  * Throws `input.invalid` for the node that Swarmdeck is connected to, and `swarm.lastManager` for the last
- * manager. Without `force`, throws `swarm.quorumAtRisk` if quorum would be lost. Without `force`, also
- * throws the connection error if the node is up but unreachable.
+ * manager. Unless `force` is set, it also throws:
+ * - `swarm.quorumAtRisk` if quorum would be lost
+ * - the connection error if the node is up but unreachable
  * @param reachability null if `node` is the node that Swarmdeck is connected to
  */
 export function planRemoval(

@@ -11,8 +11,8 @@ import { findShareHang } from '../../core/state/health/shareMounts.ts'
 
 const MAX_CONCURRENT_NODES = 8
 /**
- * Limits the time spent on partial results. If the caller takes 10 ms to process a result, the next partial
- * result is delayed by 10 ms times this factor.
+ * Limits the time spent on partial results. For example, if the caller takes 10 ms to process a partial
+ * result, the next one is delayed by 50 ms.
  */
 const YIELD_PAUSE_FACTOR = 5
 /**

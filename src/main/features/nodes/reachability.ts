@@ -55,8 +55,8 @@ export async function checkReachability(
 }
 
 /**
- * Like `checkReachability`, but also verifies the node ID if the node is reported as down. Swarmdeck forces
- * such a node to leave the swarm. That request must not reach a different server that now has the same
+ * Like `checkReachability`, but also verifies the node ID if the node is reported as down. Swarmdeck forces a
+ * down node to leave the swarm, so it must be sure that a different server has not taken over the node's
  * address.
  */
 export async function checkReachabilityForLeave(

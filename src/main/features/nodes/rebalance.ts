@@ -68,8 +68,8 @@ function restartStep(service: Service, onDone: () => void): Step {
   return {
     title: `Restart ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      // Check the service as it was when the rebalance started. If there was a reason to skip it then, skip
-      // it even if that reason no longer applies.
+      // `service` is the service's state from when the rebalance started. If it had to be skipped at that
+      // time, skip it now, even if the reason no longer applies.
       const skipReason = getSkipReason(service)
       if (skipReason !== null) return { state: 'skipped', detail: skipReason }
       const restart = restartOnce(id)

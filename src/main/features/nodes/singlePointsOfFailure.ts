@@ -77,8 +77,8 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
       const causes = causesOf(impact, context)
       const losesData = causes[0]?.kind === 'volume'
       const host = nameOf(node)
-      // Mention a loss of quorum here, but do not add it to `causes`. The quorum is listed as a separate
-      // point of failure.
+      // If this node's failure also breaks the quorum, say so in `effect` but not in `causes`. The quorum is
+      // listed as a separate point of failure.
       const effect = quorumLost
         ? `If ${host} fails, the service will be down until the node is back, because Docker cannot reschedule tasks without a quorum.`
         : impact.outcome === 'down'

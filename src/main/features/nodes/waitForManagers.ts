@@ -24,12 +24,11 @@ const POLL_INTERVAL_MS = 500
 type PendingManagerFilter = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
 
 /**
- * Before the leader is demoted, waits until the other managers have been unchanged for 30 s. Stops waiting
- * after 45 s.
- *
+ * Before the leader is demoted, waits until the other managers' node objects have been unchanged for 30 s,
+ * but for at most 45 s in total.
  * A new or restarted manager is reported as reachable and ready long before it knows its peers. If the leader
- * steps down during that time, the two remaining managers never regain a majority (SwarmKit, seen with
- * Engine 20.10).
+ * steps down during that time, the two remaining managers never regain a majority (SwarmKit, seen with Engine
+ * 20.10).
  */
 export const waitForManagers = (engine: Engine, demotedId: string, signal: AbortSignal): Promise<void> =>
   waitUntilCaughtUp(engine, MAX_WAIT_MS, signal, selectLaggingSuccessors(demotedId))

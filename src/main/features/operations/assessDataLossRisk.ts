@@ -68,8 +68,9 @@ export async function assessDataLossRisk(
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestartedServices(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // Assess the current specs, so that the check also covers volumes that the action unmounts. If the restart
-  // moved the service to another node, such a volume would be empty when the user mounted it again.
+  // Assess the current specs instead of the new ones, so that the check also covers volumes that the action
+  // unmounts. If the restart moved the service to another node, the user would find such a volume empty when
+  // mounting it again.
   return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 
@@ -172,8 +173,9 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
   const servicesOnNode = new Set(tasks.map(({ serviceId }) => serviceId))
-  // A service may have no running task because it is waiting for this node to come back. Include it, so that
-  // the location of its data is recorded before Docker deletes the node's task history.
+  // A service may have no running task because it is waiting for this node to come back. Include such a
+  // service when the node is removed, so that the location of its data is recorded before Docker deletes the
+  // node's task history.
   const mayWaitForNode = ({ running, desired, constraints }: Service): boolean =>
     action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
   const affected = servicesWithData.filter(

@@ -83,7 +83,8 @@ export function createS3Storage(
     if (deleteMarker !== true) return
     try {
       const versions = (await withRetries(signal, (s3) => s3.listObjectVersions(key))) ?? []
-      // Remove delete markers last. Otherwise a version that cannot be deleted would become visible again.
+      // Remove the delete markers last. If a version cannot be deleted, its marker must remain so that the
+      // version stays hidden.
       const ordered = versions.toSorted(
         (a, b) => Number(a.IsDeleteMarker === true) - Number(b.IsDeleteMarker === true),
       )
@@ -204,8 +205,7 @@ async function* splitIntoParts(
   for await (const chunk of data) {
     let rest = chunk
     while (rest.length > 0) {
-      // Do not yield a full part until more data arrives. Before that, it is unknown whether this is the last
-      // part.
+      // Do not yield a full part until more data arrives, because `isLast` is not known before then.
       if (filled === partBuffer.length) {
         yield { piece: partBuffer, isLast: false }
         filled = 0

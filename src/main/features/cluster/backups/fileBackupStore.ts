@@ -38,7 +38,8 @@ export function createFileBackups(folder: string, nameOf: (nodeId: string) => st
       throw fileError(error, id)
     })
     const { data: metadata } = manifest.safeParse(tryParseJson(text))
-    // The hostname may become known only after the archive was imported.
+    // Look up the hostname on every read. An imported backup stores only the node ID, and the hostname may
+    // not have been known at the time of the import.
     if (metadata?.id === id) return { ...metadata, node: nameOf(metadata.node) ?? metadata.node }
     throw new AppError('backup.damaged', `The manifest of backup ${id} is invalid.`, {
       details: { path },

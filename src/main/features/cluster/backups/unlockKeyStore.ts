@@ -54,8 +54,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
   const lockedBackups = async (swarmId: string): Promise<string[]> =>
     (await backups.list()).filter((each) => each.autolock && each.swarmId === swarmId).map(({ id }) => id)
   /**
-   * Stores the swarm's unlock key for each of its backups. A backup that already has a key is skipped, because
-   * it was made with that key.
+   * Stores a copy of the swarm's current unlock key for each of its backups. A backup that already has a
+   * stored key keeps it, because the backup was made with that key.
    */
   async function copyKeyToBackups(swarmId: string): Promise<void> {
     for (const id of await lockedBackups(swarmId)) secrets.copy(owners.swarm(swarmId), owners.backup(id))

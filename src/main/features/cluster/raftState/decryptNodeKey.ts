@@ -1,6 +1,6 @@
-// Decrypts the key file of an autolocked manager, including the Raft key in its header. Docker cannot force a new
-// cluster while the key is encrypted (moby/moby#36852), and unlocking normally needs the quorum that was lost. The
-// file is therefore decrypted while Docker is stopped.
+// Decrypts the key file of an autolocked manager, including the Raft key in its header. Docker cannot force a
+// new cluster while the key file is encrypted (moby/moby#36852). Unlocking the manager through Docker normally
+// needs the quorum that was lost, so Swarmdeck decrypts the file itself while Docker is stopped.
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import nacl from 'tweetnacl'
 import { AppError } from '../../../../shared/errors.ts'

@@ -17,8 +17,9 @@ const REQUEST_TIMEOUT_MS = 60_000
 const committedPhases: ReadonlySet<JobStatus['phase']> = new Set(['started', 'packing', 'packed'])
 
 /**
- * `reached` means that the job reached the requested phase. `running` means that the job was canceled or
- * failed, and that Docker is running again without the change.
+ * The kinds of result:
+ * - `reached`: the job reached the requested phase.
+ * - `running`: the job was canceled or failed, and Docker is running again without the change.
  */
 export type JobResult =
   | { readonly kind: 'reached'; readonly status: JobStatus }

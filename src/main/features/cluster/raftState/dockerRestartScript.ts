@@ -46,8 +46,8 @@ checksum() {
  * process starts these containers again and keeps retrying after the job ends, because a container on an
  * overlay network cannot start until the node is unlocked and has rejoined the swarm.
  *
- * Recorded IDs are never removed. If a rollback stops Docker again, the second listing can miss a container
- * that is just about to start.
+ * Recorded IDs are never removed. A rollback stops Docker a second time and lists the running containers
+ * again. That second list can miss a container that has not restarted yet.
  */
 const standaloneContainerFunctions = String.raw`
 local_docker() {
@@ -88,12 +88,14 @@ const sensitiveFiles = 'swarm new archive new.key old.key tried'
  * subcommands: `rescue` cleans up after a killed job, and `wake` restarts standalone containers.
  *
  * The status goes through `stopping`, `changing`, `starting`, `trying` (waiting for a commit) and `started`.
- * The `after` script can add more. On failure, the status is `failed REASON` once Docker is running again,
- * or `down REASON` if Docker does not start.
+ * The `after` script can add more statuses. On failure, the status is `failed REASON` once Docker is running
+ * again, or `down REASON` if Docker does not start.
  *
- * The file `down` exists from just before Docker stops until the change is permanent or rolled back. If the
- * file exists but no job is running, run `rescue`. A commit atomically renames the file `trial` to `kept`,
- * and a rollback renames it to `undone`, so only one of the two can succeed.
+ * The script uses two marker files:
+ * - `down` exists from just before Docker stops until the change is permanent or rolled back. If it exists
+ *   but no job is running, run `rescue`.
+ * - `trial` is atomically renamed to `kept` by a commit, or to `undone` by a rollback, so only one of the two
+ *   can succeed.
  */
 export const dockerRestartScript = ({
   rootDir,

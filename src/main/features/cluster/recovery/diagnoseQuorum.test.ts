@@ -37,7 +37,10 @@ const known: KnownNode[] = [1, 2, 3, 4].map((number) => ({
 }))
 const { signal } = new AbortController()
 const hostWith = (engine: Engine | AppError) => fakeHost({ engine, run: () => ({}) })
-/** Makes the test fail if `host` is called. That method would retry rejected credentials on every poll. */
+/**
+ * Makes the test fail if the code calls `host` instead of `hostUnlessRefused`. `host` would retry rejected
+ * credentials on every poll.
+ */
 const withoutLoginRetry = (links: ReturnType<typeof fakeNodeConnections>) => ({
   ...links,
   host: () => Promise.reject(new Error('a rejected login must not be retried')),

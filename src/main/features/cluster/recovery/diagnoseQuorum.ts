@@ -73,9 +73,9 @@ export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Pro
 }
 
 /**
- * Returns the name of another manager that reports a leader, or null if there is none. A locked or
- * partitioned node cannot tell whether the swarm still has a leader. If a leader exists, forcing a new
- * cluster on that node would split the swarm in two.
+ * Returns the name of another manager that reports a leader, or null if there is none. The other managers are
+ * queried because a locked or partitioned node cannot tell whether the swarm still has a leader. If a leader
+ * exists, forcing a new cluster on the locked or partitioned node would split the swarm in two.
  */
 export async function findManagerWithLeader(
   { connection, engine, nodeLinks, unlockKeys }: Omit<RecoveryDeps, 'backups'>,
@@ -125,7 +125,10 @@ async function listNodesIfQuorum(
   }
 }
 
-/** Checks quorum from the node list, because a leader keeps responding for a few seconds after losing quorum. */
+/**
+ * A response from the leader does not prove quorum, because a leader keeps responding for a few seconds after
+ * losing it. Count the available managers in the node list instead.
+ */
 function hasMajority(nodes: readonly SwarmNode[]): boolean {
   const managers = nodes.filter(({ manager }) => manager !== null)
   const unreachable = managers.filter(({ manager }) => manager?.reachability === 'unreachable').length
@@ -234,8 +237,8 @@ export interface ManagerRef {
 /** Allows time to try several ways of connecting to the manager, one after another. */
 const CONNECT_TIMEOUT_MS = 15_000
 /**
- * A manager that exceeds this timeout is still reported as running. Docker can take up to 20 s to respond
- * while it looks for a leader.
+ * A manager that does not respond within this time is still reported as running, because Docker can take up
+ * to 20 s to respond while it looks for a leader.
  */
 const RESPONSE_TIMEOUT_MS = 5000
 
@@ -335,7 +338,8 @@ export function inferStateFromError(error: AppError): Pick<ProbedManager, 'state
     return { state: 'engineDown', detail: 'The node is reachable, but Docker is not responding' }
   }
   if (code === 'nodeLink.otherMachine') {
-    // A locked or failed node does not report its node ID, so it looks like a different node.
+    // A locked or failed node does not report its node ID, so the connection check mistakes it for a
+    // different node.
     if (details?.['state'] === 'locked') {
       return { state: 'locked', detail: 'A manager at this address is waiting for the unlock key' }
     }

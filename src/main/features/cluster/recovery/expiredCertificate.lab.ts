@@ -110,7 +110,8 @@ describe.skipIf(!canStartLab)(
         'web',
         'registry.lab:5000/web:1.0',
       )
-      // Request a preview only to wait until Swarmdeck has loaded the cluster state, including the nodes.
+      // The preview's result is unused. The call only waits until Swarmdeck has loaded the cluster state,
+      // including the nodes.
       await swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node2', consent: true })
       await eventually(async () => {
         const links = await swarmdeck.app.handlers.nodes.testLink(

@@ -9,9 +9,10 @@ export interface ProbedManager extends ManagerDiagnosis {
 }
 
 /**
- * The state of the node that Swarmdeck is connected to. `broken` means that the node is a manager that has
- * dropped out of its swarm. `outside` means that the node is not a manager. In every state except `outside`,
- * the node is the first entry in `RecoveryContext.managers`.
+ * The state of the node that Swarmdeck is connected to.
+ * - `broken`: the node is a manager that has dropped out of its swarm.
+ * - `outside`: the node is not a manager.
+ * In every state except `outside`, the node is the first entry in `RecoveryContext.managers`.
  */
 export type ConnectedNodeState = 'manager' | 'locked' | 'broken' | 'outside'
 

@@ -159,8 +159,8 @@ function describeQuorumGain({ managers, quorum }: RecoveryContext): string {
 }
 
 /**
- * Returns the recovery step for a node that is cut off from the other managers. They still have quorum, so
- * forcing a new cluster on this node would override them.
+ * Returns the recovery step for a node that is cut off from the other managers. Those managers still have
+ * quorum, so the user must not force a new cluster on this node.
  */
 function partitionStep({ managers, name, connected }: RecoveryContext, leaderIndex: number): RecoveryStep {
   const expired = managers[0]?.state === 'expired' ? `${managers[0].detail}. ${wrongClockHint} ` : ''

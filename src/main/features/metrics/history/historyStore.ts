@@ -80,9 +80,9 @@ export class HistoryStore {
       const series = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, series)
       for (const [grain, { slotMs, keptMs, lasting }] of resolutions.entries()) {
-        // Skip a resolution if the sample is older than its retention period. Also skip the 10-second
-        // resolution if the cluster is polled much less often. It would only repeat values, which takes 100
-        // MB of memory an hour for 10,000 services.
+        // Skip a resolution if the sample is older than that resolution's retention period. Also skip the
+        // 10-second resolution if the cluster is polled much less often than every 10 seconds. Its slots
+        // would only repeat the same values, which takes 100 MB of memory an hour for 10,000 services.
         if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)

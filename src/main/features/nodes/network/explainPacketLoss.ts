@@ -29,7 +29,8 @@ export interface PacketLossCause {
   /** Where the rule is defined, for example `node3, table inet filter, chain input`. */
   readonly place: string
   /**
-   * Suggested fixes. The first opens this port. If the node blocks several ports, a second opens all of them.
+   * Suggested fixes. The first fix opens this port. If the node blocks several ports, a second fix opens all
+   * of them.
    */
   readonly remedies: readonly Remedy[]
 }

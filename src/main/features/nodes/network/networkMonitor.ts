@@ -1,6 +1,6 @@
 // Runs network tests between nodes, on a schedule and on demand. If several Swarmdeck processes share a
-// database, only one of them runs the scheduled tests. Every process reads the results and shows routes that
-// failed repeatedly in the cluster's health.
+// database, only one of them runs the scheduled tests. Every process reads the results. Routes that have
+// failed repeatedly are reported as cluster health problems.
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import { isLive } from '../../../../shared/model/connection.ts'
 import { AppError } from '../../../../shared/errors.ts'

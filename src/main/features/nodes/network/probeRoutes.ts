@@ -196,9 +196,9 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   const refused = routes.filter((route) => results.get(route)?.state === 'refused')
   for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
     const counted = await countKernelRefusals(entries)
-    // The receiver's kernel has one counter of refused connections for all senders. If the count is too low,
-    // a firewall rejected some of the senders, so retest them one at a time to find out which. Allow the
-    // count to be off by one.
+    // The receiver's kernel has one counter of refused connections for all senders. A connection that a
+    // firewall rejects is not counted. If the count is more than one below the number of connections made,
+    // retest the senders one at a time to find out which were rejected.
     const ambiguousRoutes = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
       const count = counted.get(to) ?? 0
       if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []

@@ -1,6 +1,6 @@
-// Decides whether a firewall accepts a new connection from an unknown address. If a rule has an unsupported
-// condition, it is evaluated both as matching and as not matching. A port counts as closed only if the
-// packet is dropped in every case.
+// Decides whether a firewall accepts a new connection from an unknown address. If a rule has a condition that
+// this module cannot evaluate, both outcomes are tried: the rule matches, and it does not match. A port
+// counts as closed only if the packet is dropped in every case.
 
 export interface Packet {
   readonly family: 4 | 6

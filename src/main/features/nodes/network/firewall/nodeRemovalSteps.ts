@@ -50,7 +50,10 @@ export async function removeRulesAfterLeave(host: Host, signal: AbortSignal): Pr
   return true
 }
 
-/** If the firewall rules stayed on the server, they would block the nodes of the next swarm that it joins. */
+/**
+ * Removes the firewall rules from the server. If they stayed, they would block the nodes of the next swarm
+ * that the server joins.
+ */
 export const removeRulesStep = (node: SwarmNode, tools: NodeHosts): Step => ({
   title: `Remove the swarm port rules from ${node.hostname}`,
   async *run() {

@@ -32,9 +32,9 @@ const nftFiles: Partial<Record<OsFamily, readonly [file: string, enable: string]
 }
 
 /**
+ * Returns the commands, to be run as root, that keep the port open after a reboot. Returns null if the
+ * firewall tool already keeps its rules across reboots, and an empty array if the system is unsupported.
  * @param commands the commands that opened the port
- * @returns the commands to run as root. The array is empty if the system is unsupported. The result is null
- * if the firewall tool already keeps its rules across reboots.
  */
 export function getPersistCommands(commands: readonly string[], os: MachineFacts['os']): string[] | null {
   const tools = [...new Set(commands.map((command) => command.split(' ')[0] ?? ''))]

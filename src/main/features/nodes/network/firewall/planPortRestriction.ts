@@ -89,8 +89,9 @@ export async function planPortRestriction(
       'host.rootNeeded',
       `Swarmdeck cannot change the firewall on ${describeFailures(skipped)}.`,
     )
-  // The new allow list builds on the saved lists and is copied to every node. Prefer the managers' lists, so
-  // that someone who edits the list on a worker cannot open the ports of the whole swarm.
+  // The new allow list is built from the lists saved on the nodes, and is then copied to every node. Prefer
+  // the managers' lists. Otherwise, someone who edits the list on one worker could open the ports of the
+  // whole swarm.
   const managerLines = ready.flatMap(({ id, role }) => (role === 'manager' ? (lists.get(id) ?? []) : []))
   const savedLines = [
     ...new Set(managerLines.length > 0 ? managerLines : [...lists.values()].flatMap((list) => list ?? [])),

@@ -17,8 +17,8 @@ export const extraMarker = 'extra'
 export const restrictionChain = 'SWARMDECK-INPUT'
 
 // The script uses iptables, which Swarm requires on every node. It puts its rules in the `security` table,
-// which the kernel evaluates after the rules of ufw, firewalld and nftables. The script therefore never opens
-// a port that another firewall closes.
+// which the kernel evaluates after the rules of ufw, firewalld and nftables. The script's rules only see
+// packets that those firewalls have accepted, so they never open a port that another firewall closes.
 const script = String.raw`# Written by Swarmdeck. Restricts the swarm ports to the addresses in ${allowListPath}.
 set -eu
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin

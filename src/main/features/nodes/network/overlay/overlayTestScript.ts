@@ -38,8 +38,8 @@ export function buildFetchScript(addresses: readonly string[], attempts: number)
     '    sleep 0.3 2>/dev/null || sleep 1',
     '    n=$((n+1))',
     '  done',
-    // If only the small page arrives, the network may have just started working. Fetch the large page once
-    // more before reporting an MTU problem.
+    // The network may have started working between the large request and the small one. If only the small
+    // page arrives, fetch the large page once more before reporting an MTU problem.
     '  if [ $r = nothing ] && [ "$(get "$1" small.html)" -gt 0 ]; then r=small; large "$1" && r=whole; fi',
     '  echo "overlay $1 $r"',
     '}',
