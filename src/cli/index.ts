@@ -81,7 +81,10 @@ function explainMissingElectron(electronPackage: string | null): string {
     : 'Electron could not be downloaded. To use a local copy, set ELECTRON_OVERRIDE_DIST_PATH to the folder that contains the Electron executable.'
 }
 
-/** Runs the browser host in this process, so that it shares the command's signals, exit code and stdout. */
+/**
+ * Runs the web server (`headless.ts`) in this process, so that the server shares the command's signals, exit
+ * code and stdout.
+ */
 async function serve(args: readonly string[]): Promise<void> {
   process.exitCode = undefined
   await runOnSupportedNode(['serve', ...args], async () => {

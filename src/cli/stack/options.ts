@@ -148,9 +148,9 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     prune: isOn('prune'),
     withRegistryAuth: isOn('with-registry-auth'),
     /**
-     * Always false for `plan`. Docker does not return the stored registry credentials, so Swarmdeck cannot
-     * tell whether they differ and always counts sending them as a change. If this were true, `plan` would
-     * report changes on every run.
+     * Docker does not return the stored registry credentials, so Swarmdeck cannot tell whether they differ.
+     * Renewing them therefore always counts as a change. This field is always false for `plan`, which would
+     * otherwise report changes on every run.
      */
     renewCredentials: verb === 'deploy' && isOn('with-registry-auth'),
     exitCode: isOn('exit-code'),

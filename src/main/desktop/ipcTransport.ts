@@ -11,7 +11,10 @@ const CLOSED_CHANNEL = 'swarmdeck:closed'
 interface Session {
   readonly id: string
   readonly listeners: TransportListeners
-  /** Resolves once the backend is ready for requests. Messages that the page sends earlier wait for this. */
+  /**
+   * Resolves once the backend is ready for requests. If the page sends a message before then, the message is
+   * held until this promise resolves.
+   */
   readonly served: Promise<void>
 }
 

@@ -7,9 +7,9 @@ import { volumeName } from './storage.ts'
 const onVolume = labelsFor('volume')
 const onService = labelsFor('service')
 /**
- * Identifies one backup. Actions with these fields must set `isShared`, so that a token limited to certain
- * clusters cannot run them. Such a token could otherwise reach other clusters' backups, because all clusters
- * share the backup destinations.
+ * The fields that identify one backup. All clusters share the backup destinations, so these fields can name a
+ * backup of any cluster. An action that has these fields must therefore set `isShared`, which blocks tokens
+ * that are limited to certain clusters.
  */
 const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
 const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
@@ -23,9 +23,9 @@ export const backUpData = describeAction(
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * If any data of these services cannot be backed up, the backup report says so. For example, the data may
-     * be in an unsupported mount or on an unreachable node. This field affects only the report: `sources`
-     * selects the data to back up.
+     * The services that the backup report checks for data that cannot be backed up, such as data in an
+     * unsupported mount or on an unreachable node. This field affects only the report. `sources` selects the
+     * data to back up.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,

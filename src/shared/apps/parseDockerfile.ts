@@ -52,8 +52,9 @@ export const isClientVariable = (name: string): boolean =>
 const runtimeOnlyPattern = /^(?:PORT|HOST|HOSTNAME|PATH|NODE_ENV)$|_FILE$/
 
 /**
- * Adds an ARG to a generated Dockerfile for each variable that the build may embed in client-side code. A
- * static site may embed variables of any name. A Dockerfile from the repository is not changed, because it
+ * Adds an ARG to a generated Dockerfile for each variable that the build may embed in client-side code.
+ * Normally, those are the variables with a bundler prefix (see `isClientVariable`). For a static site, they
+ * are all variables except the runtime-only ones. A Dockerfile from the repository is not changed, because it
  * declares its own ARGs.
  * @param variables the names of the app's variables
  */

@@ -23,7 +23,7 @@ const connectionAccess: Needs<typeof byId> = { needs: ({ id }) => ({ clusters: [
  */
 const admin = { role: 'admin', clusters: 'all' } as const
 
-/** Every connection is read-only for a viewer. */
+/** Returns the connection as the caller sees it. For the viewer role, every connection is read-only. */
 const asSeenBy = (each: Connection, { role, stacks }: Access): Connection => ({
   ...each,
   role,
@@ -90,7 +90,7 @@ export const connectionsContract = {
     z.object({
       host: z.string().min(1),
       port: z.number().int().min(1).max(65535),
-      /** The jump host through which the host was reached, as given in the error. */
+      /** The jump host that was used to reach the host. Pass the value from the host key error. */
       gate: z.string().min(1).max(300).optional(),
       /** For example, `ssh-ed25519 AAAA…`. */
       key: z.string().regex(/^\S+ \S+$/),

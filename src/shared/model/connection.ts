@@ -16,7 +16,10 @@ export const sshAuth = z.discriminatedUnion('kind', [
     path: z.string().trim().min(1, 'Choose a private key file.'),
     passphrase: z.string().nullish(),
   }),
-  /** Also used for keyboard-interactive authentication if the server sends a single hidden prompt. */
+  /**
+   * Password authentication. The password also answers a keyboard-interactive login if the server sends a
+   * single hidden prompt.
+   */
   z.object({ kind: z.literal('password'), password: z.string().nullish() }),
   /** Keyboard-interactive: the user responds to the server's prompts, such as for one-time codes. */
   z.object({ kind: z.literal('interactive') }),
@@ -57,7 +60,7 @@ const multilineMessage = 'The sudo password cannot contain line breaks.'
 /** Needed only if it differs from the login password. */
 const sudoPassword = z.string().regex(oneLine, multilineMessage).nullish()
 
-/** sudo reads only the first line of a password. */
+/** Rejects a sudo password that contains a line break, because sudo would read only its first line. */
 export function rejectMultilineSudoPassword(
   { hop, secret }: { readonly hop?: number | undefined; readonly secret: string },
   context: z.RefinementCtx,

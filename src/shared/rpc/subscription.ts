@@ -12,7 +12,7 @@ export interface Receiver {
 export interface SubscriptionChannel {
   /** Opens the stream on the server. Called on the first `next()`. */
   start(receiver: Receiver): void
-  /** Grants one more credit after an item is consumed. */
+  /** Lets the server send one more item (a flow control credit). Called after an item is consumed. */
   grant(): void
   /** Stops receiving this stream's frames. */
   unregister(): void

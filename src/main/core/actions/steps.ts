@@ -403,8 +403,9 @@ const SERVER_ERROR_TIMEOUT_MS = 5 * 60_000
 /**
  * Sends a request to Docker, and retries while the connection or the swarm is down. Server errors are retried
  * for up to five minutes. Throws `timeout` if the cluster stays unreachable for `timeoutMs`.
- * Aborting `signal` does not cancel a request that was already sent, because the caller would not know
- * whether Docker applied it.
+ *
+ * A request that was already sent runs to completion even if `signal` aborts. Canceling the request would
+ * leave the caller unsure whether Docker applied it.
  * @param request must be idempotent, because it is sent again if its response is lost
  * @returns null if the user stopped the operation before the request succeeded
  */

@@ -19,7 +19,10 @@ export interface EngineLink {
   bytesRead(): number
   /** Whether a request, stream or terminal is active. */
   inUse(): boolean
-  /** While Docker is marked as unresponsive, pending requests fail and terminals are notified. */
+  /**
+   * Marks Docker as unresponsive (`true`) or responsive again (`false`). While Docker is unresponsive,
+   * pending requests fail and terminals are notified.
+   */
   setSilent(isSilent: boolean): void
   /** Fails all active requests but leaves terminals open. */
   endRequests(reason: AppError): void

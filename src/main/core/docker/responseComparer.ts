@@ -29,8 +29,9 @@ export class ResponseComparer {
   }
 
   /**
-   * Call when the response has ended. If the response was only a prefix of the previous response, `add` has
-   * held back all of its bytes, so they are returned here for parsing.
+   * Call when the response has ended. Returns any bytes that still need parsing. There are some if the
+   * response matched the start of the previous response but was shorter, because `add` holds back matching
+   * bytes.
    */
   end(): readonly Buffer[] {
     return this.#chunks !== null || this.isSame ? [] : this.#markChanged()

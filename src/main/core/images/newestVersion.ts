@@ -56,9 +56,9 @@ export const isNewerVersion = (tag: string, otherTag: string): boolean =>
   findNewerVersions(otherTag, [tag], '').length > 0
 
 /**
- * Returns the tags to offer as upgrades, best first. If the current major version has a newer tag, returns
- * its newest tag. Otherwise, returns the newest tag of each later major version. The result is empty if
- * `tag` is not a version.
+ * Returns the tags to offer as upgrades, best first. If there are newer tags with the same major version as
+ * `tag`, returns only the newest of them. Otherwise, returns the newest tag of each later major version. The
+ * result is empty if `tag` is not a version.
  */
 export function findUpgradeTags(
   tag: string,

@@ -22,8 +22,10 @@ export interface LogRequest {
 }
 
 /**
- * Opens the log. The `batches` generator yields the lines with backpressure, and finally returns the number
- * of lines read. As with Docker's `tail` option, each piece of a split long line counts as one line.
+ * Opens the log. The `batches` generator yields the lines with backpressure, and its return value is the
+ * number of lines read. Docker splits long lines into pieces. Each piece counts as one line, as it does for
+ * Docker's `tail` option.
+ *
  * Opening throws request errors such as `engine.notFound` or `link.lost`. Reading `batches` can also throw
  * `timeout` if no data arrives, or `engine.failed` if Docker reports an error in the stream.
  */

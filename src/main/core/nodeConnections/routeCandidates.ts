@@ -171,8 +171,8 @@ export const getRouteKey = ({ endpoint }: RouteCandidate): string =>
     : JSON.stringify(endpoint)
 
 /**
- * Returns a key for the SSH credentials. Once they are rejected, other attempts with the same key are
- * skipped.
+ * Returns a string that identifies the SSH credentials. Once the server has rejected a set of credentials,
+ * other attempts that would use the same credentials are skipped.
  */
 export const getCredentialsKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh' ? `${hopName(endpoint)} ${JSON.stringify(endpoint.auth)}` : JSON.stringify(endpoint)

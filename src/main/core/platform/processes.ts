@@ -68,9 +68,9 @@ export function planSpawn(command: Command, options: ProcessOptions, exists = is
   }
   const [program, ...args] = command
   if (!isWindows(options)) return { file: program, args }
-  // Never pass a bare program name, because `spawn` would search the working directory. If the program is not
-  // in PATH, use its path in System32. If the program is not there either, `spawn` fails with the usual
-  // ENOENT.
+  // Always pass `spawn` an absolute path, because it would search the working directory for a bare name. A
+  // program that is not in PATH is assumed to be in System32. If that file does not exist, `spawn` fails with
+  // the usual ENOENT.
   const file = win32.isAbsolute(program)
     ? program
     : (findProgram(program, options, exists) ?? systemProgram(`${program}.exe`, options))
@@ -90,8 +90,8 @@ export function startProcess(command: Command, options: ProcessOptions): ChildPr
   const child = spawn(file, args, {
     cwd: options.cwd,
     env: { ...options.env },
-    // `detached` creates a process group that `stopProcessTree` can signal. On Windows, it would open a
-    // console.
+    // `detached` creates a process group that `stopProcessTree` can signal. It is off on Windows, where it
+    // would open a console window.
     detached: !isWindows(options),
     windowsHide: true,
     windowsVerbatimArguments,

@@ -78,16 +78,16 @@ export interface SystemLogin {
   /** Null if the user cannot be prompted. */
   readonly ask: PromptUser | null
   /**
-   * Whether ssh may prompt the user. True only if the server requires a key first. Any prompt is then for a
-   * second factor, and not for a password as an alternative to the key.
+   * Whether ssh may prompt the user. True only if the server requires a key as the first step of the login.
+   * In that case, a prompt can only be for a second factor, never for a password that replaces the key.
    */
   readonly asksNext: boolean
 }
 
 /**
- * Authenticates over an existing stream. The ssh process keeps running as a ControlMaster and carries all
- * channels. It reaches the stream through a local port, so jump hosts and ProxyCommand work as they do with
- * ssh2. Prompts use SSH_ASKPASS.
+ * Logs in with the system's ssh over an existing stream. ssh connects to a local port that relays to the
+ * stream, so jump hosts and ProxyCommand work the same way as with ssh2. After the login, the ssh process
+ * keeps running as a ControlMaster and carries all channels. Prompts use SSH_ASKPASS.
  * @throws AppError ssh.authFailed, ssh.keyUnsupported, or the signal's reason
  */
 export async function logInWithSystemSsh(
@@ -191,7 +191,7 @@ async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpa
   const marker = randomUUID()
   const lines = [
     '#!/bin/sh',
-    '[ "$SSH_ASKPASS_PROMPT" = none ] && exit', // This is only a notice to touch the security key.
+    '[ "$SSH_ASKPASS_PROMPT" = none ] && exit', // `none` is a notice to touch the security key.
     `printf '%s' "${marker}<$1>${marker}" >&2`,
     `exec cat ${shellQuote(pipe)}`,
   ]
@@ -221,8 +221,8 @@ const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHost
     'GlobalKnownHostsFile=none',
     'PermitLocalCommand=yes',
     'LocalCommand=echo ready',
-    // Swarmdeck detects a dead connection by missing keepalive replies, so ssh must send keepalives often.
-    // The high ServerAliveCountMax keeps ssh itself from disconnecting during a short outage.
+    // Swarmdeck treats the connection as dead if keepalive replies stop arriving, so ssh must send keepalives
+    // often. The high ServerAliveCountMax stops ssh itself from disconnecting during a short outage.
     'ServerAliveInterval=2',
     'ServerAliveCountMax=450',
     `IdentitiesOnly=${settings.identitiesOnly ? 'yes' : 'no'}`,
@@ -255,8 +255,9 @@ function createHopClient({
   stop,
   stream,
 }: ControlMaster): HopClient {
-  // If the ControlMaster has exited, ssh would open a new connection to the placeholder hostname "target".
-  // ProxyCommand=false makes that attempt fail.
+  // If the ControlMaster has exited, ssh falls back to opening a new connection, which would go to the
+  // placeholder hostname "target". ProxyCommand=false prevents that fallback by making the new connection
+  // fail.
   const spawnViaMaster = (args: readonly string[]) => {
     const all = [...options, '-q', '-o', 'ProxyCommand=false', ...args]
     return startProcess(['ssh', ...all], { env })

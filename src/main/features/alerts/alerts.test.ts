@@ -116,8 +116,7 @@ it('fires after the waiting time, keeps firing while a problem flaps, and resolv
 function startPolling(): void {
   vi.useFakeTimers()
   const wake = new WakeDetector(() => true, log)
-  // Stop the timer that detects wake from sleep, so that the alert timer runs first after the simulated
-  // sleep.
+  // Stop the wake detector's timer, so that the alert timer is the first to run after the simulated sleep.
   wake.close()
   const stop = alerts.start(() => true, wake)
   onTestFinished(() => {

@@ -17,9 +17,9 @@ import { portKey } from '../../core/proxy/traefikLabels.ts'
 export const canaryName = (app: string): string => `${app}-next`
 
 /**
- * This label on the canary lists the mount paths that the new version removed, one per line. Promotion copies
- * any mount that the live service has and the canary lacks. The paths in this label are not copied, because
- * they were removed on purpose.
+ * A label on the canary that lists the mount paths that the new version removed, one per line. Promoting the
+ * canary normally carries over any mount that only the live service has. The mounts listed in this label are
+ * left out, because they were removed on purpose.
  */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 

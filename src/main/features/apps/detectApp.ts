@@ -17,7 +17,9 @@ import { staticSite } from './detectors/staticSite.ts'
 
 const composeNames = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml', 'stack.yml']
 
-/** Finds the exposed HTTP port. If there are several, skips the SSH, SMTP, DNS and HTTPS ports. */
+/**
+ * Finds the HTTP port among the Dockerfile's EXPOSE ports. Prefers a port other than SSH, SMTP, DNS or HTTPS.
+ */
 function findExposedPort(text: string): number | undefined {
   const values = new Map(
     [...text.matchAll(/^\s*(?:ARG|ENV)\s+(\w+)[= ]"?(\d+)"?\s*$/gim)].map(([, name, value]) => [name, value]),
@@ -76,8 +78,8 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
 export async function detectApp(folder: AppFolder, overrides: AppOverrides = {}): Promise<AppPlan> {
   const procfileCommand = await readProcfileCommand(folder)
   // A detector throws if it finds an invalid file. That file may be unrelated to the app, so the remaining
-  // detectors still run. However, the static site detector is skipped after an error. It would match any app
-  // that contains an index.html, and the user would never see the error.
+  // detectors still run. The exception is the static site detector, which is skipped after an error: it
+  // matches any app that contains an index.html, so its match would hide the error from the user.
   const errors: AppError[] = []
   for (const [type, detect] of detectors) {
     if (type === 'static' && errors.length > 0) break

@@ -27,8 +27,9 @@ export function getHealthTiming(nodes: Iterable<Pick<SwarmNode, 'engineVersion'>
 
 const TCP_TABLE_PATH = '/proc/net/tcp'
 /**
- * Builds a script that succeeds if a process listens on the port (state 0A in /proc/net/tcp). Loopback
- * addresses do not count. In that file, they end in 7F for IPv4 and 01000000 for IPv6.
+ * Builds a script that succeeds if a process listens on the port (state 0A in /proc/net/tcp). Sockets on a
+ * loopback address are ignored. In /proc/net/tcp and tcp6, a loopback address ends in 7F (IPv4) or 01000000
+ * (IPv6).
  */
 const portCheckScript = (port: number): string =>
   `for f in ${TCP_TABLE_PATH} ${TCP_TABLE_PATH}6; do [ -r $f ] && while read -r n at from state rest; do ` +

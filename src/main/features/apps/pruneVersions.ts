@@ -15,7 +15,7 @@ import { localImageName } from './distributeImage.ts'
 
 export interface RetainedVersions {
   readonly images: ReadonlySet<string>
-  /** The app's image repositories. Images in other repositories are never removed. */
+  /** The names of the app's image repositories. Pruning never removes images from other repositories. */
   readonly names: ReadonlySet<string>
   /** Keys of the node labels to keep. Each label marks the nodes that have the image of one version. */
   readonly labels: ReadonlySet<string>

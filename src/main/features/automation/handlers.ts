@@ -1,5 +1,6 @@
-// API handlers for automation rules. They write audit log entries. They also check the caller's access if the
-// required permissions depend on the actions of a stored rule.
+// API handlers for automation rules. The handlers write the audit log entries. For some requests, the
+// required permissions depend on the actions of a stored rule, so the handlers check those permissions
+// themselves.
 import { isDeepStrictEqual } from 'node:util'
 import { assertAccess } from '../../../shared/access/access.ts'
 import { getRequiredAccess, type Action } from '../../../shared/actions/index.ts'

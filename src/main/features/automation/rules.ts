@@ -105,7 +105,10 @@ export class Rules {
   }
 }
 
-/** Whether a change needs validation. Renaming or disabling is always allowed, even for an invalid rule. */
+/**
+ * Whether a change affects what the rule does, and therefore needs validation. Renaming or disabling a rule
+ * needs none, so both work even if the rule is invalid.
+ */
 export const changesBehavior = ({ on, when, actions, overlap }: Partial<AutomationDraft>): boolean =>
   on === true || when !== undefined || actions !== undefined || overlap !== undefined
 
@@ -143,8 +146,8 @@ function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'
 }
 
 /**
- * Throws if the action cannot be used in a rule. That includes actions that contain a secret, because rules
- * are stored unencrypted. Shell commands are allowed.
+ * Throws if the action cannot be used in a rule. For example, an action that contains a secret is rejected,
+ * because rules are stored unencrypted. Actions that run a shell command are exempt from the secret check.
  */
 function rejectUnlessRepeatable(action: Action): void {
   if (mayRepeat(action) && (storesSecretsInRule(action) || isDeepStrictEqual(maskForAudit(action), action)))

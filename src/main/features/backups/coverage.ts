@@ -28,9 +28,10 @@ export function findDataNodes(
 }
 
 /**
- * For each service, finds the latest backup of each volume and returns the oldest of those times. A service's
- * value is null if any of its volumes has no backup.
- * Volumes with the same name hold different data on each node, so each node needs its own backup. If a
+ * Returns one backup time per service. Each of the service's volumes has a latest backup, and the oldest of
+ * those backups gives the service's time. The time is null if any of the volumes has no backup.
+ *
+ * Local volumes with the same name hold different data on each node, so each node needs its own backup. If a
  * service's nodes are unknown, a backup from any node counts.
  */
 export function computeCoverage(
@@ -48,9 +49,9 @@ export function computeCoverage(
     const ids = [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].map((node) =>
       dataIdOf({ source: { kind: 'volume', volume, node }, name: volume, share: null }),
     )
-    // Also accept a backup of a network share, which has the same data on every node. A share can look like a
-    // local volume here, because the service spec has no driver options for a volume that was created
-    // separately.
+    // This volume may actually be a network share. If the volume was created separately, the service spec has
+    // no driver options for it, so it looks like a local volume. A share has the same data on every node, so
+    // also accept a backup of a share with this name.
     return newest(volume, ({ dataId }) => ids.includes(dataId) || dataId.startsWith('share:'))
   }
   const found = new Map<string, string | null>()
@@ -90,7 +91,7 @@ interface CoverageDeps {
   readonly clusters: Pick<Clusters, 'all' | 'snapshot' | 'setBackups' | 'onChange'>
   readonly destinationStore: Pick<DestinationStore, 'onChange'>
   readonly store: Pick<BackupStore, 'listCached'>
-  /** Selects the clusters whose backups are in `store`. */
+  /** Returns true if the connection's backups are kept in `store`. */
   readonly serves: (connection: { readonly demo: boolean }) => boolean
 }
 

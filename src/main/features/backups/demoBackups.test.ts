@@ -76,7 +76,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
     ['shop_search-index', 'backedUp'],
     ['shop_search-index', 'backedUp'],
   ])
-  // The report on what a node failure would affect includes the date of each volume's backup.
+  // The node failure prediction includes the date of each volume's backup.
   const { connectionId, context } = demo
   const node = { connectionId, node: 'demo-node1' }
   const { findings } = await demo.app.handlers.nodes.failure(node, context)

@@ -1,6 +1,6 @@
-// Replaces the data of a local volume with a staged backup by renaming Docker's data folders. Renaming is
-// instant and needs no extra space. The old data moves directly to a third volume. The staging volume never
-// holds the old data, so it is always safe to remove.
+// Replaces the data of a local volume with a backup that has been unpacked into a staging volume. The swap
+// renames Docker's data folders, which is instant and needs no extra space. The old data moves directly to a
+// third volume and never passes through the staging volume, so the staging volume is always safe to remove.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -14,8 +14,8 @@ import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { scratchLabels, uninterruptibleLabel } from './scratchContainers.ts'
 
 /**
- * The `repair` script exits with this status if the swap never started. The volume that would receive the
- * old data is then still empty.
+ * The `repair` script exits with this status if the `swap` script had not moved any data yet. In that case,
+ * the volume that was meant to receive the old data is still empty.
  */
 export const EXIT_SWAP_NOT_STARTED = 80
 
@@ -37,8 +37,9 @@ export const volumeScripts = {
     'exit 1',
   ].join('\n'),
   /**
-   * Finishes an interrupted swap by moving the staged data into the target volume, if the target's data
-   * folder is missing. This is safe because no task can start while that folder is missing.
+   * Finishes an interrupted swap. If the target volume's data folder is missing, the script moves the staged
+   * data into its place. No task can be using the volume, because a task cannot start while that folder is
+   * missing.
    */
   repair: [
     START,

@@ -26,7 +26,8 @@ export async function changeSettings(
     signal,
   )
   const previous = settingsOf(before.Spec)
-  // Read the settings again, because Docker adds a root certificate to any external CA that was given without one.
+  // Read the settings back, because Docker may have changed them: if an external CA has no root certificate,
+  // Docker adds one.
   const current = settingsOf((await readSwarm(engine, signal)).Spec)
   const changed = changedSettings(previous, current)
   return {

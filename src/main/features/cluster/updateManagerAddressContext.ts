@@ -1,5 +1,6 @@
-// Updating a manager's address means demoting and promoting it, so a second node must manage the swarm in the
-// meantime. This module picks that helper node: another manager, or a temporarily promoted worker.
+// To update a manager's address, Swarmdeck demotes the manager and promotes it again. A second node, the
+// helper, must manage the swarm in between. This module picks the helper: either another manager, or a worker
+// that is temporarily promoted.
 import { isIP } from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
@@ -20,7 +21,7 @@ export interface RenewContext {
   /** The ID of the connected node. */
   readonly connected: string
   readonly helper: Pick<SwarmNode, 'id' | 'hostname'>
-  /** True if the helper is a worker that is promoted only for this operation. */
+  /** True if `helper` is a worker that is temporarily promoted to manager for this operation. */
   readonly isTemporary: boolean
 }
 

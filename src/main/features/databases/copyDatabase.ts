@@ -44,7 +44,8 @@ async function spoolToFile<T>(
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-dump-'))
   const file = await open(join(folder, 'dump'), 'w+', 0o600)
   try {
-    // Unlink the open file if the OS allows it, so that a crash leaves nothing behind.
+    // Delete the file now, so that a crash leaves nothing behind. The open handle keeps working. If the OS
+    // does not allow deleting an open file, the `finally` block deletes it later.
     await rm(folder, { recursive: true }).catch(() => {})
     for await (const chunk of data) await file.appendFile(chunk)
     const { size } = await file.stat()

@@ -16,7 +16,10 @@ export interface Repository {
  * password or token.
  */
 export interface RegistryReader {
-  /** Lists all tags. A partial list could miss the newest version, because some registries list old tags first. */
+  /**
+   * Lists all tags, across all result pages. Some registries list old tags first, so a partial list could
+   * miss the newest version.
+   */
   tags(repository: Repository, credentials: RegistryAuthConfig | null, signal: AbortSignal): Promise<string[]>
   /** Returns null if the registry does not report a digest. */
   digest(
@@ -105,7 +108,8 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
         const next = /<([^>]+)>;\s*rel="?next"?/.exec(response.headers.get('link') ?? '')?.[1]
         if (next === undefined) return found
         const nextUrl = new URL(next, url)
-        // Never follow a pagination link to another origin, which would receive the credentials.
+        // Never follow a pagination link to another origin, because the request would send the credentials
+        // there.
         if (nextUrl.origin !== url.origin || nextUrl.href === url.href) break
         url = nextUrl
       }

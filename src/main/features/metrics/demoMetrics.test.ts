@@ -122,7 +122,7 @@ it('serves the same metrics through REST and Prometheus', async () => {
 })
 
 const positive = z.number().positive()
-/** Strict, because scripts rely on this shape. */
+/** The schema rejects unknown fields, because scripts rely on the exact shape of the response. */
 const responseSchema = z.strictObject({
   nodes: z.array(
     z.strictObject({

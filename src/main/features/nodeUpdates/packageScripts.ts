@@ -10,9 +10,9 @@ elif command -v dnf >/dev/null && [ ! -e /run/ostree-booted ]; then manager=dnf
 else exit 0; fi`
 
 /**
- * Refreshes the package lists. The script handles two problems:
- * - By default, apt and dnf can report success even if a repository is unreachable.
- * - If apt's daily timer has locked the lists, apt fails instead of waiting.
+ * Refreshes the package lists. The script works around two defaults:
+ * - apt and dnf can report success even if a repository is unreachable. The script makes them fail.
+ * - apt fails at once if its daily timer has locked the lists. The script waits and retries.
  */
 export const refreshScript = `${detectManager}
 if [ $manager = apt ]; then
@@ -25,9 +25,11 @@ else dnf -q -y --refresh '--setopt=*.skip_if_unavailable=0' makecache; fi`
 
 /**
  * Lists pending updates without needing root access or the network.
- * To detect a pending reboot, the script also compares package installation times with the boot time. This is
- * needed because Debian sets no reboot flag for a new kernel, and dnf's needs-restarting plugin may not be
- * installed.
+ *
+ * The script also detects a pending reboot by comparing package installation times with the boot time. The
+ * usual signals are not enough: Debian sets no reboot flag for a new kernel, and dnf's needs-restarting
+ * plugin may not be installed.
+ *
  * The dnf query formats end with an explicit newline, because only dnf 4 adds one automatically.
  */
 export const inspectScript = String.raw`${detectManager}

@@ -48,8 +48,9 @@ export interface ServiceImpact {
 }
 
 /**
- * Predicts how the failure of `node` affects a service. Returns null for jobs. A global service is never
- * reported as short of replicas, because it needs a task only on each node that is available.
+ * Predicts how the failure of `node` affects a service. Returns null for jobs. A global service never gets
+ * the outcome `fewer`: it runs one task per available node, so losing a node does not leave it short of
+ * replicas.
  */
 export function impactOf(
   move: ServiceMove,

@@ -11,8 +11,9 @@ import { findShareHang } from '../../core/state/health/shareMounts.ts'
 
 const MAX_CONCURRENT_NODES = 8
 /**
- * Limits the time spent on partial results. For example, if the caller takes 10 ms to process a partial
- * result, the next one is delayed by 50 ms.
+ * The pause after each partial result, as a multiple of the time that the caller took to process it. For
+ * example, 10 ms of processing delays the next partial result by 50 ms. This limits the share of time spent
+ * on partial results.
  */
 const YIELD_PAUSE_FACTOR = 5
 /**

@@ -66,9 +66,10 @@ export async function setAvailability(
 }
 
 /**
- * `action.from` holds the labels that the user saw before editing. If it is set, only the user's edits are
- * applied, so concurrent changes to other labels are preserved. A concurrent change to an edited label
- * throws `engine.conflict`. If `action.from` is not set, all labels are replaced.
+ * Changes a node's labels. `action.from` holds the labels that the user saw before editing.
+ * - If `action.from` is set, only the user's edits are applied, and concurrent changes to other labels are
+ *   kept. Throws `engine.conflict` if someone else has changed a label that the user edited.
+ * - If `action.from` is not set, all labels are replaced.
  */
 export async function setLabels(
   engine: Engine,
@@ -113,8 +114,8 @@ export async function setLabels(
 }
 
 /**
- * Filters out a label named `__proto__`, which an action cannot contain. This does not remove the label from
- * the node, because an action applies only the differences between its `from` and `labels`.
+ * Returns the labels without `__proto__`, because an action cannot contain that key. A `__proto__` label
+ * still stays on the node: an action changes only the labels that differ between its `from` and `labels`.
  */
 const withoutProtoKey = (labels: Labels): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => key !== '__proto__'))

@@ -31,7 +31,8 @@ describe.skipIf(!canStartLab)('an interrupted drain, on the lab', () => {
 
   it('removes the temporary replicas at the next start, and reports the paused node', async () => {
     const flags = ['--constraint', 'node.hostname!=node1', '--stop-grace-period', '100ms']
-    // The drain monitors the extra task for this long, which leaves time to kill Swarmdeck.
+    // The drain adds a temporary task and monitors it for this long, which gives the test time to kill
+    // Swarmdeck in the middle of the drain.
     const monitor = ['--update-monitor', '60s']
     const image = 'registry.lab:5000/web:1.0'
     await docker('service', 'create', '--detach', '--name', 'one', ...flags, ...monitor, image)

@@ -180,7 +180,8 @@ export class SetupSession {
   #joinedMachines(): ReadonlyMap<string, string> {
     const { scene: spec, begun, isUndoing } = this.state.document
     if (isUndoing) return new Map()
-    // A manager whose join was interrupted may already count toward quorum.
+    // A manager counts as joined even if its join was interrupted, because it may already count toward
+    // quorum.
     const hasJoined = ({ id, role }: MachineSpec): boolean =>
       begun.includes(id) &&
       (spec?.nodeIds[id] !== undefined || (role === 'manager' && spec?.swarmId !== null))

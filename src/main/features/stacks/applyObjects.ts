@@ -83,8 +83,8 @@ export async function applyObject(
           cause: error,
         })
       }
-      // An earlier attempt or a concurrent deploy may have created the object. Update it instead. Docker rejects
-      // the update if the stored value differs.
+      // An earlier attempt or a concurrent deploy of this stack created the object, so update it instead of
+      // creating it. Docker rejects the update if the existing object holds different data.
     }
   }
   const { id } = existing

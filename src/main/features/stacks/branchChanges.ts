@@ -14,7 +14,10 @@ import type { StoredRevision } from './revisionTable.ts'
 
 export interface BranchComparison {
   readonly head: string
-  /** The commits that changed the stack's files, newest first. Empty only if the files are the same. */
+  /**
+   * The commits that changed the stack's files, newest first. The list is empty only if the stack's files
+   * have not changed.
+   */
   readonly commits: readonly RepositoryCommit[]
 }
 
@@ -54,7 +57,8 @@ export class BranchChanges {
     const deployedDigest =
       cached?.deployedDigest ?? digestFiles(await readEarlierCommit(deployed, this.#git, signal))
     const current = await readRepository(deployed, this.#git, signal).catch((error: unknown) => {
-      // Treat moved or deleted stack files as a change. The deploy then reports the error.
+      // If the stack's files were moved or deleted, count that as a change instead of failing here. The
+      // deploy that follows reports the error.
       if (error instanceof AppError && error.code === 'input.invalid') return null
       throw error
     })
@@ -70,8 +74,9 @@ export class BranchChanges {
   }
 
   /**
-   * Checks the branch for changes to deploy. If the user rolled back from commit B to commit A, the branch is
-   * still compared with B. Otherwise, B would look new and would be redeployed automatically.
+   * Checks the branch for changes to deploy. A rollback does not change the commit that the branch is
+   * compared with. For example, after a rollback from commit B to commit A, the branch is still compared with
+   * B. Comparing with A would make B look new, and B would be redeployed automatically.
    * @param history the stack's revisions, newest first
    */
   async news(

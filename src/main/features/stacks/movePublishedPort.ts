@@ -34,8 +34,8 @@ export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]
     const unblocked = remaining.filter(
       (each) => !remaining.some(({ name }) => owners.get(each.name)?.has(name) === true),
     )
-    // If the remaining services all wait for each other, put them in one batch to end the loop.
-    // `findPortCycles` reports this case as an error.
+    // If every remaining service is waiting for another's port, none can go first. Put them all in one batch,
+    // so that this `while` loop ends. `findPortCycles` reports this case as an error.
     const group = unblocked.length === 0 ? remaining : unblocked
     groups.push(group)
     remaining = remaining.filter((each) => !group.includes(each))
@@ -43,7 +43,10 @@ export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]
   return groups
 }
 
-/** Finds services that swap ports with each other. Docker rejects these updates in any order. */
+/**
+ * Finds services that would swap published ports with each other. Each service needs a port that another
+ * still holds, so Docker rejects the updates whichever service goes first.
+ */
 export function findPortCycles(services: readonly ServiceUpdate[]): PlanFinding[] {
   const owners = findPortOwners(services)
   const cycle = services.map(({ name }) => name).filter((name) => findDependencies(name, owners).has(name))
@@ -61,7 +64,10 @@ export function findPortCycles(services: readonly ServiceUpdate[]): PlanFinding[
   ]
 }
 
-/** Returns all services that must release a port before the given service can be updated, transitively. */
+/**
+ * Returns all services that must release a port before the given service can be updated. This includes the
+ * services that those services are waiting for in turn.
+ */
 function findDependencies(
   name: string,
   owners: ReadonlyMap<string, ReadonlySet<string>>,

@@ -56,7 +56,10 @@ export function planNetworks(
 const subnetsOf = (body: Json): string[] =>
   listOf(getPath(body, 'IPAM', 'Config')).map((each) => textOf(getPath(each, 'Subnet')))
 
-/** Swarm accepts an overlapping subnet but never allocates addresses from it, so tasks wait forever. */
+/**
+ * Checks the subnets that a network requests. Swarm accepts a subnet that overlaps another network, but never
+ * allocates addresses from it, so tasks would wait forever.
+ */
 function subnetFindings(
   { name, body }: StackRequests['networks'][number],
   live: readonly LiveNetwork[],
@@ -148,8 +151,8 @@ function findNameConflict(
       },
     ]
   }
-  // If CheckDuplicate is off, older Docker versions allow a swarm network and a local network to have the
-  // same name.
+  // A local network with the same name is not a conflict if the request sets CheckDuplicate to false. Older
+  // Docker versions then allow a swarm network and a local network to share a name.
   if (sameNameNetworks.length === 0 || body['CheckDuplicate'] === false) return []
   return [
     {

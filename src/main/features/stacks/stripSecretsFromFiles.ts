@@ -18,9 +18,11 @@ export function secretFilesOf({ read }: ComposeFile, source: StackSource): strin
 }
 
 /**
- * Removes the files that contain secrets, and lists their paths in the result's `kept` field. Also removes
- * unreferenced files, because such a file may hold the value of a secret that is now external. The caller
- * must encrypt the result's `env` before storing it.
+ * Returns the stack source without the files that contain secrets. The result's `kept` field lists the paths
+ * of those files. Unreferenced files are removed too, because one of them may hold the value of a secret that
+ * has since become external.
+ *
+ * The caller must encrypt the result's `env` before storing it.
  */
 export function toStoredSource(source: StackSource, file: ComposeFile): StackSource {
   const secretPaths = secretFilesOf(file, source)

@@ -29,8 +29,8 @@ export interface Pty {
    */
   readonly ended: Promise<number | null>
   /**
-   * Set only for a program that was started without a shell. Unlike a shell, such a program cannot report its
-   * own details.
+   * Set only for a program that was started without a shell. A shell prints this information, such as its
+   * PID, at startup, but other programs do not.
    */
   readonly facts?: ShellInfo
   /** Closes the local end. The remote process may keep running. */

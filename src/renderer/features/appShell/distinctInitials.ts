@@ -1,7 +1,10 @@
 // Picks two initials for each cluster badge, avoiding duplicates if possible.
 import { clusterInitials } from '../../ui/format.ts'
 
-/** Returns initials by cluster name. If two clusters would get the same initials, the first one keeps them. */
+/**
+ * Returns initials by cluster name. If two clusters would get the same initials, the later cluster uses
+ * another letter of its name as its second initial.
+ */
 export function distinctInitials(names: readonly string[]): ReadonlyMap<string, string> {
   const usedInitials = new Set<string>()
   return new Map(

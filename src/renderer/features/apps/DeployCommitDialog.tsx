@@ -139,8 +139,8 @@ function DeployCommitDialog({
 }
 
 /**
- * Finds the app version that was built from the commit. Returns undefined if that version is already running,
- * either as the current version or as the canary.
+ * Finds the app version that was built from the commit, so that the app can switch to it. Returns undefined
+ * if that version is already running as the current version or as the canary.
  */
 function findSwitchableVersion(app: App, commit: string) {
   const version = findBuiltVersion(app, commit)

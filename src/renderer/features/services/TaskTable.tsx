@@ -13,7 +13,10 @@ export interface TaskTableProps {
   /** Null while loading. */
   readonly tasks: readonly Task[] | null
   readonly showStopped: boolean
-  /** Whether the table lists the tasks of one service or of one node. The matching column is hidden. */
+  /**
+   * Whether the table lists the tasks of one service or of one node. A service's table hides the Service
+   * column, and a node's table hides the Node column.
+   */
   readonly of: 'service' | 'node'
   /** The title and description of the empty state. */
   readonly emptyText?: readonly [string, string]

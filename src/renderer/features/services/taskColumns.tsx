@@ -25,7 +25,10 @@ export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 's
   readonly connectionId: string
   /** IDs of stopped tasks that have been replaced. */
   readonly past: ReadonlySet<string>
-  /** Whether the table lists the tasks of one service or of one node. The matching column is hidden. */
+  /**
+   * Whether the table lists the tasks of one service or of one node. A service's table hides the Service
+   * column, and a node's table hides the Node column.
+   */
   readonly of: 'service' | 'node'
   /** The task metrics used to sort rows by CPU or memory usage. */
   readonly settled: ThrottledMetrics

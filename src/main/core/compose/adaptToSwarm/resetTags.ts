@@ -16,7 +16,10 @@ const reasons = {
   '!override': 'In Compose, !override replaces earlier values. Swarm ignores the tag and merges all files.',
 }
 
-/** Must run before the other rules, so that they do not see values that a tag removes or replaces. */
+/**
+ * Applies the `!reset` and `!override` tags. Must run before the other rules, so that those rules never see a
+ * value that a tag removes or replaces.
+ */
 export function adaptResets(context: RuleContext): void {
   const definitions = definitionsOf(context)
   const earlier = definitions.slice(0, definitions.indexOf(context))

@@ -184,8 +184,8 @@ export function imageProblem(reference: string): string | null {
   const slash = nameAndTag.indexOf('/')
   const first = slash === -1 ? '' : nameAndTag.slice(0, slash)
   const isHost = /[.:]/.test(first) || first === 'localhost' || first.toLowerCase() !== first
-  // A host name cannot contain an underscore. Accept my_registry.lan/app anyway, because Docker parses its
-  // first part as a path component.
+  // `my_registry.lan` is not a valid host name, because it has an underscore. Docker still accepts
+  // `my_registry.lan/app` by treating the first part as a path component, so accept it here too.
   if (isHost && !hostPattern.test(first) && !componentPattern.test(first))
     return `${first} is not a valid registry name.`
   const rest = isHost ? nameAndTag.slice(slash + 1) : nameAndTag

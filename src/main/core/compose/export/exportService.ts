@@ -231,8 +231,8 @@ const exportCpuAndMemory = (amounts: LiveResources): Tree => ({
 })
 
 /**
- * A restart policy is exported even if it equals Docker's default. Deploying a file without it would change
- * the task spec and restart the tasks.
+ * Exports the restart policy even if it equals Docker's default. If the exported file left the policy out,
+ * deploying that file would change the task spec and restart the tasks.
  */
 function exportRestartPolicy({ Spec }: LiveService): Tree | undefined {
   const policy = Spec.TaskTemplate.RestartPolicy

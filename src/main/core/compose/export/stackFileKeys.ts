@@ -20,9 +20,9 @@ export class KeyAllocator {
   }
 
   /**
-   * Returns the key for the Docker object called `name`. The key is based on `preferredKey`, or else on the
-   * name without its stack prefix. If two objects have the same name, give each its own `identity` so that
-   * they get separate keys.
+   * Returns the stack file key for the Docker object called `name`. The key is derived from `preferredKey` if
+   * given, and from the name without its stack prefix otherwise.
+   * @param identity tells objects with the same name apart, so that each gets its own key
    */
   keyFor(name: string, identity: string = name, preferredKey?: string): string {
     const existing = this.#keys.get(identity)
@@ -37,9 +37,9 @@ export class KeyAllocator {
 }
 
 /**
- * Keys may contain only letters, digits, `.`, `_` and `-`. A leading dot is removed, because a mount would
- * read it as a relative path. For example, `{{.Service.Name}}-{{.Task.Slot}}` becomes
- * `Service.Name-Task.Slot`.
+ * Converts a name to a valid key, which may contain only letters, digits, `.`, `_` and `-`. For example,
+ * `{{.Service.Name}}-{{.Task.Slot}}` becomes `Service.Name-Task.Slot`. A leading dot is removed too, because
+ * a mount source that starts with a dot is read as a relative path.
  */
 const sanitizeKey = (name: string): string =>
   name

@@ -1,5 +1,5 @@
-// Builds a service's environment from `env_file` and `environment`, which takes precedence. A variable that
-// is listed without a value gets its value from the stack's variables.
+// Builds a service's environment from `env_file` and `environment`. If both set a variable, `environment`
+// wins. A variable that is listed without a value gets its value from the stack's variables.
 import type { ComposeLocation } from '../../../../shared/model/stack.ts'
 import type { NullableMapping } from '../composeFile.ts'
 import { decodeText } from './decodeText.ts'
@@ -82,8 +82,8 @@ function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLo
 }
 
 /**
- * A bare `KEY` gets its value from the stack's variables or from `.env`. As in the Docker CLI, an empty
- * `KEY=` is also filled in from the stack's variables, but never from `.env`.
+ * A variable without a value (`KEY`) gets its value from the stack's variables or from `.env`. A variable
+ * with an empty value (`KEY=`) gets its value only from the stack's variables, as in the Docker CLI.
  */
 function mergeVariables(
   result: Record<string, string | null>,

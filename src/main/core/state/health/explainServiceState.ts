@@ -108,9 +108,9 @@ function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason
 }
 
 /**
- * Returns failed tasks, newest first. Slots that have since recovered are skipped. A slot has recovered if a
- * task in it is running or has completed. With the restart condition `any`, however, a completed task counts
- * as failed.
+ * Returns the failed tasks of slots that have not recovered, newest first. A slot has recovered if one of its
+ * tasks is running, or if a later task has completed. Exception: if the restart condition is `any`, a
+ * completed task counts as a failure.
  */
 export function findUnresolvedFailures(
   tasks: readonly Task[],

@@ -7,8 +7,8 @@ interface RejectionReason {
   /** The message to show if this is the scheduler's only reason. */
   readonly alone: string
   /**
-   * The text after the node count, as in "2 lack a required plugin". `one` is singular and `many` is plural.
-   * Used if the scheduler gave several reasons.
+   * `one` and `many` are the singular and plural text that follows the node count, such as "lack a required
+   * plugin" in "2 lack a required plugin". They are used if the scheduler gave several reasons.
    */
   readonly one: string
   readonly many: string

@@ -139,7 +139,7 @@ test('diagnoses missing, staging, expired and untrusted certificates', () => {
 })
 
 test('extracts the Let’s Encrypt error from Traefik’s log', () => {
-  // Traefik colors its log levels and values.
+  // Traefik's log contains ANSI color codes around log levels and values.
   const line =
     '\u001b[31mERR\u001b[0m \u001b[1mUnable to obtain ACME certificate for domains\u001b[0m \u001b[36merror=\u001b[0m\u001b[31m"unable to generate a certificate for the domains [shop.example.com]: resolver: one or more domains had a problem: [shop.example.com: invalid authorization: acme: error: 400 :: urn:ietf:params:acme:error:dns :: no such name]"\u001b[0m \u001b[36mproviderName=\u001b[0mletsencrypt.acme'
   expect(parseTraefikError(line)).toBe('Let’s Encrypt: no such name')

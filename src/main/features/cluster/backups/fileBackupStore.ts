@@ -83,8 +83,8 @@ export function createFileBackups(folder: string, nameOf: (nodeId: string) => st
         const metadata: Manifest = { ...details, id, ...written }
         await writePrivateFile(`${manifestPath}${partialSuffix}`, [manifestBytes(metadata)], signal)
         signal.throwIfAborted()
-        // Rename the manifest first. An archive without a manifest would be mistaken for a file that the user
-        // added.
+        // Rename the manifest first, so that the archive never exists without it. An archive without a
+        // manifest would be mistaken for a file that the user added.
         for (const path of [manifestPath, archive]) await rename(`${path}${partialSuffix}`, path)
         return { ...metadata, path: archive }
       } catch (error) {
@@ -120,7 +120,8 @@ export function createFileBackups(folder: string, nameOf: (nodeId: string) => st
         if (!(error instanceof AppError && error.code === 'backup.damaged')) throw error
       })
       try {
-        // Delete the archive first. If only the archive were left, the next listing would import it again.
+        // Delete the archive before the manifest. If a failure left the archive without its manifest, the
+        // next listing would import the archive again.
         await rm(pathOf(id), { force: true })
         await rm(getManifestPath(folder, id), { force: true })
       } catch (error) {

@@ -124,7 +124,8 @@ export class DockerRestartJob {
       }
       this.#awaitingCommit = result.kind === 'reached' && result.status.phase === 'trying'
       this.#isCommitted = result.kind === 'reached' && committedPhases.has(result.status.phase)
-      // A job reports that it failed or stopped only after Docker is running again.
+      // Nothing is pending once the change is committed, or once the job has failed or stopped. A job reports
+      // a failure or a stop only after Docker is running again.
       if (result.kind !== 'reached' || this.#isCommitted) this.#isPending = false
       if (result.kind === 'reached') return result
       return { kind: 'running', error: result.kind === 'failed' ? result.error : null }

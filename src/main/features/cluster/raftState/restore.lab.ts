@@ -144,7 +144,8 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     await eventually(async () => expect(await node4Status()).toBe(`${lab.address('node4')}:2377 reachable`))
     await oldAddress('del')
     await eventually(async () => expect(await managers('node4')).toContain('node3'))
-    // Refer to the node by ID, because its entry from before the rejoin has the same hostname.
+    // Refer to node3 by ID. The node list still has node3's old entry from before the rejoin, so the hostname
+    // is ambiguous.
     const id = await docker('node3', 'info', '--format', '{{.Swarm.NodeID}}')
     await eventually(async () => void (await docker('node4', 'node', 'demote', id)))
     await eventually(async () => expect(await managers('node4')).toContain('node4 Leader'))

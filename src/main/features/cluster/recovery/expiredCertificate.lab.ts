@@ -75,7 +75,7 @@ describe.skipIf(!canStartLab)(
       (await swarmdeck.recovery(connection)).steps.map(({ kind }) => kind)
     /** @param unlockKey required if autolock is on */
     const expire = async (unlockKey?: string): Promise<void> => {
-      // Stop Docker first, because it may renew the key at any moment.
+      // Stop Docker before reading the node key, because Docker may replace the key at any moment.
       const storedKey = await run('node1', `service docker stop >&2; cat ${certificates}/swarm-node.key`)
       const plainKey = unlockKey === undefined ? storedKey : decryptNodeKey(storedKey, unlockKey)
       await run(

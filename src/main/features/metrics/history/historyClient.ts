@@ -24,8 +24,8 @@ export interface History {
 
 const fileName = 'swarmdeck.metrics.db'
 /**
- * A month of history for 100 services takes only a few MB. For a cluster with 10,000 tasks, this size holds
- * one day of per-minute data.
+ * The size limit of the history file. It is enough for one day of per-minute data from a cluster with 10,000
+ * tasks. By comparison, a month of history for 100 services takes only a few MB.
  */
 const MAX_FILE_BYTES = 256 * 1024 * 1024
 /** A crashed worker is restarted at most this often. */

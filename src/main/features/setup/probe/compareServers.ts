@@ -19,8 +19,8 @@ export interface Peer extends RemedyTarget {
 }
 
 /**
- * Returns the comparison results by server ID. They take precedence over results on the same topic from
- * checking a server alone.
+ * Compares the servers with each other and returns the findings by server ID. If the single-server check has
+ * a finding on the same topic, the finding from this comparison takes precedence.
  */
 export function compareMachines(
   checks: readonly MachineCheck[],

@@ -39,7 +39,10 @@ export async function selectManager(
   throw failure
 }
 
-/** Connects to all managers in parallel. Always returns at least one promise, which may reject. */
+/**
+ * Connects in parallel to all managers that have joined, and returns one promise per connection. The list is
+ * never empty, but any of its promises may reject.
+ */
 export function managerEngines({
   tools,
   spec,

@@ -88,7 +88,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
     serviceName === undefined || port === undefined ? [] : [{ service: serviceName, port, ...rest }],
   )
   const [firstRoute] = routes
-  // The form's main domain field sets one domain variable. Every other domain variable gets an extra field.
+  // A template can have several variables that contain `${domain}`. The form's main domain field fills one of
+  // them, and each of the others gets its own field.
   const domainVariables = Object.keys(variables).filter((name) =>
     usesDomainPlaceholder(variables[name] ?? ''),
   )
@@ -189,8 +190,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       for (const [name, text] of env.filter(([each]) => /^[A-Za-z_]\w*$/.test(each)))
         environment.set(
           name,
-          // Reuse a value from the last deploy only if its definition contains `${…}`. Fixed values come from
-          // the template, so that a template update can change them.
+          // Reuse the value from the last deploy only if the template computes it with `${…}`. A fixed value
+          // is always taken from the template, so that a template update can change it.
           (text === '' ? answers.values[name] : undefined) ??
             (text.includes('${') ? previousValues[name] : undefined) ??
             interpolate(applyDefaults(text), environment),
@@ -242,8 +243,8 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
 }
 
 /**
- * Replaces `${NAME:-default}` with its default. Templates use this syntax because Dokploy writes their values
- * to `.env`, where Compose expands it.
+ * Replaces `${NAME:-default}` with its default. This syntax works in Dokploy templates because Dokploy writes
+ * the values to `.env`, where Compose expands them.
  */
 const applyDefaults = (text: string): string => text.replaceAll(/\$\{\w+:?-([^${}]*)\}/g, '$1')
 
@@ -288,8 +289,11 @@ function fieldOf(name: string, text: string): TemplateField | null {
 }
 
 /**
- * Removes entries such as `ports: [3000]`. Dokploy uses them only to declare a port, but Swarm would
- * publish a random port. Also rewrites mount paths to `./files` and removes Dokploy's proxy network.
+ * Adapts a Dokploy Compose file for Swarm:
+ * - Removes entries such as `ports: [3000]`. Dokploy uses them only to declare a port, but Swarm would
+ *   publish a random port.
+ * - Rewrites `../files/` paths to `./files/`.
+ * - Removes Dokploy's proxy network.
  */
 function adaptDokployCompose(compose: string): string {
   const document = parseDocument(compose.replaceAll('../files/', './files/'))

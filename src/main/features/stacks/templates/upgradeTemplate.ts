@@ -10,16 +10,16 @@ import { fillTemplate, type TemplateTarget } from './fillTemplate.ts'
 import { digestOf, type TemplateOrigin, type Template } from './template.ts'
 
 /**
- * Whether the template has changed since the stack was deployed. Returns false if the template has a lower
- * app version, so that a downgrade is never offered.
+ * Whether the template has changed since the stack was deployed. Returns false if the template's app version
+ * is older than the deployed version, so that a downgrade is never offered.
  */
 export const isNewer = ({ entry, digest }: Template, created: TemplateOrigin): boolean =>
   digest !== created.digest && byName(entry.version, created.version) >= 0
 
 /**
- * Upgrades the stack's files and keeps its passwords and variables. The user's edits to the Compose file
- * are merged, and the template wins any conflict. Other edited files stay unchanged. Throws the same
- * errors as `fillTemplate`.
+ * Upgrades the stack's files and keeps its passwords and variables. The user's edits to the Compose file are
+ * merged into the new version; in a conflict, the template's version wins. Any other file that the user has
+ * edited stays unchanged. Throws the same errors as `fillTemplate`.
  */
 export async function upgradeTemplate(
   template: Template,

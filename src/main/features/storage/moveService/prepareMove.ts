@@ -45,8 +45,8 @@ export async function preloadImages(
     )
     const constraint = moved.constraints.target.find(isImageConstraint)
     if (constraint === undefined) {
-      // Ignore a failed pull, because Swarm may have credentials that Swarmdeck lacks. If Swarm's pull fails
-      // too, the service does not start and the move is reverted.
+      // Ignore a failed pull. Swarm pulls the image again when the service starts, and may have credentials
+      // that Swarmdeck lacks. If that pull fails too, the service does not start and the move is reverted.
       if (!isPresent)
         await pullImage(target, image, move.tools.logins, signal).catch(() => signal.throwIfAborted())
       continue
@@ -93,7 +93,7 @@ export async function prepareCopy(
   let bytes = 0
   for (const names of volumes) {
     const original = await inspectVolume(await move.connect('source', signal), names.source, signal)
-    // Mounting a missing volume would create an empty one.
+    // Fail if the source volume is gone. Mounting it would silently create an empty volume.
     if (original === null)
       throw new AppError('engine.notFound', `The volume ${names.source} has been removed.`)
     const spec = {

@@ -20,8 +20,8 @@ export function portOf(share: Share): number | null {
 }
 
 /**
- * Prints `port open` or the error from nc. The script runs in the host network, because Docker mounts
- * shares from there.
+ * Prints `port open` or the error from nc. The script runs in the node's host network, because that is the
+ * network from which Docker connects to a share.
  */
 export const portScript = (server: string, port: number): string =>
   [
@@ -154,8 +154,9 @@ export const ROOT_SQUASH_NOTE =
   'Mounted, writable and readable, but root cannot change file owners (root_squash). If the image has files at the mount point, mount the volume with the nocopy option'
 
 /**
- * Returns a sentence without the final period. Several messages mention root, because the test runs as root
- * and NFS servers usually map root to an unprivileged user (root_squash).
+ * Describes the outcome in one sentence, without the final period. The test runs as root, and NFS servers
+ * usually map root to an unprivileged user (root_squash). Several messages therefore say that the result
+ * applies to root.
  */
 export function describeOutcome(outcome: MountOutcome, share: Share, cause: string): string {
   const address = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`

@@ -21,8 +21,8 @@ export interface Listing {
 }
 
 /**
- * Each name in the output ends with `//`, which cannot occur in a file name. After a `////` line, the script
- * lists the symlinks that point to folders.
+ * A script that lists the folder `$1`. Each name in the output ends with `//`, which cannot occur in a file
+ * name. The script then prints a `////` line, followed by the symlinks that point to folders.
  */
 export const listScript = [
   'cd "$1" || exit 41',

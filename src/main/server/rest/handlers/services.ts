@@ -46,8 +46,8 @@ export const logs: Handler = {
     const { client, param, signal } = request
     const { tail, since, follow, timestamps } = parseQuery(logsQuery, request)
     const connectionId = await resolveConnection(request)
-    // The log stream needs the service's ID. Looking it up first also means that an unknown service gets a
-    // normal error response, which is no longer possible once streaming has started.
+    // The log stream needs the service's ID. Look it up before streaming starts, so that an unknown service
+    // still gets a normal error response.
     const { id } = await client.services.get({ connectionId, service: param('service') }, { signal })
     const range = { ...(tail !== undefined && { tail: parseTail(tail) }), ...(since !== '' && { since }) }
     const items = client.logs.read(

@@ -60,7 +60,7 @@ interface Settings {
   readonly volumes: readonly VolumeRow[]
   /** Network names. */
   readonly networks: readonly string[]
-  /** Used if Traefik is set up together with the app. */
+  /** The Traefik settings. Used only if Traefik is set up together with the app. */
   readonly proxy: Partial<ProxySettings>
 }
 /** The user's changes. Omitted fields use the detected or default value. */
@@ -197,7 +197,10 @@ export function getSaveDockerfileOption(
   return { disabledReason: isBranch ? null : `${source.ref} is not a branch` }
 }
 
-/** Clears the user's build settings. Call this after a Dockerfile that contains them has been committed. */
+/**
+ * Clears the user's build settings. Call this after committing the Dockerfile, which now contains those
+ * settings.
+ */
 export const withoutDockerfileEdits = (edits: Edits): Edits => ({
   ...edits,
   type: undefined,

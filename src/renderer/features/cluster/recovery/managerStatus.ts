@@ -22,8 +22,8 @@ export const getManagerStatus = (state: ManagerDiagnosis['state']): LabeledStatu
 export const isUp = ({ state }: ManagerDiagnosis): boolean => state === 'connected' || state === 'running'
 
 /**
- * Summarizes how many managers are up. If the swarm has quorum, the text calls them "reachable" instead of
- * "up", because the other managers may be running even though Swarmdeck cannot reach them.
+ * Summarizes how many managers are up. If the swarm has quorum, the text says "reachable" instead of "up",
+ * because managers that Swarmdeck cannot reach may still be running.
  */
 export function describeQuorum({ managers, needed, up, quorum }: Recovery): string {
   const count = `${up} of ${formatPlural(managers.length, 'manager')}`

@@ -31,8 +31,8 @@ export interface ServiceEdit extends ServiceEdits {
 }
 
 export function useServiceEdit(currentSpec: Json, names: SpecNames): ServiceEdit {
-  // The baseline is the spec that the form values are compared with to find the user's edits. It is updated
-  // when the service changes, except that each edited setting keeps its original value.
+  // The user's edits are the differences between the form values and this baseline spec. When the service
+  // changes, the baseline follows the change, except in the settings that the user has edited.
   const [baseline, setBaseline] = useState(currentSpec)
   const form = useForm<FormValues>({
     initialValues: toFormValues(currentSpec, names),

@@ -19,8 +19,8 @@ interface Positioned {
 }
 
 /**
- * Sorts problems by location. Problems without a position come first. Problems in Compose files follow in merge
- * order, and problems in other files come last.
+ * Sorts problems by file, line and column. The order is: problems without a position, problems in the Compose
+ * files (in the order that the files are merged), then problems in other files.
  */
 export const byPosition = (source: StackSource) => (a: Positioned, b: Positioned) =>
   fileRank(source, a) - fileRank(source, b) ||

@@ -169,8 +169,8 @@ function isGlobal(context: RuleContext): boolean {
 }
 
 /**
- * Adds a note for a global service that mounts the Docker socket. Such a service monitors every node, so it
- * does not get the usual constraint that keeps it on managers.
+ * Adds a note for a global service that mounts the Docker socket. Other services that mount the socket are
+ * constrained to managers. A global service is not, because it is meant to monitor every node.
  */
 function reportGlobalSocket(context: RuleContext, item: unknown): void {
   context.stack.problems.push({

@@ -96,7 +96,10 @@ export function detectIsolatedEngine(status: EngineStatus): 'rootless' | 'deskto
 export const getSwarmError = (status: EngineStatus): string =>
   status.kind === 'answers' ? (status.info.Swarm?.Error.trim() ?? '') : ''
 
-/** Only managers report the swarm ID. For workers, keep the ID from the node certificate. */
+/**
+ * Docker reports the swarm ID only on managers. For a worker, the ID comes from `fromDisk`, which was read
+ * from the node certificate.
+ */
 function swarmOf(info: EngineInfo, fromDisk: MachineFacts['swarm']): MachineFacts['swarm'] {
   const { Swarm: swarm } = info
   const state = swarm?.LocalNodeState ?? 'inactive'
