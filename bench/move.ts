@@ -16,7 +16,7 @@ import { computeStats, formatTable } from './helpers/stats.ts'
 const NAME = 'bench-move'
 const DATA = `/var/lib/docker/volumes/${NAME}/_data`
 const IMAGE = 'registry.lab:5000/web:1.0'
-/** The path of the private SSH key on node3. With this key, node3 can send the data directly to node2. */
+/** The path of the private SSH key that node3 uses to send the data directly to node2. */
 const KEY = `/root/${NAME}.key`
 const TIMEOUT_MS = 300_000
 const RECORDED_MEGABYTES = 1000

@@ -13,7 +13,7 @@ export interface Write {
 }
 
 export class Writer {
-  /** In the order of acknowledgment. */
+  /** The writes that were acknowledged, in the order in which the acknowledgments arrived. */
   readonly acknowledged: Write[] = []
   readonly #lab: Lab
   readonly #workload: WorkloadName

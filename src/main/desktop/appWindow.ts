@@ -34,7 +34,8 @@ export class AppWindow {
       if (command === 'browser-forward') this.send({ kind: 'menu', command: 'forward' })
     })
     native.webContents.on('will-prevent-unload', (event) => {
-      // `preventDefault` makes Electron ignore the page's `beforeunload` handler and unload the page.
+      // In this event, `preventDefault` lets the page unload: it makes Electron ignore the page's
+      // `beforeunload` handler.
       if (this.#discardsChanges) event.preventDefault()
       else void this.#confirmDiscard()
       this.#discardsChanges = false

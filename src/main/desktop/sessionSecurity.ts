@@ -48,7 +48,7 @@ export function configureSession(assets: Assets): void {
   })
 }
 
-/** Resolves when a page has received its script, or after `timeoutMs`. */
+/** Resolves when the first script has finished loading in any page, or after `timeoutMs`. */
 export function waitForPageScript(timeoutMs: number): Promise<void> {
   const { webRequest } = session.defaultSession
   return new Promise<void>((resolve) => {

@@ -12,7 +12,7 @@ export interface NotFoundProps {
   readonly reference: string
   /** The list page for this kind of object, such as `nodes`. */
   readonly list: { readonly to: string; readonly name: string }
-  /** Replaces the link to the list. */
+  /** Shown instead of the default link to the `list` page. */
   readonly action?: ReactNode
   /** Replaces the default explanation. */
   readonly children?: ReactNode

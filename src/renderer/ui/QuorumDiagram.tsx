@@ -8,7 +8,7 @@ export interface QuorumManager {
   readonly name: string
   readonly leader: boolean
   readonly reachable: boolean
-  /** A second line of text, such as `2 ms`. Ignored for the leader and for unreachable managers. */
+  /** A second line of text, such as `2 ms`. Not shown for the leader or for unreachable managers. */
   readonly note?: string
 }
 

@@ -53,7 +53,7 @@ const settingsFields = {
    * If that registry is not set up, images are copied directly to the nodes.
    */
   registry: imagePrefix.optional(),
-  /** Values for `RUN --mount=type=secret,id=NAME`. An empty value keeps the stored one. */
+  /** Values for `RUN --mount=type=secret,id=NAME`. If a value is empty, the secret keeps its stored value. */
   buildSecrets: z.record(z.string().regex(/^[\w.-]{1,100}$/), z.string().max(100_000)).optional(),
   /** All of the app's volumes. `name` is the full Docker volume name. */
   volumes: z
@@ -274,7 +274,10 @@ export const changeApp = describeAction(
     secrets: secretNames.optional(),
     /** The container port. */
     port: z.number().int().min(1).max(65_535).optional(),
-    /** If true, changes Traefik's configuration, which makes Traefik retry failed certificate requests. */
+    /**
+     * If true, requests the app's certificates again. This works by changing Traefik's configuration, because
+     * Traefik retries failed certificate requests after a configuration change.
+     */
     asksCertificates: z.literal(true).optional(),
     ...settingsFields,
     acceptDataLoss,

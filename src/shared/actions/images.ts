@@ -8,9 +8,10 @@ import { describeAction, labelsFor } from './describeAction.ts'
 export const volumesConfirmation = 'volumes'
 
 /**
- * A wildcard that selects all nodes that are ready when the action runs. Exception: if an alert about
- * specific nodes triggers an automation rule that frees space, the wildcard selects only the nodes in the
- * alert.
+ * A wildcard that selects all nodes that are ready when the action runs.
+ *
+ * There is one exception. If a node alert triggers an automation rule that frees disk space, the wildcard
+ * selects only the nodes named in that alert.
  */
 export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>
@@ -48,7 +49,8 @@ export const freeSpace = describeAction(
       const nodesLabel = formatNodes(nodes)
       return labelsFor('image')(nodesLabel, `Freeing space on ${nodesLabel}`, 'free space')
     },
-    // The images to remove differ by node, so the backend adds them to the command.
+    // The images to remove differ by node and are not known here, so the command is only a placeholder. The
+    // backend adds the images.
     commands: ({ images, buildCache, keepHours }) => [
       ...(images === 'none'
         ? []

@@ -113,9 +113,9 @@ export const changeImage = describeAction(
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
 /**
- * Returns the existing mounts that the user edited. Swarmdeck keeps an edited mount's other options, such as
- * NFS settings, but `--mount-add` drops them. The equivalent Docker command therefore includes a warning for
- * each of these mounts.
+ * Returns the existing mounts that the user edited. The equivalent Docker command includes a warning for each
+ * of them, because `--mount-add` drops a mount's other options, such as NFS settings. Swarmdeck itself keeps
+ * those options.
  */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'

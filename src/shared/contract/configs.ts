@@ -11,7 +11,7 @@ export const configsContract = {
   list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),
   /** Finds a config by ID or name. Throws `engine.notFound` if it does not exist. */
   get: query(onConfig, swarmObject, { stacks: { ...scopedByField('config'), show: filterObjectUsers } }),
-  /** Emits the full list after every change to a config or to a service that may use a config. */
+  /** Emits the full list of configs whenever a config changes, or a service that may use a config changes. */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),
   read: query(onConfig, z.object({ name: z.string(), base64: z.string() }), {
     stacks: scopedByField('config'),

@@ -32,7 +32,7 @@ export const swarmContract = {
   }),
   /** Whether an unlock key is saved for the locked engine's swarm. */
   hasKeptUnlockKey: query(onConnection, z.boolean()),
-  /** Reads from all nodes in parallel, and emits again after each response. */
+  /** Reads the certificates of all nodes in parallel. Emits the updated list each time a node responds. */
   certificates: stream('latest', onConnection, z.array(nodeCertificate)),
   recovery: query(onConnection, recovery),
   /** The managers last seen on this connection. Cached, so it works while disconnected. */

@@ -31,8 +31,8 @@ const databaseRecordSchema = z.object({
   prefix: z.string(),
   passwordAs,
   /**
-   * The volumes that hold this database's data from other versions, most recent first. The user can switch
-   * the database to any of these volumes.
+   * The volumes that hold this database's data for other versions of the database server, most recent first.
+   * The user can switch the database to any of these volumes.
    */
   others: z.array(storedData).default([]),
 })
@@ -62,7 +62,10 @@ export const toRetainedLabel = (database: RetainedDatabase): Record<string, stri
   [retainedLabelKey]: JSON.stringify(database),
 })
 
-/** The name is used as a hostname in URLs. Many clients reject underscores in hostnames, so they are replaced. */
+/**
+ * Replaces underscores with hyphens, because the database name is used as a hostname in URLs and many clients
+ * reject underscores there.
+ */
 export const defaultDatabaseName = (app: string, engine: DatabaseEngine): string =>
   `${app.replaceAll('_', '-').slice(0, 40).replace(/-$/, '')}-${engine}`
 export const passwordSecretName = (database: string): string => `${database}-password`

@@ -84,7 +84,7 @@ export const previewShares = z.object({
   volumes: z.array(z.string()),
   /** The pre-deploy command, if the preview and the app use the same one. Otherwise empty. */
   before: z.string(),
-  /** Resources that only the app has. */
+  /** Resources that the app has but the preview does not. */
   lacks: z.object({
     variables: z.array(z.string()),
     secrets: z.array(z.string()),

@@ -6,7 +6,7 @@ import { fileProblem } from './backup.ts'
 export const definitionGap = z.object({
   kind: z.enum(['data', 'mount', 'secret', 'image', 'credentials', 'files', 'other']).catch('other'),
   name: z.string(),
-  /** `missing` makes the backup incomplete. A `note` does not. */
+  /** A gap with severity `missing` makes the backup incomplete. A `note` is only informational. */
   severity: z.enum(['missing', 'note']),
   message: z.string(),
   hint: z.string(),

@@ -60,7 +60,7 @@ export const image = z.object({
   /** For example, `nginx:1.27`. Falls back to `nginx@sha256:…`, then to the short ID. */
   name: z.string(),
   tagged: z.boolean(),
-  /** Its other tags. */
+  /** The image's other tags, besides `name`. */
   otherNames: z.array(z.string()),
   sizeBytes: bytes,
   createdAt: z.string().nullable(),

@@ -44,15 +44,15 @@ export type RegistrySecret = z.infer<typeof registrySecret>
 
 export const registryLogin = z.object({
   /**
-   * The registry, such as `docker.io`. If a global credential helper fails to list its registries, the helper
-   * gets one placeholder entry in which this field is empty.
+   * The registry, such as `docker.io`. Empty in the placeholder entry that represents a global credential
+   * helper whose registries could not be listed.
    */
   server: z.string(),
-  /** Empty if only the credential helper knows it. */
+  /** Empty if only the credential helper knows the username. */
   username: z.string(),
   /** Saved in Swarmdeck, in Docker's config.json, or in a credential helper configured there. */
   source: z.enum(['saved', 'dockerConfig', 'helper']),
-  /** The helper's name, or the path of config.json. */
+  /** The name of the credential helper, or the path of config.json. */
   from: z.string(),
   /**
    * How the password is stored:

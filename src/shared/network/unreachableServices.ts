@@ -6,7 +6,7 @@ import type { Task } from '../model/task.ts'
 export interface UnreachableServices {
   /** The name of the source service. */
   readonly from: string
-  /** The names of the services that it cannot reach. */
+  /** The names of the services that the source service cannot reach. */
   readonly to: readonly string[]
   /** Node IDs. */
   readonly fromNode: string

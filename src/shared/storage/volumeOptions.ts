@@ -23,7 +23,10 @@ const KNOWN_OPTION = `(?:(?:no)?${anyOf(FLAGS)}|(?:${anyOf(KEYS)}=|${PASSWORD_KE
 const passwordPattern = (end: string, flags: string): RegExp =>
   new RegExp(`(${PASSWORD_KEY})(?:[^,]|,,|,(?!,))*?(?=(?:,${KNOWN_OPTION})*${end})`, flags)
 const passwordInOptions = passwordPattern('$', 'gi')
-/** Docker repeats the options in a mount error, followed by a colon and the cause. */
+/**
+ * Matches a password in a Docker mount error. In such an error, the mount options are followed by `:
+ * <cause>`.
+ */
 const passwordInMessage = passwordPattern(String.raw`(?:: [^:,\n]*)?$`, 'gim')
 const isPassword = (key: string): boolean => /pass/i.test(key)
 
@@ -43,8 +46,9 @@ export const maskMountError = (text: string): string => text.replace(passwordInM
 /** Masks `password=` and `pass=` within one option's value. */
 export const maskOptionValue = (value: string, mask = '…'): string =>
   value.replace(passwordInOptions, (match, name: string) => {
-    // The match can include unknown options, because they might be part of the password. That is not possible
-    // if the password is the placeholder `…` or a variable such as `${NAME}`, so keep those options visible.
+    // The match can include unknown options after the password. They are normally masked too, because a
+    // password can contain commas. If the password is just the placeholder `…` or a variable such as
+    // `${NAME}`, its end is known, so keep the options after it visible.
     const rest = /^(?:…|\$+\{\w+\})(,[^,].*)$/s.exec(match.slice(name.length))?.[1] ?? ''
     return `${name}${mask}${maskOptionValue(rest, mask)}`
   })

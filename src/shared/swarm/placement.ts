@@ -49,7 +49,7 @@ export const hostPortsOf = ({ ports }: Pick<Placeable, 'ports'>): string[] =>
     .filter(({ mode, published }) => mode === 'host' && published !== null)
     .map(({ published, protocol }) => `${published}/${protocol}`)
 
-/** Sums the reservations per node. Tasks that are still stopping count too. */
+/** Sums the reservations per node, including the reservations of tasks that are still stopping. */
 export function loadsOf(tasks: Iterable<Task>, services: ReadonlyMap<string, Placeable>): Map<string, Load> {
   const loads = new Map<string, Load>()
   for (const task of tasks) addTask(loads, task, services)

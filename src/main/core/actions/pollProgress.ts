@@ -73,9 +73,8 @@ export async function* runPoller(
     disconnectedSince = null
     last = status
     const { progress, detail, timeoutMs = STALL_TIMEOUT_MS } = status
-    // The stall timer restarts whenever the string passed to `check` has a new value. The string includes the
-    // timeout, so a changed timeout also restarts the timer. For example, a drain shortens its timeout after
-    // the last job finishes.
+    // The stall timer restarts whenever this key changes, so both new progress and a new timeout restart it.
+    // The timeout can change midway: for example, a drain shortens its timeout after the last job finishes.
     if (stall.check(`${progress?.done}/${timeoutMs}`, Date.now()) >= timeoutMs)
       throw stallError(timeoutMs, detail)
     await pause(POLL_INTERVAL_MS, signal)

@@ -114,8 +114,8 @@ export class JobRun {
 
   #hasUsedUpRetries(snapshot: JobSnapshot, attempts: number): boolean {
     const maxAttempts = numberOf(restartPolicy(snapshot, 'MaxAttempts'))
-    // MaxAttempts counts restarts, so a job may run once more than that. Docker ignores this limit for global
-    // jobs and keeps retrying, but Swarmdeck still reports them as failed.
+    // MaxAttempts counts restarts, so a job may run MaxAttempts + 1 times. Docker ignores this limit for
+    // global jobs and keeps retrying, but Swarmdeck reports such a job as failed once it exceeds the limit.
     if (maxAttempts > 0) return attempts > maxAttempts
     return (
       attempts >= MIN_FAILURES && snapshot.nowMs - (this.#firstFailureAt ?? snapshot.nowMs) >= MIN_RETRY_MS
@@ -126,7 +126,10 @@ export class JobRun {
 const restartPolicy = ({ spec }: JobSnapshot, field: string): unknown =>
   getPath(spec, 'TaskTemplate', 'RestartPolicy', field)
 
-/** Returns how many tasks must complete. A global job needs one on each node that was assigned a task. */
+/**
+ * Returns how many tasks must complete. For a global job, that is one task for each node that was assigned a
+ * task.
+ */
 function countRuns({ service: { mode }, tasks }: JobSnapshot): number {
   if (mode.kind === 'replicated-job') return mode.total
   return mode.kind === 'replicated' ? mode.replicas : new Set(tasks.map(getSlotKey)).size
@@ -180,8 +183,8 @@ export async function readJobOutput(
 }
 
 /**
- * A busy node can miss a log request. This function therefore retries after an error, and also if the log of
- * a failed task is empty.
+ * Reads a task's log. A busy node may not respond to a log request, so this function retries after an error.
+ * It also retries if a failed task's log is empty.
  */
 async function readTaskOutput(
   engine: Engine,

@@ -82,8 +82,8 @@ export async function* runContainer(
     try {
       await removeContainer(await host.engine(cleanupSignal), id, cleanupSignal)
     } catch {
-      // Ignore cleanup errors. If the leftover container later prevents removing a volume, Docker's error names
-      // the container.
+      // Ignore cleanup errors. If the leftover container later blocks the removal of a volume, Docker's error
+      // message will identify the container.
     }
   }
 }

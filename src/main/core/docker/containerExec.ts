@@ -81,9 +81,9 @@ export async function* execStream(
   if (input !== undefined) void writeInput(stream, input, signal)
   let stderr = ''
   /**
-   * Holds the first output chunk if it looks like Docker's "executable not found" error, which Docker sends
-   * as normal output. The chunk is yielded once more output or the exit code shows that the command did
-   * start.
+   * Docker sends its "executable not found" error as normal output. If the first chunk looks like that error,
+   * it is held here instead of being yielded. If more output or the exit code later shows that the command
+   * did start, the chunk is yielded after all.
    */
   let startError: Buffer | null = null
   let isFirst = true

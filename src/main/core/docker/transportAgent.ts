@@ -72,7 +72,7 @@ export class TransportAgent extends http.Agent {
 
   override createConnection(): Duplex {
     const socket = this.#dial()
-    // The socket has no error listener from Node between the end of a response and the socket's return to the
+    // After a response ends, Node leaves the socket without an error listener until the socket is back in the
     // pool. Add a permanent listener, so that an abort during that gap does not cause an uncaught exception.
     socket.on('error', () => {})
     // Node stops counting a socket after an HTTP upgrade. Track it here, so that `maxSockets` is not exceeded.
@@ -92,7 +92,8 @@ export class TransportAgent extends http.Agent {
 
   /**
    * Call with true when the host stops responding, and with false when it responds again. Passing true fails
-   * all pending read requests. Either value is also emitted on terminal streams as a `silent` event.
+   * all pending read requests. In both cases, every terminal stream emits a `silent` event with the new
+   * value.
    */
   setSilent(isSilent: boolean): void {
     if (isSilent) for (const request of this.#pendingReads) request.destroy(createClosedError())
@@ -103,8 +104,8 @@ export class TransportAgent extends http.Agent {
     for (const request of this.#activeRequests) request.destroy(reason)
   }
 
-  // Docker closes a socket after five idle minutes. Over SSH, the channel is then only half-closed and would
-  // stay in the pool, so destroy the channel when it ends.
+  // Docker closes a socket after five idle minutes. Over SSH, this only half-closes the channel, which would
+  // then stay in the pool. Destroy the channel as soon as Docker closes its side.
   override keepSocketAlive(socket: Duplex): void {
     socket.once('end', destroyThis)
     return super.keepSocketAlive(socket)

@@ -16,7 +16,7 @@ export const createShutdownError = (): AppError =>
     details: { shutdown: true },
   })
 
-/** Distinguishes a shutdown from a cancellation by the user. */
+/** True if the signal was aborted because Swarmdeck is shutting down, and not because the user canceled. */
 export const isShutdown = ({ reason }: AbortSignal): boolean =>
   reason instanceof AppError && reason.details?.['shutdown'] === true
 

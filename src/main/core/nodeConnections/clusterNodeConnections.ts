@@ -207,9 +207,9 @@ export class ClusterNodeLinks {
   }
 
   /**
-   * Connects to a manager with its custom endpoint or with the method that worked last time, and checks that
-   * Docker responds. Returns null if the manager has neither. The node ID is not verified, because that check
-   * takes 20 s if the swarm has no leader.
+   * Connects to a manager and checks that Docker responds. Uses the manager's custom endpoint or the route
+   * that worked last time, and returns null if there is neither. Does not verify the node ID, because that
+   * check takes 20 s if the swarm has no leader.
    */
   async #tryKnownRoute(row: LinkRow, signal: AbortSignal): Promise<RouteCandidate | null> {
     const way = (await this.#routes.getCandidates(row)).find(

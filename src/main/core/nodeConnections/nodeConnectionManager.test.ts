@@ -83,7 +83,7 @@ describe('a host', () => {
     await fixture.links.host(id, 'n2', never)
     fixture.route = { ...fixture.route, endpoint: ssh({ host: '10.0.0.11', user: 'root' }) }
     fixture.machines.set('root@10.0.0.12', { nodeId: 'n2' })
-    await fixture.links.watch(id, never).next() // Watching must not hide the change from `sync`.
+    await fixture.links.watch(id, never).next() // Even if `watch` runs first, the next `sync` must detect the new endpoint.
     await fixture.notifyChange()
     expect(fixture.opened[0]?.host.closed).toBe(true)
     expect((await fixture.links.host(id, 'n2', never)).address).toBe('root@10.0.0.12')

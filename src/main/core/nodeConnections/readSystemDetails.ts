@@ -76,7 +76,7 @@ async function readInfoAndClockOffset(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<{ readonly info: Info; readonly clockOffsetMs: number | null }> {
-  await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Opens the socket, so that connecting is not timed.
+  await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Connect first, so that the timing below excludes connecting.
   const startedAt = Date.now()
   const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
   const midpoint = (startedAt + Date.now()) / 2

@@ -24,8 +24,8 @@ export function readPrivateFile(
 ): { readonly path: string; readonly text: string; readonly isNew: boolean } | null {
   const credentialsDir = env['CREDENTIALS_DIRECTORY']
   if (path === null) {
-    // Skip the permission check. systemd grants access with ACLs, which look like group access in the file
-    // mode.
+    // Do not check the permissions of a systemd credential. systemd grants access through ACLs, which make
+    // the file mode look as if the group had access.
     const credentialPath = credentialsDir === undefined ? null : join(credentialsDir, credential)
     const text = credentialPath === null ? null : readIfExists(credentialPath)
     return credentialPath === null || text === null

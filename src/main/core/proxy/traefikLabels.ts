@@ -24,7 +24,7 @@ export interface Proxy {
    * entry point.
    */
   readonly certificates: string | null
-  /** Traefik ignores services without these labels. */
+  /** The labels that a service must have for Traefik to route to it. */
   readonly constraints: Readonly<Record<string, string>>
   readonly retries: RetryMode
 }

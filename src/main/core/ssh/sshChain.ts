@@ -59,7 +59,8 @@ export async function openChain(
       // Logins to jump hosts are throttled, because connections to many servers may use one jump host at once.
       const isJumpHost = at < remaining.length - 1 || hop.proxyCommand !== null
       session = await shared.open(() => (isJumpHost ? throttleLogin(hop, open, attempt) : open()))
-      // A session reused from another connection has its own tunnel, so release the previous hop.
+      // A session reused from another connection already has its own tunnel. It does not need our session to
+      // the previous hop, so release that session.
       if (session !== newSession) previous?.release()
     }
   } catch (error) {
@@ -165,7 +166,10 @@ async function prepareHop(
   }
 }
 
-/** By default, sshd randomly drops connections once 10 logins from any users are pending (MaxStartups). */
+/**
+ * Stays below sshd's MaxStartups limit. By default, sshd starts dropping connections at random once 10 logins
+ * are pending, counted across all users.
+ */
 const MAX_CONCURRENT_LOGINS = 4
 const loginSlots = new Map<string, Semaphore>()
 const RETRY_DELAYS_MS = [300, 800, 2000]

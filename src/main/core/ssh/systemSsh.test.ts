@@ -384,7 +384,7 @@ function securityKey() {
   const signed = (request: Buffer): Buffer => {
     const dataAt = 5 + request.readUInt32BE(1)
     const data = request.subarray(dataAt + 4, dataAt + 4 + request.readUInt32BE(dataAt))
-    const touched = Buffer.from([1, 0, 0, 0, 7]) // flags and counter
+    const touched = Buffer.from([1, 0, 0, 0, 7]) // Flags (user present) and a 4-byte signature counter.
     const signature = sign(null, Buffer.concat([sha256('ssh:'), touched, sha256(data)]), privateKey)
     return string(Buffer.concat([string(skType), string(signature), touched]))
   }

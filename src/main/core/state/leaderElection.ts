@@ -14,11 +14,14 @@ export const isManagerTimeout = (error: unknown): boolean =>
     // for the code `timeout`: a failed swarm join also wraps a deadline error, but is not a manager timeout.
     (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))
 
-/** Whether the managers report that they have no leader, or time out. */
+/** Whether the error means that the swarm has no leader or that a request to the managers timed out. */
 export const isLeaderless = (error: unknown): boolean =>
   isManagerTimeout(error) || (error instanceof AppError && error.code === 'swarm.noQuorum')
 
-/** The timeout for each attempt. A final attempt then runs without a timeout. */
+/**
+ * The timeouts of the first attempts, in order. If all of them time out, one last attempt runs without a
+ * timeout.
+ */
 const ATTEMPT_TIMEOUTS_MS = [2_500, 2_500, 3_000, 4_000]
 
 /**

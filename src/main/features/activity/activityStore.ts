@@ -20,7 +20,7 @@ export interface NewExits {
   readonly service: { readonly id: string; readonly name: string }
   /** Oldest first. */
   readonly exits: readonly Exit[]
-  /** How far the swarm's clock is ahead of this computer's. */
+  /** How many milliseconds the swarm's clock is ahead of this computer's clock. */
   readonly clockSkewMs: number
   readonly nodeName: (id: string) => string | undefined
 }
@@ -84,7 +84,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
   /** Writes since the last cleanup, by swarm id or service id. */
   const writeCounts = new Map<string, number>()
   const isDue = (id: string, size: number, threshold: number): boolean => {
-    // Always clean up on the first write, because the previous process may have exited before its cleanup.
+    // A missing count starts at the threshold, so the first write always triggers a cleanup. The previous
+    // process may have exited before its next cleanup was due.
     const count = (writeCounts.get(id) ?? threshold) + size
     writeCounts.set(id, count >= threshold ? 0 : count)
     return count >= threshold
@@ -309,7 +310,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
 }
 
 /**
- * Creates the event for a period without recording. If `since` is null, it marks the start of the history.
+ * Creates the event that marks a period in which no events were recorded. If `since` is null, the event marks
+ * the start of the history instead.
  */
 function createGapEvent(since: number | null, until: number): SwarmEvent {
   return {

@@ -17,8 +17,8 @@ const settings = z.object({
   /** Webhook URLs are secrets and are stored separately. */
   channels: z.array(alertChannel.omit({ usable: true })),
   /**
-   * The ids of all default rules added so far. They are not added again, so a rule that the user deleted
-   * stays deleted.
+   * The IDs of all default rules that were ever added to these settings. A rule listed here is never added
+   * again, so a default rule that the user deleted stays deleted.
    */
   offered: z.array(z.string()).default(FIRST_RELEASE_RULE_IDS),
 })
@@ -53,8 +53,8 @@ export interface AlertStore {
   /** Firing alerts by key. */
   listFiring(connectionId: string): Map<string, StoredAlert>
   /**
-   * Returns the alerts that were resolved in the last day, if a channel has not yet received the "resolved"
-   * message.
+   * Returns the alerts that were resolved in the last day and whose "resolved" message has not yet reached
+   * every channel.
    */
   listPendingResolved(connectionId: string, now: number): StoredAlert[]
   /** Firing and recently resolved alerts, newest first. Includes alerts about Swarmdeck itself. */
@@ -78,8 +78,8 @@ export interface AlertStore {
   resolve(id: number, now: number, shouldNotify: boolean): void
   mute(ids: readonly number[], until: string | null): void
   /**
-   * Records when a channel was notified of these alerts. After sending the "resolved" message, pass null for
-   * `at`.
+   * Records when a channel was notified of these alerts. Pass null for `at` to clear the record once the
+   * "resolved" message has been sent.
    */
   markNotified(ids: readonly number[], channelId: string, at: string | null): void
 }
@@ -109,7 +109,7 @@ const row = z
     } satisfies Alert,
   }))
 
-/** NO_CLUSTER is stored as NULL. */
+/** An SQL condition that matches one cluster's alerts. NO_CLUSTER (an empty string) is stored as NULL. */
 const OF_CLUSTER = "connection_id IS nullif(?, '')"
 const MAX_RESOLVED_ALERTS = 200
 const RETENTION_DAYS = 30
@@ -131,9 +131,9 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // On a new installation (one that has no connections yet), save the default rules now. As a result, only an
-  // upgraded installation can have no saved settings. For such an installation, `readSettings` returns the
-  // default rules under their old names, because its alert history refers to those names.
+  // A new installation has no connections yet. Save its default rules now, so that missing settings always
+  // mean an upgraded installation. If the settings are missing, `readSettings` returns the default rules
+  // under their old names, because the existing alert history uses those names.
   write(
     'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),

@@ -151,7 +151,7 @@ async function ping(address: string, fetchUrl: typeof fetch, signal: AbortSignal
       signal: AbortSignal.any([signal, timeout.signal]),
     })
     if (!response.ok) return `${host} responded with status ${response.status}.`
-    // Healthchecks.io reports these two failures with status 200.
+    // Check the body too, because Healthchecks.io returns status 200 even for "not found" and "rate limited".
     const start = Buffer.from((await response.body?.getReader().read())?.value ?? []).toString('utf8', 0, 32)
     if (start.startsWith('OK (not found)')) return `${host} does not recognize this heartbeat URL.`
     return start.startsWith('OK (rate limited)') ? `${host} ignored the request: too many requests.` : null

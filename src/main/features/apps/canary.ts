@@ -86,7 +86,7 @@ export async function requireTraefik3(
 interface CanaryOptions {
   readonly app: string
   readonly version: AppVersion
-  /** Applies the version to the app's service spec. */
+  /** Takes the spec of the app's live service and returns a spec that runs the new version. */
   readonly wanted: (live: RawSpec) => RawSpec
   /** The X-Registry-Auth header for the image. */
   readonly registryAuth: string | undefined

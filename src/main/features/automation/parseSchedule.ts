@@ -55,9 +55,9 @@ function parseCron(input: string): ParsedSchedule {
     throw invalidSchedule(
       'A rule runs at most once a minute. In the seconds field, use a single number from 0 to 59.',
     )
-  // Some cron dialects end with a year field instead of starting with seconds. Such an expression would be
-  // misread, because every field is shifted by one. A `?` in the hour or month position is a sign of that
-  // shift, so reject the expression.
+  // Some cron dialects use the sixth field for the year instead of putting seconds first. This parser would
+  // read every field of such an expression one position off. A `?` in the hour or month position is a sign of
+  // that mistake, so reject the expression.
   if (fields[1] === '?' || fields[3] === '?')
     throw invalidSchedule(
       'Use “?” only in the day-of-month or day-of-week field. With six fields, the first field is the seconds.',
@@ -92,7 +92,7 @@ function minutesOf(duration = 'h'): number {
 /** Parses text such as `every 15 min`, `hourly at :30`, `every 1h30m` or `weekdays every 2 h from 9 to 5`. */
 function parseRepetition(text: string, startDate?: string, startTime?: string): ParsedSchedule | null {
   const found = REPETITION.exec(text)
-  // In `every second day`, "second" is an ordinal, not a unit.
+  // Do not read `every second day` as an interval in seconds. It means every other day.
   if (found === null || text.startsWith('every second ')) return null
   const minutes = minutesOf(found.groups?.['duration'])
   if (minutes < 1 || !Number.isInteger(minutes)) throw invalidSchedule('Use an interval of whole minutes.')
@@ -161,15 +161,15 @@ interface Days {
   readonly fields: string
   readonly words: string
   readonly everyDays?: number
-  /** Converts an hour from 1 to 12 to 24-hour time, such as 7 to 19 for `every evening`. */
+  /** Converts a 12-hour value to 24-hour time. For example, with `every evening`, 7 becomes 19. */
   readonly toHour?: (hour: number) => number
   readonly defaultTimes?: string
 }
 
 const TRAILING_TIMES = new RegExp(`^(?<days>.*?)(?:^|,? )(?:at )?(?<times>${TIMES})$`)
 /**
- * Matches a schedule in which the times come before the days. It does not match text that starts with a
- * plain number, because that number is more likely a count than an hour.
+ * Matches a schedule in which the times come before the days, such as `3am on sundays`. Does not match text
+ * such as `3 days`, because a plain number at the start is more likely a count than an hour.
  */
 const LEADING_TIMES = new RegExp(String.raw`^(?:at |(?!\d+ (?![ap]m)))(?<times>${TIMES}),? (?<days>.+)$`)
 
@@ -302,7 +302,10 @@ interface Time {
    * or is written in 24-hour format, such as `05:00` or `11:00`.
    */
   readonly isAmbiguous: boolean
-  /** Like `isAmbiguous`, but also true for `11:00`, because `every night at 11:00` means 23:00. */
+  /**
+   * True if a phrase such as `every night` can turn this time into a pm time. Unlike `isAmbiguous`, this
+   * includes `11:00`, because `every night at 11:00` means 23:00.
+   */
   readonly mayBePm: boolean
   readonly isPm: boolean
 }

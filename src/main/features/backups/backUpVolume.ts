@@ -30,8 +30,8 @@ export interface BackupContext {
   readonly tools: BackupTools
   readonly steps: StepTools
   /**
-   * Called whenever the backup's list of paused containers on a node changes. `ids` contains every container
-   * that may be paused.
+   * Called before the backup pauses containers on a node, and again after it unpauses them. `ids` lists
+   * every container that may currently be paused.
    */
   readonly onPaused: (volume: string, on: NodeVolume, ids: readonly string[]) => void
   readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>
@@ -218,8 +218,8 @@ async function readOnNode(
       signal,
     )
   } finally {
-    // Closing the source stream unpauses the containers. Close it explicitly and wait, because after a
-    // cancellation or a write error, `add` can return before the stream has closed.
+    // Closing the source stream unpauses the containers. After a cancellation or a write error, `add` can
+    // return while the stream is still open, so close the stream here and wait for it.
     await files.return(undefined)
   }
 }

@@ -3,7 +3,10 @@
 import type { BackupManifest, FileProblem, RetentionPolicy } from '../../../shared/model/backup.ts'
 import type { BackupStorage } from './storage/storage.ts'
 
-/** The manifest fields that are known before the data is read. An omitted `dataId` is derived from the rest. */
+/**
+ * The manifest fields that are known before the data is read. If `dataId` is omitted, it is derived from the
+ * other fields.
+ */
 export type NewBackup = Pick<
   BackupManifest,
   'kind' | 'cluster' | 'name' | 'service' | 'node' | 'image' | 'volume' | 'mounts' | 'dataId'

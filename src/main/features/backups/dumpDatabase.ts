@@ -16,8 +16,8 @@ interface DumpOptions extends DatabaseContainer {
 
 /**
  * Streams a database dump. Stops the dump process if the caller cancels or stops reading.
- * Throws `host.commandFailed` if the dump fails, stalls or is incomplete, which can happen after the last
- * chunk. Also throws `terminal.noShell` or `link.lost`.
+ * Throws `host.commandFailed` if the dump fails, stalls or is incomplete. This error can come after the last
+ * chunk was yielded. Can also throw `terminal.noShell` or `link.lost`.
  */
 export async function* dumpDatabase(
   engine: Engine,
@@ -57,8 +57,9 @@ export interface DumpProcess {
 }
 
 /**
- * Streams the output of a dump process, and throws if the output stalls. If streaming ends before the process
- * exits, calls `stop`, because Docker leaves an exec process running after the client disconnects.
+ * Streams the output of a dump process, and throws if the output stalls. Docker leaves an exec process
+ * running after the client disconnects, so this function calls `stop` if streaming ends before the process
+ * exits.
  */
 export async function* superviseDump(
   { name, stallTimeoutMs, start, stop }: DumpProcess,

@@ -177,8 +177,8 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
   // If any argument contains a path or a variable, copy only the known options. The service's paths and
   // variables do not exist in the temporary container.
   const Cmd = inheritsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
-  // Make the Redis data folder the working directory, so that Redis can write to it. The image's entrypoint
-  // gives the Redis user ownership of the working directory only.
+  // The Redis image's entrypoint makes the Redis user the owner of the working directory, but of no other
+  // folder. Use the data folder as the working directory, so that Redis can write to it.
   const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
   return {
     Env,

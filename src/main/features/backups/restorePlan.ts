@@ -39,7 +39,7 @@ import type { BackupTools } from './backupTools.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
 
-/** A folder in a service's container that must be stored in `volume` after the restore. */
+/** A folder in a service's container. After the restore, the folder's data must be stored in `volume`. */
 export interface VolumeUse {
   readonly serviceId: string
   readonly volume: string
@@ -66,7 +66,7 @@ export interface RestorePlan {
   readonly uses: readonly VolumeUse[]
   /** The volume that holds the current data, if it is known. */
   readonly from: string | null
-  /** Address of the network share that the services stop using after the move. */
+  /** The address of the network share that the services will no longer use after the restore. */
   readonly leftShare: string | null
   /** Volumes that no running container may use while the data is replaced. */
   readonly mounted: ReadonlyArray<{ readonly nodeId: string; readonly volume: string }>
@@ -221,7 +221,8 @@ async function planInPlace(backup: StoredBackup, from: string | AppError, contex
   const common = { node, volume: from, from, isInPlace: true, leftShare: null }
   if (isShare(current)) return { ...common, ...(await planShare(from, current, context)) }
   if (volumeKind(current.driver, current.options) !== 'local') throw notSwappableError(from)
-  // Exclude services that run only on other nodes. They use different volumes with the same name.
+  // Exclude services that run only on other nodes. A local volume with the same name on another node is a
+  // different volume.
   const users = all.users.filter(({ id, constraints }) => {
     const serviceTasks = tasks.filter(({ serviceId }) => serviceId === id)
     return serviceTasks.length === 0
@@ -310,7 +311,10 @@ async function findStandaloneContainers(
   return names
 }
 
-/** Only replicated services can be stopped and started again. */
+/**
+ * Throws if a container, a global service or a job uses the volume. The restore can stop and restart only
+ * replicated services.
+ */
 function assertStoppable(volume: string, users: readonly Service[], containers: readonly string[]): void {
   const services = users.filter(({ mode }) => mode.kind !== 'replicated').map(({ name }) => name)
   const names = [...services, ...containers]
@@ -424,8 +428,9 @@ export const toVolumeMove = (
 const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
 
 /**
- * Returns the spec changes to check for data loss when the restore moves services. The specs omit the mount
- * that is being restored, so only the services' other volumes are checked.
+ * A restore can move services to another node, away from their other volumes. Returns the spec changes to
+ * check for this kind of data loss. The specs omit the mount that is being restored, so only the other
+ * volumes are checked.
  */
 export async function getOtherVolumeChanges(
   plan: RestorePlan,

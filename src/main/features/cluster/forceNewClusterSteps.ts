@@ -1,6 +1,6 @@
-// The steps that force a new cluster. With autolock, the node's TLS key is decrypted first and always
-// encrypted again afterward. If the node's certificate has expired, Docker is first restarted with swarm mode
-// inactive.
+// The steps that force a new cluster. Two cases need extra work:
+// - With autolock, the node's TLS key is decrypted first, and is always encrypted again afterward.
+// - If the node's certificate has expired, Docker is first restarted with swarm mode inactive.
 import { AppError } from '../../../shared/errors.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import { DockerRestartJob } from './raftState/dockerRestartJob.ts'
@@ -24,7 +24,7 @@ import {
 import { waitForKeyEncryption } from './waitForKeyEncryption.ts'
 import type { SurvivingManager } from './survivingManager.ts'
 
-/** A manager without quorum takes about 30 s to respond after Docker starts. */
+/** Generous, because a manager without quorum takes about 30 s to respond after Docker starts. */
 const START_TIMEOUT_MS = 3 * 60_000
 
 /** Keeps the previous listen and advertise addresses unless a different address is requested. */
@@ -88,8 +88,9 @@ export function forceNewClusterSteps(
     async *run(tools, signal) {
       const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
       if (isPrepared) {
-        // Disable the job's automatic rollback before forcing the cluster. Swarm encrypts the node key again
-        // when the node becomes the leader, and a later rollback would overwrite that key with the old file.
+        // Disable the job's automatic rollback before forcing a new cluster. When the node becomes the
+        // leader, Swarm re-encrypts the node key. A rollback after that point would replace the new key file
+        // with the old one.
         const committed = yield* job.commit(signal)
         if (committed.kind === 'running') {
           isPrepared = false

@@ -91,8 +91,8 @@ export async function runLeave(
     assertNameTyped(membership, impact, action, connection.name)
   await leaveWithTimeout(engine, action.force, membership, signal)
   const { swarmId } = membership
-  // Keep the unlock key if another connection has the same swarm ID. This swarm may be a restored copy, and
-  // the original swarm would still need the key.
+  // Keep the unlock key if another connection has the same swarm ID. A swarm restored from a backup shares
+  // its ID with the original swarm, and the original may still need the key.
   const isSwarmDeleted = impact.kind === 'swarm' && swarmId !== null && otherConnections(swarmId).length === 0
   if (isSwarmDeleted) await unlockKeys.retire(swarmId)
   return {

@@ -54,9 +54,11 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
 }
 
 /**
- * Returns the address that this manager advertises, or else the address of any known manager. `docker swarm
- * join-token` prints the address from the Raft state instead, but that address is stale after a restore on
- * another server. The result's `old` field describes the stale address, if there is one.
+ * Returns the address that this manager advertises, or else the address of any known manager.
+ *
+ * This can differ from the address that `docker swarm join-token` prints. That address comes from the Raft
+ * state and is stale after a restore on another server. If it is stale, the result's `old` field describes
+ * it.
  */
 async function readJoinAddress(
   engine: Engine,

@@ -134,9 +134,9 @@ export function commandsOf({ old, helper, isTemporary }: RenewContext): string[]
   ]
 }
 
-// Docker records a manager's new address when another manager demotes and promotes it. If there is no other
-// manager, a worker is promoted temporarily, and an iptables rule on that worker redirects the old address to the
-// new address.
+// Docker records a manager's new address when that manager is demoted and then promoted again by another
+// manager. If there is no other manager, a worker is promoted temporarily to do this. An iptables rule on
+// that worker redirects traffic from the old address to the new address.
 
 /**
  * How long to retry a role change. Docker may reject it while the previous role change is still being
@@ -159,7 +159,7 @@ function createRenewSteps(
   /** Tracks what to roll back and report if the operation stops midway. */
   const progress = { detour: false, raised: false, demoted: false, isWorker: false, renewed: false }
 
-  /** Returns tools that send Docker requests to the given node. */
+  /** Returns a copy of the `StepTools` whose `engine` connects to Docker on the given node. */
   const toolsFor = (nodeId: string, tools: StepTools): StepTools =>
     nodeId === connected
       ? tools

@@ -23,7 +23,8 @@ export async function inspectRemoteProject(
   signal: AbortSignal,
 ): Promise<RemoteProjectState> {
   const paths = new Set(project.entries.map(({ path }) => path))
-  // Do not search a .env file on the host if the upload will replace it.
+  // The script below looks for unset variables in the host's .env files. Skip any .env file that the upload
+  // will replace.
   const dotEnvs = [...new Set(['.env', join(dirname(project.compose[0] ?? ''), '.env')])]
   const remoteEnvFiles = dotEnvs.filter((path) => !paths.has(path)).map((path) => `"$d"/${shellQuote(path)}`)
   const script = [

@@ -8,7 +8,7 @@ import { NodeTaskMetrics } from './taskMetrics.ts'
 /** The initial retry delay, which doubles with each consecutive failure. */
 const BASE_BACKOFF_MS = 4_000
 const MAX_BACKOFF_MS = 60_000
-/** Rates over a shorter interval are too noisy. */
+/** The minimum time between two readings. Rates computed over a shorter interval are too noisy. */
 const MIN_INTERVAL_MS = 900
 const READ_TIMEOUT_MS = 60_000
 /** Long, because connecting may require authenticating to several jump hosts. */
@@ -36,7 +36,10 @@ export class NodeCollector {
     return this.#span
   }
 
-  /** The metrics of the node's tasks. Null if the node cannot be read, because its containers may have changed. */
+  /**
+   * The metrics of the node's tasks. Null while the node cannot be read. Old values are not kept, because the
+   * node's containers may have changed since the last reading.
+   */
   get tasks(): NodeTaskMetrics | null {
     return this.#tasks
   }

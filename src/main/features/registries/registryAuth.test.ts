@@ -17,7 +17,7 @@ async function login(image: string): Promise<unknown> {
   const env = { PATH: `${home}:${process.env['PATH'] ?? ''}` }
   const encoded = await createRegistryAuthLookup({ homeDir: home, env, log: () => {} })(image)
   if (encoded === null) return null
-  // Go's decoder accepts only the URL-safe alphabet with padding.
+  // Docker's base64 decoder (Go) accepts only the URL-safe alphabet, with padding.
   expect(encoded).toMatch(/^[\w-]*={0,2}$/)
   expect(encoded.length % 4).toBe(0)
   return JSON.parse(Buffer.from(encoded, 'base64url').toString())

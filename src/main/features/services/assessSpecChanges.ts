@@ -31,9 +31,9 @@ export async function assessChanges(
   const nodes = await readNodes(context)
   const deps = createAssessmentDeps(context, nodes)
   const assessments = await assessData(changes, deps, context.signal)
-  // A pinned service has a constraint that keeps it on the nodes that have its data. If those nodes cannot
-  // hold all replicas, the extra replicas would stay pending. Assess such services again without the
-  // constraint.
+  // A pinned service gets a constraint that keeps it on the nodes that have its data. If those nodes cannot
+  // hold all replicas, the constraint would leave the extra replicas pending. Such a service cannot be
+  // pinned, so assess its risks again without the constraint.
   const unpinnable = assessments.filter(
     ({ change: { isPinned, after }, location }) =>
       isPinned === true && (replicaCount(after) ?? 0) > maxTasksPerNode(after) * location.nodes.length,

@@ -179,7 +179,8 @@ export class SetupRunner implements MachineSetup {
   #start(patch: Partial<SetupDocument>): void {
     this.#checks.checker.stop()
     this.#state.isRunning = true
-    // Store the result `stopped` in advance, so that it is correct if the process is killed during the run.
+    // Record the run as `stopped` before it begins. If the process is killed during the run, the stored state
+    // is then already correct.
     this.#state.write({ ...patch, ended: 'stopped', operation: this.#operation('') })
     this.#state.notify()
   }

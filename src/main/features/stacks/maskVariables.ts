@@ -24,8 +24,8 @@ export function findSecretValues(sources: readonly StackSource[]): string[] {
 }
 
 /**
- * Returns the lines of the stored `.env` file, for looking up secret variables by name. A secret variable is
- * stored as `NAME` instead of `NAME=value`, so its line equals its name.
+ * Returns the lines of the stored `.env` file. A secret variable is stored as `NAME` instead of `NAME=value`,
+ * so `has('NAME')` on the result tells whether that variable is secret.
  */
 function bareNames(source: StackSource): ReadonlySet<string> {
   const lines = new Files(source, null).dotEnv?.text.split('\n') ?? []
@@ -84,8 +84,8 @@ export function maskText(values: readonly string[], text: string): string {
 }
 
 /**
- * If the password is a plain word such as `postgres`, the pattern avoids matching it inside paths and longer
- * names, such as `/var/lib/postgresql` or `postgres-data`.
+ * Returns the pattern used to find a secret value. If the value is a plain word such as `postgres`, the
+ * pattern does not match inside paths or longer names, such as `/var/lib/postgresql` or `postgres-data`.
  */
 const toSearchPattern = (value: string): string | RegExp =>
   /^[a-z]{1,12}$/i.test(value) ? new RegExp(`(?<!/)${value}(?![\\w-])`, 'g') : value

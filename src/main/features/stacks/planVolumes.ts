@@ -62,8 +62,8 @@ export function planVolumes(context: VolumePlanContext): Planned {
 }
 
 /**
- * Warns if a replicated service uses local volumes and can run on several nodes, because its data does not
- * move with its tasks.
+ * Warns if a replicated service uses local volumes and can run on several nodes. A task that moves to another
+ * node would leave its data behind.
  */
 function findUnpinnedData(service: DesiredService, { nodeVolumes, nodes }: VolumePlanContext): PlanFinding[] {
   const { name, spec } = service

@@ -7,11 +7,12 @@ import type { LiveService } from './readLiveSwarm.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 
 /**
- * Returns true if the service should keep its current registry credentials. They may be newer than the
- * credentials saved in Swarmdeck, for example if CI set them.
- * If the registry rejected the saved credentials, the deploy never sends them. In other cases, the deploy
- * sends them if any of these is true:
- * - The registry accepted them during the image lookup.
+ * Returns true if the deploy should leave the service's registry credentials unchanged. The service's
+ * credentials may be newer than the ones saved in Swarmdeck, for example if CI set them.
+ *
+ * Always returns true if the registry rejected the saved credentials. Otherwise, returns false (the deploy
+ * sends the saved credentials) in any of these cases:
+ * - The registry accepted the saved credentials during the image lookup.
  * - The image comes from a different repository than before.
  * - The service is new.
  * @param image the image that will be deployed
@@ -32,7 +33,8 @@ export function keepsCredentials(
 
 /**
  * If an update sends no registry credentials, Docker can reuse the credentials from the service's current or
- * previous spec. Returns which spec to use, or null if neither uses the new image's registry.
+ * previous spec. Returns the spec whose image is in the same registry as the new image, or null if there is
+ * no such spec.
  */
 export const getCredentialSource = (
   { spec, imageBefore = '' }: LiveService,

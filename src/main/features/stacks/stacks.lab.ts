@@ -414,7 +414,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     }
     const rest = await lab.runToEnd({ kind: 'stack.remove', stack, volumes: [] })
     expect(rest.state, formatOperation(rest)).toBe('converged')
-    // The node releases the network once the other service's task has stopped.
+    // Retry, because the node releases the network only after the other service's task has stopped.
     await eventually(() => expect([names('secret', 'ls'), names('network', 'ls')]).toEqual([[], []]))
   })
 

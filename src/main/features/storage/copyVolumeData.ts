@@ -9,7 +9,9 @@ import type { StepProgress } from '../../core/actions/steps.ts'
 import { copyCommand, toCopyError, type CopyMode } from './copyScript.ts'
 import type { VolumeSpec } from './volumeApi.ts'
 
-/** The label of the temporary containers that copy volumes. It identifies any that a crash left behind. */
+/**
+ * The label on the temporary containers that copy volumes. It identifies containers left over from a crash.
+ */
 export const copyLabel = 'swarmdeck.volume-copy'
 
 /**
@@ -39,7 +41,8 @@ export async function* copyVolumeData(
     ReadOnly,
     VolumeOptions: { NoCopy: true },
   })
-  // A dry run uses an anonymous volume, which is removed with its container and so leaves nothing on the node.
+  // A dry run uses an anonymous target volume. Docker removes that volume together with the container, so
+  // nothing is left on the node.
   const anonymousMount = {
     Type: 'volume',
     Target: '/to',

@@ -99,7 +99,7 @@ export const removePinCommand = ({ name, constraints }: Pin): string =>
   ])
 
 export type PinStatus =
-  /** `starting`: the containers are being started, or wait for their first health check. */
+  /** `starting`: the containers are starting or are waiting for their first health check. */
   | { readonly state: 'running' | 'starting' | 'removed' | 'stopped' }
   /** `blocked`: the service cannot start without manual intervention. */
   | { readonly state: 'waiting' | 'blocked'; readonly reason: string }
@@ -128,8 +128,8 @@ export async function checkPin(
   if (update === 'updating' || update === 'rollback_started')
     return { state: 'waiting', reason: 'its update is still running' }
 
-  // Ignore a pinned node if the service's constraints now exclude it. That means the service was moved on
-  // purpose, for example by a restore.
+  // Ignore a pinned node if the service's constraints now exclude that node. In that case, the service was
+  // moved on purpose, for example by a restore.
   const expectedNodeIds = pin.nodes.filter((id) => {
     const node = nodes.get(id)
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))

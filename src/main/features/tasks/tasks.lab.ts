@@ -178,7 +178,7 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     expect(done.state).toBe('converged')
     const next = await runningTask(service)
     expect([next.id === task.id, next.slot]).toEqual([false, task.slot])
-    // The previous task's container has exited, but still exists.
+    // The previous task's container has exited but still exists, so its files can still be listed.
     expect(await list('/many')).toHaveLength(10_000)
     dockerOn(node, 'rm', task.containerId ?? '')
     await expect(list('/')).rejects.toMatchObject({ details: { containerGone: true } })
@@ -234,7 +234,8 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
         const readContext = { ...context, signal: stop.signal }
         for await (const item of app.handlers.logs.read({ ...query, follow }, readContext)) {
           expect(item.kind === 'note' ? item.text : '').toBe('')
-          // Filter by task, because Swarm replaces a node's tasks after a long outage.
+          // Keep only the original task's lines. After a long outage, Swarm starts replacement tasks, which
+          // also write logs.
           if (item.kind === 'lines')
             for (const { text, taskId } of item.lines)
               if (taskId === talker.id) found.push(/^line \d+/.exec(text)?.[0] ?? text)

@@ -77,10 +77,9 @@ export const hangUpScript = (info: ShellInfo): string =>
   `${requireShell(info)}; kill -HUP ${info.pid}; (i=0; while [ $i -lt 3 ]; do sleep 1; ${requireShell(info)}; i=$((i+1)); done; kill -KILL ${info.pid}) </dev/null >/dev/null 2>&1 &`
 
 /**
- * Stops a command and its descendants with SIGTERM, then with SIGKILL after about 5 s. It targets each
- * process that has `mark` in its environment. It also targets any process whose parent or session leader
- * is a target.
- * Prints `stopped`, `survived` or `none` (no process found).
+ * Returns a script that stops a command and its descendants with SIGTERM, then with SIGKILL after about 5 s.
+ * The script finds the processes that have `mark` in their environment, then adds every process whose parent
+ * or session leader it has already found. It prints `stopped`, `survived` or `none` (no process found).
  * @param onNode set this if the script runs on the node instead of in the container. `pid` is the command's
  * PID on the node. `container` is used to verify that the PID has not been reused.
  */

@@ -13,7 +13,7 @@ export interface DataConsent {
   readonly risks: readonly DataRisk[]
   readonly isAccepted: boolean
   readonly setAccepted: (isAccepted: boolean) => void
-  /** True if there are risks that the user has not accepted yet. */
+  /** True if the user's consent is still missing, because some risks have not been accepted yet. */
   readonly isMissing: boolean
   readonly onPinned: (risk: DataRisk) => void
   readonly apply: (action: ActionInput) => ActionInput
@@ -24,8 +24,8 @@ export function useDataConsent(
   previewRisks: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // The risks in the preview are refreshed, but the risks in an error are not. If the user fixes a risk by
-  // adding a placement constraint, remember that risk so that it can be hidden.
+  // The risks that the user has fixed by adding a placement constraint. The preview is refreshed after such a
+  // fix, but the last error still lists the risk, so it must be filtered out.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const errorRisks = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),
@@ -34,7 +34,8 @@ export function useDataConsent(
     ...new Map([...(previewRisks ?? []), ...errorRisks].map((risk) => [risk.text, risk])).values(),
   ]
   const key = risks.map(({ text }) => text).join('\n')
-  // If the list of risks changes, the user must confirm again.
+  // Store which risks were accepted instead of a boolean, so that the user must confirm again if the risks
+  // change.
   const [acceptedKey, setAcceptedKey] = useState<string | null>(null)
   const isAccepted = key !== '' && acceptedKey === key
   return {

@@ -30,8 +30,8 @@ export interface DestinationFormProps {
   /** Null when adding a destination. */
   readonly destination: DestinationState | null
   /**
-   * True if the user is adding the destination in order to restore from it. The form then asks for the
-   * passphrase only once, because it can be checked against the destination's encrypted backups.
+   * True if the user is adding the destination in order to restore from it. The form then has no "repeat
+   * passphrase" field, because the passphrase can be checked against the destination's encrypted backups.
    */
   readonly isForRestore?: boolean
   readonly onSaved: (name: string) => void

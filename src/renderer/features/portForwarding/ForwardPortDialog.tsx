@@ -33,9 +33,9 @@ export function openForwardPortDialog(options: OpenPortOptions): void {
 }
 
 /**
- * If the window is connected to an always-on host (Swarmdeck running on a server), asks the user to switch to
- * this computer first. A port forwarded on that host would listen on its loopback interface, which the user
- * cannot reach.
+ * Shows the port forwarding form only if the window is connected to this computer. On an always-on host
+ * (Swarmdeck running on a server), the port would listen on that host's loopback interface, which the user
+ * cannot reach. In that case, asks the user to switch to this computer first.
  */
 function LocalOnlyPortForm(props: OpenPortOptions & { readonly onClose: () => void }) {
   const host = useActiveHost()

@@ -50,7 +50,8 @@ export function createSetupStore(
     value.set({ ...value.get(), ...patch, setup })
   }
   const receiveSetup = (setup: Setup) => {
-    // The setup arrives both in save responses and on the watch stream, in any order. Ignore outdated versions.
+    // Updates to the setup come from both save responses and the watch stream, so they can arrive out of
+    // order. Ignore outdated versions.
     if (savedSetup !== null && setup.updatedAt < savedSetup.updatedAt) return
     savedSetup = setup
     publish({ error: null })

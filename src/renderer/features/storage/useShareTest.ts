@@ -1,4 +1,4 @@
-// Runs a share test and streams its progress. Leaving the page stops the test.
+// Tests a network share and streams the test's progress. Leaving the page stops the test.
 import { useCallback, useEffect, useRef, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Share, ShareTest } from '../../../shared/model/networkShare.ts'

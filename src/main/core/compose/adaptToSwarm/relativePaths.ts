@@ -5,7 +5,10 @@ import type { RuleContext } from './ruleContext.ts'
 import { splitMount } from './service/parseMount.ts'
 import { pairOf, seqIn, textIn, textOf, plainScalar } from './yamlNodes.ts'
 
-/** The base folder for this file's relative paths, before and after merging. */
+/**
+ * Returns the folder that this file's paths are relative to: `from` before the files are merged, and `to`
+ * afterward.
+ */
 export function foldersOf({ file, stack }: RuleContext): readonly [from: string, to: string] {
   const to = folderOf(stack.source.compose[0] ?? '')
   return [stack.included.get(file.path)?.folder ?? to, to]

@@ -105,8 +105,8 @@ const reference = (kind: ObjectKind, name: string): Json =>
   kind === 'secret' ? { SecretID: '', SecretName: name } : { ConfigID: '', ConfigName: name }
 
 /**
- * Returns the name in the swarm of the config that `credential_spec.config` refers to. Returns null if that
- * key is not set or the config is not declared.
+ * Resolves `credential_spec.config` to the name that the config has in the swarm. Returns null if that key is
+ * not set or the config is not declared.
  */
 function credentialConfig(context: ConvertContext, service: ComposeService): string | null {
   const key = nonEmpty(service.credential_spec?.config)

@@ -232,8 +232,9 @@ interface Range {
 }
 
 /**
- * Expands port ranges and sorts the ports as strings, like the Docker CLI. `address` is the host IP in the
- * mapping, which Swarm ignores. It is null if the mapping has no IP or a wildcard IP.
+ * Parses a port mapping. Like the Docker CLI, expands port ranges and sorts the ports as strings. The
+ * result's `address` is the host IP in the mapping, which Swarm ignores. `address` is null if the mapping has
+ * a wildcard IP or no IP.
  */
 export function parsePorts(text: string): ParsedPorts {
   const [front = '', protocolText = ''] = text.split('/')

@@ -38,7 +38,7 @@ export type Value = string | number | boolean | null
 
 export interface Leaf {
   readonly kind: 'leaf'
-  /** As in the CLI, an integer that is too large becomes a float. */
+  /** An integer that is too large is parsed as a float, as in the Docker CLI. */
   readonly value: Value
   /**
    * The value as the Docker CLI converts it to a string. For example, octal `0440` becomes `288`, and `1.0`

@@ -3,7 +3,10 @@ import type { ClusterState } from '../clusterState.ts'
 
 type MeshState = Pick<ClusterState, 'nodes' | 'pressures'>
 
-/** Hostnames of the ready nodes that are known to lack ip_vs. Does not contact any node. */
+/**
+ * Returns the hostnames of the ready nodes that are known to lack the ip_vs kernel module. Does not contact
+ * any node.
+ */
 export const findNodesWithoutMesh = ({ nodes, pressures = [] }: MeshState): string[] =>
   pressures.flatMap(({ kind, id }) => {
     const node = kind === 'noMesh' ? nodes.get(id) : undefined

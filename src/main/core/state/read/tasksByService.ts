@@ -23,9 +23,10 @@ export const requestAllTasks = (engine: Engine, signal: AbortSignal): Promise<It
   requestItems(engine, request, signal)
 
 /**
- * Returns each service's tasks, sorted by slot and then newest first. GET /tasks with filter `service`.
- * A service that has no tasks or no longer exists gets an empty list.
- * @param maxBatched with more services than this, all tasks are requested at once
+ * Returns each service's tasks, sorted by slot and then newest first. Uses GET /tasks with the `service`
+ * filter. A service that has no tasks or no longer exists gets an empty list.
+ * @param maxBatched if there are more services than this, all of the swarm's tasks are fetched in one request
+ * instead of in batches
  */
 export async function listTasksOf(
   engine: Engine,

@@ -313,7 +313,8 @@ async function detectPackageManager(
     const format = /^lockfileVersion: '?(\d+)/m.exec(pnpmLock ?? '')?.[1]
     const version = versionOf('pnpm') ?? (format === '5' ? '7' : format === '6' ? '8' : '10')
     // pnpm 10 runs install scripts only for packages on an approval list. A project written for pnpm 9 has no
-    // such list, but its lock file looks the same. If there is no list, allow all install scripts.
+    // such list, and the lock file does not reveal which of the two versions the project uses. So if there is
+    // no list, allow all install scripts.
     const hasApprovalList = /BuiltDependencies|allowBuilds/i.test(
       `${JSON.stringify(pnpm)}${await read('pnpm-workspace.yaml')}`,
     )
@@ -355,8 +356,8 @@ async function detectPackageManager(
           : `npm install -g --force @yarnpkg/cli-dist@${versionOf('yarn') ?? '4'}`,
       install,
       installOne: (member) => (canFocus ? `yarn workspaces focus ${member} ${name}`.trimEnd() : install),
-      // Yarn 2 and later may load packages from the cache at runtime, so their cache must be part of the
-      // image.
+      // Yarn 2 and later may load packages from their cache at runtime. That cache must be part of the image,
+      // so it is not listed as a build cache.
       caches: isClassic ? ['/usr/local/share/.cache/yarn'] : [],
     }
   }
@@ -395,13 +396,14 @@ async function findStartCommand(
     (name) =>
       scripts[name] !== undefined &&
       !devServerCommands.test(scripts[name]) &&
-      // The start script of a static site usually starts a preview server. Use the script only if it runs a
-      // server file.
+      // For a static site, the start script usually starts only a preview server. Use such a site's script
+      // only if it runs a server file.
       (framework?.pages === undefined || runsFile.test(scripts[name])),
   )
   if (script !== undefined) {
     const command = scripts[script] ?? ''
-    // Bypass the package manager so that the app receives the stop signal directly.
+    // If the script is a plain `node …` command, run it without the package manager, so that the app receives
+    // the stop signal directly.
     const isDirect = /^node(?: [\w./=-]+)+$/.test(command) && scripts[`pre${script}`] === undefined
     return {
       start: isDirect ? command : script === 'start' ? `${manager} start` : `${manager} run ${script}`,

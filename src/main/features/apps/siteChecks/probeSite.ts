@@ -44,7 +44,10 @@ export type ProbeResult =
       readonly address: string
       readonly code: number
       readonly responseMs?: number
-      /** True for Traefik's "404 page not found" response to an unknown route. Other Go servers send the same text. */
+      /**
+       * True if the response is the plain "404 page not found" text that Traefik sends for an unknown route.
+       * Other Go servers send the same text.
+       */
       readonly isPlain404: boolean
       /** Null if the URL uses plain HTTP. */
       readonly certificate: Certificate | null

@@ -13,7 +13,8 @@ import type { FollowedRepository } from '../watchCommits.ts'
 import { generateSecret, parseRepositoryName, senderOf, verifySignature } from './signature.ts'
 
 /**
- * Handles a delivery and returns a result message. Throws `rpc.forbidden` or `input.invalid`.
+ * Handles an incoming webhook request and returns a result message. Throws `rpc.forbidden` or
+ * `input.invalid`.
  * @param body reads the request body, or returns null if it is too large
  */
 export type ReceiveWebhook = (

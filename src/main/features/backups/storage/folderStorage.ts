@@ -35,7 +35,8 @@ export function createFolderStorage(root: string): BackupStorage {
   return {
     write: (path, data, signal) =>
       withStorageErrors(root, async () => {
-        // Fail if the root folder is missing. Its disk is probably not mounted, so the folder must not be created.
+        // Fail instead of creating a missing root folder. A missing root usually means that its disk is not
+        // mounted.
         await stat(root)
         const target = toAbsolutePath(path)
         const partialPath = target + PARTIAL_FILE_SUFFIX

@@ -126,8 +126,8 @@ async function listNodesIfQuorum(
 }
 
 /**
- * A response from the leader does not prove quorum, because a leader keeps responding for a few seconds after
- * losing it. Count the available managers in the node list instead.
+ * Checks for quorum by counting the available managers in the node list. A response from the leader is not
+ * enough proof, because a leader keeps responding for a few seconds after the quorum is lost.
  */
 function hasMajority(nodes: readonly SwarmNode[]): boolean {
   const managers = nodes.filter(({ manager }) => manager !== null)
@@ -139,7 +139,10 @@ type KnownNodeEntry = ReturnType<NodeLinks['known']>[number]
 const addressOf = ({ nodeId, nodeAddress, managers }: SwarmMembership): string =>
   managers.find((each) => each.nodeId === nodeId && nodeId !== null)?.address ?? withPort(nodeAddress)
 
-/** Whether this entry is the connected node. A locked or failed node reports no ID, so its address is compared. */
+/**
+ * Whether this entry is the connected node. A locked or failed node reports no ID, so in that case the
+ * addresses are compared instead.
+ */
 const isSelf = (each: KnownNodeEntry, { nodeId, nodeAddress }: SwarmMembership): boolean =>
   nodeId === null ? nodeAddress !== '' && each.address === nodeAddress : each.nodeId === nodeId
 
@@ -234,7 +237,7 @@ export interface ManagerRef {
   readonly address: string
 }
 
-/** Allows time to try several ways of connecting to the manager, one after another. */
+/** Long enough to try several routes to the manager, one after another. */
 const CONNECT_TIMEOUT_MS = 15_000
 /**
  * A manager that does not respond within this time is still reported as running, because Docker can take up
@@ -338,8 +341,8 @@ export function inferStateFromError(error: AppError): Pick<ProbedManager, 'state
     return { state: 'engineDown', detail: 'The node is reachable, but Docker is not responding' }
   }
   if (code === 'nodeLink.otherMachine') {
-    // A locked or failed node does not report its node ID, so the connection check mistakes it for a
-    // different node.
+    // A locked or failed node does not report its node ID. The connection check then raises
+    // `nodeLink.otherMachine` even for the right node, so check for these two states first.
     if (details?.['state'] === 'locked') {
       return { state: 'locked', detail: 'A manager at this address is waiting for the unlock key' }
     }

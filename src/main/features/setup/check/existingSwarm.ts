@@ -86,8 +86,9 @@ export async function readExistingSwarm(
 }
 
 /**
- * Converts an existing node to a check result, so that callers can read its name and MTU as they do for a new
- * server. The advertised address is listed first. No problems are reported, because the node already works.
+ * Converts an existing node to a `MachineCheck`, so that callers can read its name and MTU in the same way as
+ * for a new server. The node's advertised address comes first in `addresses`. `findings` is empty, because
+ * the node already works in the swarm.
  */
 export const toMemberCheck = ({ id, address, facts }: Member): MachineCheck => ({
   machineId: id,

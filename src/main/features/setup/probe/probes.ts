@@ -39,8 +39,8 @@ export interface Probes {
   ): Promise<InspectionResult>
   /**
    * Compares servers to find duplicate engine IDs or hostnames, clock skew, address conflicts and membership
-   * in another swarm. Does not contact the servers. The results are keyed by server ID, and take precedence
-   * over results on the same topic from checking a server alone.
+   * in another swarm. Does not contact the servers. Returns the findings by server ID. Each of these findings
+   * replaces any finding on the same topic from `machine`, which checks one server at a time.
    */
   compare(
     checks: readonly MachineCheck[],

@@ -43,8 +43,8 @@ async function killedWhile(
 }
 
 /**
- * Calls `check` for a crash before and after write 1, then write 2, and so on. Stops when `check` returns
- * false, which means that the run finished without reaching the crash point.
+ * Calls `check` with every possible crash point: before write 1, after write 1, before write 2, and so on.
+ * Stops when `check` returns false, which means that the run finished without reaching the crash point.
  */
 async function forEachCrashPoint(check: (crashPoint: CrashPoint) => Promise<boolean>): Promise<void> {
   for (let at = 1, killed = true; killed; at += 1) {

@@ -87,7 +87,8 @@ export async function readStackFolder(
     }
   }
   const source = { files: reader.files(), compose, env: {}, profiles: [] }
-  // `root` is set for a Git clone. The clone is temporary, so its folder is not recorded as the origin.
+  // Record the folder as the origin only for a local folder. If `root` is set, the files come from a
+  // temporary Git clone.
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
 

@@ -1,6 +1,7 @@
 /**
- * Rewording a template changes its hash, which would mark deployed stacks as outdated. This map translates
- * the new hash to the previous one. Any later change produces an unlisted hash and counts as an update.
+ * Maps a reworded template's new hash to its previous hash, so that a change in wording alone does not mark
+ * deployed stacks as outdated. If the template changes again, its hash is no longer in this map, and the
+ * change counts as an update.
  */
 export const DIGEST_ALIASES: ReadonlyMap<string, string> = new Map([
   ['a41d15dc836a058a', '8f59b19914d57499'], // actual

@@ -76,7 +76,7 @@ it('submits the host keys and shared credentials for all unconnected nodes at on
   expect(row('node2').getByText('Host key not confirmed')).toBeVisible()
   expect(row('node3').getByText('Login refused')).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
-  // node2 is skipped until its host key is verified. The user name is still empty, so nothing is sent.
+  // Nothing is sent yet: node2's host key is not verified, and the other nodes have no user name.
   await connect()
   expect(await screen.findByText('Enter a user name.')).toBeVisible()
   expect(view.inputsOf('nodes.setLogin')).toEqual([])

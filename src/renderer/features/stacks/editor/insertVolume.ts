@@ -153,7 +153,8 @@ export const withMount = (text: string, service: string, volume: string, target:
       to: serviceBlock.end,
       indent: serviceBlock.child,
     })
-    // If the service may inherit its mounts, leave it unchanged. Adding a `volumes` key would replace them.
+    // If the service may inherit its mounts, leave the service unchanged. A new `volumes` key would replace
+    // the inherited mounts.
     if (mounts === null && mayHaveMounts(text, service)) return lines
     if (mounts === null)
       return insertLines(lines, serviceBlock.end, [

@@ -120,8 +120,8 @@ function adaptRestartCondition(context: RuleContext): void {
 }
 
 /**
- * Without a restart policy, Compose leaves an exited container stopped, but Swarm restarts it. The proposal is
- * made only for the first file that defines the service.
+ * Proposes a restart policy for a service that has none. Without a policy, Compose leaves an exited container
+ * stopped, but Swarm restarts it. If several files define the service, only the first file gets the proposal.
  */
 export function proposeRestartPolicy(context: RuleContext): void {
   const { node, service, stack, file } = context

@@ -199,7 +199,10 @@ function moveProxyLabels(context: RuleContext): void {
   if (labels.items.length === 0) dropKey(node, 'labels')
 }
 
-/** Traefik 3 has a separate Swarm provider. Traefik 2 uses an option of the Docker provider. */
+/**
+ * Switches Traefik from its Docker provider to Swarm. Traefik 3 has a separate Swarm provider. In Traefik 2,
+ * Swarm support is an option of the Docker provider.
+ */
 function adaptTraefikProvider(context: RuleContext): void {
   const { node } = context
   const [, tag = '3'] =

@@ -97,8 +97,8 @@ export function inlineIncludedVariables(context: RuleContext): void {
 }
 
 /**
- * Writes `${NAME:-value}` instead of the plain value. The variable must stay, because the loader converts a
- * string to a number or boolean only if the string contains a variable.
+ * Rewrites a variable reference as `${NAME:-value}`. Replacing the reference with the plain value would not
+ * work, because the loader converts a string to a number or boolean only if the string contains a variable.
  */
 function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)
@@ -109,7 +109,9 @@ function withDefault(raw: string, name: string, value: string): string {
   return /^\$\{\w+:/.test(raw) ? raw : `\${${name}-}`
 }
 
-/** Also matches `$$`, so that an escaped dollar sign does not start a variable. */
+/**
+ * Matches `${NAME…}` and `$NAME`. Also matches the escape `$$`, so that `$$NAME` is not read as a variable.
+ */
 const variablePattern = /\$(?:\$|\{([A-Za-z_]\w*)[^{}]*\}|([A-Za-z_]\w*))/g
 
 function warnMissingEnvFiles(

@@ -21,7 +21,10 @@ export interface BlockedRoute {
 /** If more peers than this are blocked and all are in the node's subnet, the port is opened to the whole subnet. */
 const MAX_LISTED_PEERS = 4
 
-/** Each route gets a fix for its port, plus a combined fix if the node blocks several ports. */
+/**
+ * Builds the firewall fixes for each blocked route. One fix opens the route's port. If the node blocks
+ * several ports, a second fix opens all of them at once.
+ */
 export function buildFirewallFixes(blocked: readonly BlockedRoute[]): Map<BlockedRoute, Remedy[]> {
   const fixes = new Map<BlockedRoute, Remedy[]>()
   for (const routes of Map.groupBy(

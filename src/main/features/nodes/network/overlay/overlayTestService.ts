@@ -116,8 +116,8 @@ export async function waitForTestTasks(
     /** Throws if a node has gone down, because its task would never start. */
     readonly checkNodes: () => Promise<void>
     /**
-     * Pulls the image directly on the node and returns the error. Null if the pull works or the node is
-     * unreachable.
+     * Pulls the image directly on the node to find out why the pull fails. Returns the error message, or null
+     * if the pull succeeds or the node is unreachable.
      */
     readonly explainPullFailure: (nodeId: string) => Promise<string | null>
   },

@@ -19,7 +19,7 @@ export const formatDockerVersion = ({
 }: Pick<MachineFacts, 'docker'>): string =>
   `Docker ${version ?? ''}${apiVersion === null ? '' : `, API ${apiVersion}`}`
 
-/** Swarmdeck needs API 1.41, which this version introduced. */
+/** The first Docker version with API 1.41, which Swarmdeck requires. */
 const minDockerVersion = '20.10'
 
 const daemonConfigPath = '/etc/docker/daemon.json'

@@ -1,4 +1,5 @@
-// Checks whether a server is already in a swarm. This check runs again when servers are compared.
+// Checks whether a server is already in a swarm. `inspectMachine.ts` runs this check first, without knowing
+// the target swarm. `compareServers.ts` then repeats it with the target swarm.
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'

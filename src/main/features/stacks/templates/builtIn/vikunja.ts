@@ -12,8 +12,8 @@ export const vikunja = defineTemplate({
   storage: '1 GiB',
   site: { service: 'vikunja', port: 3456 },
   checkedAgainst: [{ repository: 'go-vikunja/vikunja', version: 'v2.5.0' }],
-  // The template does not set VIKUNJA_SERVICE_ENABLEREGISTRATION. Users add it to turn off registration, and
-  // a template update must not overwrite their value.
+  // The template deliberately omits VIKUNJA_SERVICE_ENABLEREGISTRATION. Users add this variable to turn off
+  // registration. If the template set it, a template update could overwrite their value.
   firstVisit: {
     access: 'open',
     note: 'Anyone can register. Create your accounts, then add VIKUNJA_SERVICE_ENABLEREGISTRATION: "false" to the environment of the vikunja service in the stack file and deploy again.',
