@@ -27,7 +27,7 @@ export interface History {
   readonly before: ReadonlySet<string>
   /** The writes that the workload acknowledged during the step, in order. */
   readonly during: readonly Write[]
-  /** The writes that the service has at the end of the step. */
+  /** The writes that the workload has stored at the end of the step. */
   readonly after: ReadonlySet<string>
   /**
    * The writes found in any volume of the workload, on any node. They are collected only if Swarm moved the

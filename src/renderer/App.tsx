@@ -17,7 +17,7 @@ export function App({ api, router }: AppProps) {
         <section aria-label="Notices">
           <Notifications position="bottom-right" limit={4} withinPortal={false} />
         </section>
-        {/* Transitions are off: each cluster update would restart a pending one and delay navigation. */}
+        {/* React transitions are off, because each cluster update would restart a pending navigation. */}
         <RouterProvider router={router} useTransitions={false} />
       </ApiProvider>
     </SwarmdeckTheme>

@@ -69,7 +69,10 @@ export function useClusterSelect<T>(
   return useSyncExternalStore(store.subscribe, get)
 }
 
-/** Creates a function that returns the previous value if the new value equals it, so React skips a render. */
+/**
+ * Creates a function that keeps a value's identity stable. If its argument equals the previous value, it
+ * returns the previous object, so that React skips a render.
+ */
 function createStabilizer<T>(isEqual: (a: T, b: T) => boolean): (value: T) => T {
   let previous: { readonly value: T } | null = null
   return (value) => {

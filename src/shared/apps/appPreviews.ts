@@ -124,7 +124,8 @@ export function previewNames(
           ([key, rule]) => key.endsWith('.rule') && rule.includes(`\`${plain.domain}\``),
         )),
   )
-  // Names ending in `-next` or `-http` could collide with the canary or HTTP router of another preview.
+  // Avoid names that end in `-next` or `-http`. Another preview adds these suffixes to its own name for its
+  // canary and its HTTP router, so the names could collide.
   const isValid = plain.name.length <= MAX_NAME_LENGTH && !/-(?:next|http|)$/.test(plain.name)
   if (isValid && !isTaken) return plain
   const short = truncate(slug, MAX_NAME_LENGTH - prefix.length - 7)

@@ -35,10 +35,11 @@ export type HeldContext = z.infer<typeof heldContext>
 export const buildsContract = {
   /**
    * Prepares a build context for `image.build`.
-   * `dockerfile` adds a Dockerfile from another source, such as a Compose file. It replaces any file at the
+   * - `dockerfile` adds a Dockerfile from another source, such as a Compose file. It replaces any file at the
    * same path.
-   * `dockerfilePath` selects the Dockerfile to build. If `<dockerfilePath>.dockerignore` exists, that file
+   * - `dockerfilePath` selects the Dockerfile to build. If `<dockerfilePath>.dockerignore` exists, that file
    * overrides `.dockerignore`.
+   *
    * Throws `input.invalid` if the origin is not a folder, is empty or is too large. `git.*` errors are passed
    * on.
    */
@@ -49,7 +50,7 @@ export const buildsContract = {
       dockerfilePath: z.string().trim().min(1).optional(),
     }),
     heldContext,
-    // A local folder requires an admin, because the caller could otherwise read Swarmdeck's own keys.
+    // Only an admin may build from a local folder, because the folder could contain Swarmdeck's own keys.
     { needs: ({ origin }) => (origin.kind === 'folder' ? { role: 'admin' } : { clusters: 'none' }) },
   ),
   /** Discards a cached build context without waiting for it to expire. */

@@ -39,8 +39,8 @@ export type StackSummary = z.infer<typeof stackSummary>
 const onStack = onConnection.extend({ stack: z.string().min(1) })
 
 /**
- * Returns the revision whose variables the stack files inherit, if any. The caller must have access to that
- * revision.
+ * Stack files can inherit their variables from an earlier revision (`variablesOf`). Returns that revision, if
+ * any, as a resource that the caller must have access to.
  */
 const variablesIn = ({ source: { variablesOf } }: { readonly source: StackSource }) =>
   variablesOf === undefined ? [] : toStackResources('revision', variablesOf)
@@ -124,9 +124,10 @@ export const stacksContract = {
     { role: 'operator', stacks: scopedByField('stack') },
   ),
   /**
-   * Compares two revisions item by item. For each field, `now` is the value in `left` and `after` is the value in
-   * `right`. Items marked `create` exist only in `right`. `unread` lists revisions that cannot be parsed because
-   * their saved variables are lost.
+   * Compares the revisions `left` and `right` item by item.
+   * - For each field, `now` is the value in `left`, and `after` is the value in `right`.
+   * - Items marked `create` exist only in `right`.
+   * - `unread` lists the revisions that cannot be parsed because their saved variables are lost.
    */
   compare: query(
     onStack.extend({ left: z.string().min(1), right: z.string().min(1) }),

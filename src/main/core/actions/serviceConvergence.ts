@@ -1,6 +1,7 @@
-// Decides whether a service change has converged, as `docker service update` does. Uses Docker's update
-// status if there is one. Otherwise, all tasks with the new spec must stay running for a while.
-// If the service runs only once, its tasks must complete instead.
+// Decides whether a service change has converged, as `docker service update` does.
+// If Docker reports an update status, that status is used. Without one, the change has converged once all
+// tasks with the new spec have stayed running for a while. For a service that runs only once, the tasks must
+// have completed.
 import { isDeepStrictEqual } from 'node:util'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
@@ -52,8 +53,9 @@ type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
 }
 
 /**
- * If this returns true, the caller must load all of the service's tasks into `tried`. They are needed to
- * explain the failure, because the failed task may have a different spec than the service has now.
+ * If this returns true, the caller must load all of the service's tasks into `ServiceSnapshot.tried`, not
+ * only the tasks with the current spec. The failure is explained from the task that failed, and that task may
+ * have a different spec.
  */
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
@@ -124,8 +126,8 @@ export class ServiceConvergence {
   }
 
   /**
-   * Explains why the new version did not start. The reason comes from the task that Docker's update status
-   * names, or else from the task that failed last.
+   * Explains why the new version did not start. If Docker's update status message mentions a task, the reason
+   * comes from that task. Otherwise, it comes from the most recently failed task.
    */
   #causeOf({ service, tried, nodes }: ServiceSnapshot): string | null {
     if (this.#cause !== null) return this.#cause

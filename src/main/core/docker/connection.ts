@@ -32,9 +32,9 @@ export class EngineConnection {
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
   /**
-   * When the current attempt started. After the computer wakes up, this time is used to find and restart a
-   * slow attempt. It is set to null once the server prompts the user, because restarting the attempt would
-   * show the prompt again.
+   * When the current connection attempt started. After the computer wakes up, an attempt that has been
+   * running for too long is restarted. This field is set to null once the server prompts the user, so that a
+   * restart does not show the prompt again.
    */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
@@ -51,8 +51,8 @@ export class EngineConnection {
     secrets: EndpointSecrets
     deps: TransportDeps
     /**
-     * True if the connection worked in an earlier session. If so, errors typical of a booting server are
-     * retried.
+     * True if the connection worked in an earlier session. In that case, Swarmdeck retries after errors that
+     * suggest the server is still booting.
      */
     connectedBefore?: boolean
   }) {

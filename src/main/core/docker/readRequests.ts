@@ -20,7 +20,10 @@ export interface ReadRequest {
   readonly timeoutMs?: number
 }
 
-/** Must exceed 20 s: a manager that starts without a leader waits that long before it reports the error. */
+/**
+ * Must exceed 20 s. After a manager starts, it waits up to 20 s for a leader before it responds with a "no
+ * leader" error.
+ */
 const DEFAULT_TIMEOUT_MS = 25_000
 
 /**

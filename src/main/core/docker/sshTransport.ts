@@ -61,8 +61,9 @@ export class SshLink {
   }
 
   /**
-   * True if the SSH connection is shared and has not forwarded a Unix socket. Without forwarding, each Docker
-   * request runs as a command, so all callers compete for the 10 sessions that sshd allows (MaxSessions).
+   * True if the SSH connection is shared and has not forwarded a Unix socket. Without socket forwarding, each
+   * Docker request runs as a remote command and uses one SSH session. All callers then compete for the 10
+   * sessions that sshd allows (MaxSessions).
    */
   get competesForSessions(): boolean {
     return this.#session.isShared && !this.#session.forwardsSockets
@@ -160,7 +161,8 @@ export class SshLink {
       }
       channel.on('data', collect('stdout'))
       channel.stderr.on('data', collect('stderr'))
-      // Use 'close', because a short command may emit 'exit' before the listener is attached.
+      // Listen for 'close' instead of 'exit', because a short command may emit 'exit' before the listener is
+      // attached.
       channel.on('close', (code?: number | null) => {
         signal.removeEventListener('abort', stop)
         resolve({ code: code ?? null, ...text })

@@ -27,12 +27,15 @@ export const isPullRequestRef = (ref: string): boolean =>
 const CLONE_TIMEOUT_MS = 120_000
 
 /**
- * Clones a repository into a temporary folder, which is always removed afterward. `callback` receives the
- * absolute path of `location.path` in the clone, and a function that runs git there.
+ * Clones a repository into a temporary folder, calls `callback`, and always removes the folder afterward.
+ * `callback` receives the absolute path of `location.path` in the clone, and a function that runs git there.
+ *
  * The clone is shallow unless the ref is an abbreviated commit. If the URL is a local folder that is not a
  * repository, the folder's current contents are used.
+ *
  * Git never prompts for a password. It uses the credentials saved in Swarmdeck, and the local SSH agent, keys
  * and credential helpers.
+ *
  * Throws `git.missing`, `git.loginNeeded` or `git.failed`. A URL scheme that can run programs is also
  * rejected with `git.failed`. Throws `input.invalid` if the path is not in the repository.
  */

@@ -41,9 +41,10 @@ export const driverOfTask = (raw: unknown): LogDriver | null =>
   taskSchema.safeParse(raw).data?.Spec.LogDriver ?? null
 
 /**
- * Returns the log driver for services that do not set one. This is the swarm's default driver (GET /swarm),
- * if there is one. Otherwise, each node uses its own default, and Swarmdeck can read only the connected
- * node's default (GET /info). In that case, the result is null unless all tasks run on the connected node.
+ * Returns the log driver for services that do not set one:
+ * - If the swarm has a default driver (GET /swarm), returns that driver.
+ * - If all tasks run on the connected node, returns that node's default driver (GET /info).
+ * - Otherwise returns null, because Swarmdeck cannot read the default drivers of other nodes.
  */
 export async function getDefaultDriver(
   engine: Engine,

@@ -12,9 +12,9 @@ export const endingWithParent = { [MARKER_VARIABLE]: '1' }
 let parentWatch
 
 /**
- * Sends this process SIGTERM when its parent exits or is killed, so that it is not orphaned. This applies
- * only if the parent is npm, npx or Swarmdeck. A process that was started from a shell may be a background
- * job that is meant to outlive the shell.
+ * Sends SIGTERM to this process when its parent exits or is killed, so that it is not orphaned. Does nothing
+ * unless the parent is npm, npx or Swarmdeck, because a process started from a shell may be a background job
+ * that should outlive the shell.
  */
 export function endWithParent() {
   if (process.env[MARKER_VARIABLE] === undefined && process.env.npm_lifecycle_event === undefined) return
@@ -34,8 +34,9 @@ export function stopWatchingParent() {
 }
 
 /**
- * Runs a program as if it replaced this process. Signals are forwarded to the program. If the program calls
- * `endWithParent`, it also exits when this process is killed. `onStart` receives the child process.
+ * Runs a program in a child process that acts as a replacement for this process, like `exec` in a shell.
+ * Signals are forwarded to the program. A program that calls `endWithParent` also exits when this process is
+ * killed. `onStart` receives the child process.
  * Resolves to the program's exit code, or rejects if the program cannot be started.
  */
 export async function runInstead(command, args, { onStart, ...options } = {}) {

@@ -1,6 +1,9 @@
-// Reduces V8's memory use. In browser mode, this module is imported first, because loading other modules
-// already grows the heap. The desktop app imports it later, because the flags would slow down startup.
-// The flags are set in code because Electron's command-line switch for them affects only renderer processes.
+// Sets V8 flags that reduce memory use.
+//
+// Browser mode imports this module first, because the heap starts to grow while other modules load. The
+// desktop app imports it later, because the flags would slow down its startup.
+//
+// The flags are set in code, because V8 flags on Electron's command line affect only renderer processes.
 import { setFlagsFromString } from 'node:v8'
 import { limitHeapGrowth } from './garbageCollector.ts'
 

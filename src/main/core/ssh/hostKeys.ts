@@ -32,8 +32,9 @@ export interface HostKeyRecord {
   /** Algorithms of known keys come first, so that the server presents a key that can be verified. */
   readonly algorithms: readonly ServerHostKeyAlgorithm[]
   /**
-   * Whether another saved connection has pinned a fingerprint for this host. If so, an unknown key is not
-   * conclusive: a server has several host keys, and the fingerprint may belong to a key of another type.
+   * Whether another saved connection has pinned a fingerprint for this host. If so, a key that does not match
+   * may still be genuine: a server has one host key of each type, and the pinned fingerprint may be for
+   * another type.
    */
   readonly isPinnedElsewhere: boolean
 }
@@ -97,8 +98,8 @@ export function buildHostKeyRecord(
   const matching = entries.filter(
     (entry) => entry.matches(name) || (jumpScopedName !== null && entry.matches(jumpScopedName)),
   )
-  // Like ssh, also trust a key that known_hosts lists for this host without a port. A mismatch with such an
-  // entry does not cause a "host key changed" error.
+  // When connecting to a port other than 22, ssh also trusts known_hosts entries for the bare host name, so
+  // do the same. If such an entry has a different key, it does not cause a "host key changed" error.
   const portlessEntries =
     port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
   const types = [...matching, ...portlessEntries]
@@ -113,7 +114,8 @@ export function buildHostKeyRecord(
       if (revoked.length > 0) return { kind: 'revoked', places: revoked.map((entry) => entry.location) }
       const activeEntries = matching.filter((entry) => !entry.revoked)
       if (activeEntries.some(hasSameKey)) return { kind: 'known' }
-      // Private addresses are reused across networks, so ignore keys recorded behind a different jump host.
+      // Different networks can use the same private address for different servers. A key that was recorded
+      // for this address behind another jump host is therefore not a conflict.
       const conflicting = activeEntries.filter(
         (entry) => jumpScopedName === null || !entry.isJumpScoped || entry.matches(jumpScopedName),
       )
@@ -129,11 +131,14 @@ export function buildHostKeyRecord(
 }
 
 /**
- * Returns null if the server's key is trusted, and an error otherwise. `target.pinned` is the fingerprint
- * saved with the connection. A matching key is trusted, unless known_hosts revokes it or lists a different
- * key. A key that does not match the fingerprint counts as changed.
- * The error's details contain `fingerprint`, `key` (`type base64`), `keyType`, `host` and `port`. They may also
- * contain `gate` (the jump host) and `places` (the conflicting known_hosts lines).
+ * Returns null if the server's key is trusted, and an error otherwise.
+ *
+ * `target.pinned` is the fingerprint saved with the connection. A key with that fingerprint is trusted,
+ * unless known_hosts revokes it or lists a different key. A key with any other fingerprint is reported as
+ * changed.
+ *
+ * The error's details contain `fingerprint`, `key` (`type base64`), `keyType`, `host` and `port`. They may
+ * also contain `gate` (the jump host) and `places` (the conflicting known_hosts lines).
  */
 export function getHostKeyError(
   key: HostKey,

@@ -19,8 +19,8 @@ interface SessionOptions {
 }
 
 /**
- * How long to wait for an unresponsive session to recover. Applies only if reconnecting would prompt the
- * user again.
+ * How long to wait for an unresponsive session to recover. The wait applies only if opening a new session
+ * would ask the user to authenticate again.
  */
 const UNRESPONSIVE_GRACE_MS = 5 * 60_000
 const PING_TIMEOUT_MS = 3000

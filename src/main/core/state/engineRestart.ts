@@ -3,8 +3,8 @@
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 
 /**
- * For this long, a swarm error is assumed to be caused by a Docker restart. A stopping daemon reports for up
- * to 15 s that it is not in a swarm. A starting daemon briefly reports that it is not a manager.
+ * How long a swarm error is attributed to a Docker restart. While the daemon stops, it can report "not in a
+ * swarm" for up to 15 s. While it starts, it briefly reports "not a manager".
  */
 export const RESTART_GRACE_MS = 16_000
 

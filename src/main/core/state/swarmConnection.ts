@@ -56,8 +56,8 @@ export const failoverTiming = {
    */
   stableMs: 15_000,
   /**
-   * If the saved manager fails again within `flapWindowMs` after the connection switched back to it, the
-   * `stableMs` delay doubles, up to this limit.
+   * Upper limit for the `stableMs` delay. The delay doubles each time the saved manager fails again within
+   * `flapWindowMs` after a switch back to it.
    */
   maxStableMs: 300_000,
   flapWindowMs: 600_000,
@@ -205,7 +205,8 @@ export class SwarmConnection {
         this.#onSavedLost(Date.parse(state.lastLiveAt), state.error)
         break
       case 'failed':
-        // Do not fail over if the connection needs a key or password, because the user must see that error.
+        // `nextTryAt` is null if the connection is not retried automatically, for example because it needs a
+        // key or password. Do not fail over in that case, because the user must see the error.
         if (state.nextTryAt !== null)
           this.#onSavedLost(state.lastLiveAt === null ? null : Date.parse(state.lastLiveAt), state.error)
         else this.#endSearch()
@@ -339,7 +340,10 @@ export class SwarmConnection {
     this.#draining.set(link, setTimeout(end, failoverTiming.drainTimeoutMs))
   }
 
-  /** Stops the failover. The caller must close the returned connection. */
+  /**
+   * Stops the failover and returns the connection to the fallback manager, if any. The caller must close that
+   * connection.
+   */
   #dropFallback(): ManagerConnection | null {
     const link = this.#fallback?.link ?? null
     this.#fallback = null

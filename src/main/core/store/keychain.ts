@@ -81,9 +81,12 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
 }
 
 /**
- * Chromium adds a prefix to ciphertext that identifies the key. On Linux, v11 means a keyring key and v12
- * means a desktop portal key. If neither key is available, Chromium uses a hardcoded key and the prefix v10.
- * On other systems, v10 means a key from the keychain.
+ * Chromium prefixes each ciphertext with a version that identifies the encryption key. On Linux:
+ * - v11 is a key from the keyring.
+ * - v12 is a key from the desktop portal.
+ * - v10 is a hardcoded key, which Chromium uses if neither of the others is available.
+ *
+ * On other systems, v10 is a key from the keychain.
  */
 const usesHardcodedKey = (sealed: Uint8Array): boolean =>
   Buffer.from(sealed.subarray(0, 3)).toString('latin1') === 'v10'

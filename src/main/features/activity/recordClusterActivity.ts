@@ -32,8 +32,8 @@ export interface ContainerExit {
 }
 
 /**
- * How long to collect the Docker events that belong to one change. Keep this short, because the next change
- * overwrites the service's PreviousSpec.
+ * How long to collect the Docker events that belong to one change. Keep this short: the change is described
+ * from the service's PreviousSpec, which the next change overwrites.
  */
 const EVENT_BATCH_MS = 100
 /** Delays recording a task exit, to leave time to detect whether a node restart caused it. */
@@ -279,7 +279,8 @@ export function recordClusterActivity({
     const updates = events.filter(
       (event) => isUpdate(event) && event.attributes['updatestate.new'] === undefined,
     )
-    // If a service was updated several times, PreviousSpec only shows what the last update changed.
+    // Keep only the last update event of each service, because PreviousSpec shows only what the last update
+    // changed.
     const last = new Map(updates.map((event) => [event.actorId, event]))
     const raw = await readRawServices([...last.keys()].slice(-MAX_DIFFED_OBJECTS))
     const hasOnlyName = (event: SwarmEvent): boolean =>

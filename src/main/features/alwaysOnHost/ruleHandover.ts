@@ -258,8 +258,8 @@ export class Handovers {
     const before = await readRemote()
     for (const { id, wasOn, twinId, replaces } of state.rules) {
       const moved = rules.export(id)
-      // Do not send a rule that is still enabled on this computer. Either the user re-enabled it, or
-      // Swarmdeck crashed before it could disable the rule.
+      // A rule is disabled on this computer before it is sent to the host. If it is enabled here, do not send
+      // it: either the user re-enabled it, or Swarmdeck crashed before disabling it.
       if (moved === null || moved.rule.on || (before.byId.has(id) && !replaces)) continue
       if (rules.isRunning(id))
         rejections.set(id, 'The rule is currently running. Try the move again when the run has finished.')

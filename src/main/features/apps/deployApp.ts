@@ -279,8 +279,9 @@ async function withSavedDockerfile(
 }
 
 /**
- * Records in a service label who is deploying this commit, so that two Swarmdeck instances do not both deploy
- * it automatically. An automatic deploy throws `engine.conflict` if the commit is already claimed.
+ * Claims a commit by writing the deployer's identity to a service label. This prevents two Swarmdeck
+ * instances from auto-deploying the same commit. An automatic deploy throws `engine.conflict` if the commit
+ * is already claimed.
  * @param manual null for an automatic deploy
  */
 function claimCommit(
@@ -302,9 +303,9 @@ function claimCommit(
         },
       )
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(claim) } }
-    // Record the commit that auto-deploy must skip. Only a manual deploy names such a commit. An automatic
-    // deploy clears the record, so that the skipped commit can be deployed if the branch is later reset to
-    // it.
+    // A manual deploy can name a commit that auto-deploy must skip, which is recorded here. An automatic
+    // deploy clears that record. The skipped commit can then be deployed again if the branch is later reset
+    // to it.
     return withSkipped(claimed, manual?.skipped)
   }
   return updateServiceSpec(engine, service, { apply }, signal)

@@ -277,8 +277,8 @@ async function openTunnelPort(
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
       // SSH reports the same error for a busy port and for disabled forwarding, so check whether the port is
-      // in use. A free port may have been released just after the refusal. Therefore, assume that forwarding
-      // is disabled only if a free port is refused twice in a row.
+      // in use. One check is not enough, because the port may have become free between the refusal and the
+      // check. Assume that forwarding is disabled only if the port is found free after two refusals in a row.
       refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
       return undefined

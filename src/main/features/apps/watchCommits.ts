@@ -20,8 +20,8 @@ export interface WatchedApp {
   /** The canary service, if there is one. */
   readonly next?: (Pick<Service, 'health'> & { readonly tasks: readonly Task[] }) | undefined
   /**
-   * True while an operation on the app is running. Auto-deploy waits during that time, because an older build
-   * could otherwise finish last and replace a newer version.
+   * True while an operation on the app is running. Auto-deploy waits for it to finish. If two builds ran at
+   * once, the older one could finish last and replace the newer version.
    */
   readonly isChanging?: boolean
   readonly readOnly: boolean
@@ -205,7 +205,8 @@ export class CommitWatch {
       }
     }
     store.setCommits(connectionId, next)
-    // After a manual check, deploy on the next poll instead of waiting for the full interval.
+    // A manual check may find a new commit. Clear the time of the last check, so that the next poll deploys
+    // the commit without waiting for the full interval.
     if (app.autoDeploy && newCommitOf(app, next) !== null) this.#checkedAt.delete(keyOf(connectionId, app))
     return next
   }

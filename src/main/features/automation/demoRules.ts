@@ -59,7 +59,8 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   const started = new Map<string, { readonly created: Promise<void>; readonly ran: Promise<unknown> }>()
   let isClosed = false
 
-  // Ignore failures. Removing a rule that does not exist fails, and at startup the sample rules are usually absent.
+  // Failures are ignored, because the sample rules usually do not exist yet at startup, and removing a
+  // missing rule fails.
   const removeAll = () =>
     Promise.allSettled(SAMPLES.map((each) => client.automation.remove({ id: idOf(each) })))
 

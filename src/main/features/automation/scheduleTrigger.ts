@@ -46,8 +46,8 @@ export function checkSchedule(
   }
   const reason = isLate ? LATE : ON_TIME
   const blocker = runner.blocker(rule)
-  // If the schedule catches up on missed runs, wait indefinitely for the cluster to become reachable. The
-  // returned problem raises an alert.
+  // With `catchUp`, the run waits without a time limit for the cluster to become reachable. Returning
+  // `blocker` raises an alert in the meantime.
   if (blocker?.code === 'clusterUnreachable' && schedule.catchUp) return blocker
   if (blocker !== null) return runner.waitOrGiveUp(rule, blocker, reason, next)
   runner.start(rule, reason, next)

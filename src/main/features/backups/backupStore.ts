@@ -40,7 +40,10 @@ interface Deps {
 interface Scan {
   readonly files: readonly StoredFile[]
   readonly backups: StoredBackup[]
-  /** The paths of manifests that cannot be parsed. A JSON file counts as a manifest only if it has a data file. */
+  /**
+   * The paths of manifests that cannot be parsed. A JSON file is treated as a manifest only if a matching
+   * data file exists.
+   */
   readonly unreadable: readonly string[]
 }
 
@@ -337,7 +340,8 @@ export function createBackupStore({
       const unique = new Map<string, StoredBackup>()
       for (const folder of new Set(folders))
         for (const backup of (await scan(destination, storage, folder, signal)).backups) {
-          // On a file system that ignores case, `prod` and `Prod` list the same files.
+          // Remove duplicates. On a case-insensitive file system, the folders `prod` and `Prod` contain the
+          // same backups.
           const key = `${backup.createdAt} ${backup.file} ${backup.sha256}`
           if (!unique.has(key)) unique.set(key, backup)
         }
@@ -349,7 +353,8 @@ export function createBackupStore({
       const { fileProblem } =
         store.listBackups(destination, folderOf(path)).find((each) => each.path === path) ?? {}
       await writeManifest(storage, path, manifest, signal)
-      // The empty version makes the next scan read the file again.
+      // Cache the manifest with an empty `version`, so that the next scan treats the file as changed and
+      // reads it again.
       store.saveBackups(destination, [{ path, version: '', manifest, fileProblem }])
     },
     remove: async (backups, signal) => {

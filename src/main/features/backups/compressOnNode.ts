@@ -38,7 +38,8 @@ export async function findCompressor(host: Host, signal: AbortSignal): Promise<N
         bytes += chunk.length
       }
     } catch (error) {
-      // Treat a timeout during the transfer as a slow connection.
+      // If some data arrived before the error (such as a timeout), treat the connection as slow and compute
+      // its speed from that data.
       if (signal.aborted || start === undefined) throw error
     }
     const seconds = (performance.now() - (start ?? 0)) / 1000
@@ -87,7 +88,8 @@ export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
       if (stderr.length < MAX_STDERR_LENGTH) stderr += text
     })
     let code: number | null = 0
-    // Record the exit code instead of throwing. A failure without any output falls back to the Docker API below.
+    // If the command fails, record its exit code instead of throwing. If it fails before producing any
+    // output, the code below runs it again through the Docker API.
     async function* untilFailure(): AsyncGenerator<Uint8Array> {
       try {
         yield* compressed

@@ -121,7 +121,8 @@ export function databaseError(
   fallbackHint: string,
 ): AppError {
   const lines = output.split(/\r?\n/)
-  // Prefer the line with an error number. The surrounding lines quote user data, which could match any pattern.
+  // If a line has an error number, look for the cause in that line only. The other lines may quote user data,
+  // which could match one of the error patterns by accident.
   const numbered = lines.find((line) => ERROR_NUMBER.test(line))
   const number = ERROR_NUMBER.exec(numbered ?? '')
     ?.slice(1)
@@ -140,8 +141,8 @@ export function databaseError(
 }
 
 /**
- * Creates the error for a dump that could not be loaded. A problem with the node gets the code
- * `operation.failed`, because `host.commandFailed` would mark the backup itself as unrestorable.
+ * Creates the error for a dump that could not be loaded. If the cause is a problem with the node, the code is
+ * `operation.failed`. The usual code, `host.commandFailed`, would mark the backup itself as unrestorable.
  */
 export function loadError(summary: string, failure: ToolFailure, fallbackHint: string): AppError {
   const error = databaseError(summary, failure, fallbackHint)

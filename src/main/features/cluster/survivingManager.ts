@@ -73,9 +73,10 @@ export async function readSurvivor(
   }
   const machine = await inspectDisk(engine, connectedHost, signal)
   if (state === 'error' && !manager && !machine.expired) throw notManagerError(name)
-  // If the certificate has expired, a manager keeps working until Docker restarts, and then cannot rejoin.
-  // Docker must therefore start outside the swarm if the manager has already dropped out, or if autolock is
-  // on. With autolock, Docker has to be restarted so that the node key can be decrypted.
+  // A manager with an expired certificate keeps working until Docker restarts, but cannot rejoin the swarm
+  // after that. With an expired certificate, Docker must therefore be started outside the swarm in two cases:
+  // - The manager has already dropped out of the swarm.
+  // - Autolock is on, because decrypting the node key requires a Docker restart.
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { standing: membership, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)

@@ -30,7 +30,8 @@ export interface ProjectBundle {
   /** Variables that the Compose files use but that have neither a default nor a provided value. */
   readonly unset: readonly string[]
   /**
-   * Paths to keep on the host because the Compose files refer to them but this upload omits them.
+   * Paths that the Compose files refer to but that are not in this upload. The host must keep its existing
+   * files at these paths.
    * If only Compose files are uploaded, this is `['.']`, which keeps everything.
    */
   readonly keptPaths: readonly string[]

@@ -68,8 +68,9 @@ export function readWorkload(context: NodeContext): Work<Workload> {
     const stableIds = ids.filter((id) => state.services.get(id)?.health !== 'crashLooping')
     const expected = new Map(stableIds.map((id) => [id, countRunning(id)]))
     if (isUnfinished(node) && node.availability === 'drain') {
-      // If an earlier attempt already drained the node, its tasks no longer show which services it ran.
-      // Assume that it ran one task of each global or pending service that is allowed on it.
+      // If an earlier attempt already drained the node, there are no tasks left on it to count. Assume that
+      // it ran one task of each service that is allowed on the node and is either global or has a pending
+      // task.
       const pendingServiceIds = new Set(
         drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
       )
@@ -186,8 +187,8 @@ export async function* restoreNode(context: NodeContext, { expected, moves }: Wo
   const { pins } = tools.replicaJournal
   const previous = getPreviousAvailability(node)
   const { availability } = yield* request(context, (engine, each) => getNode(engine, node.id, each))
-  // If the node was paused before the update, activate it until its services have started, then pause it
-  // again. Swarm does not start tasks on a paused node.
+  // Swarm does not start tasks on a paused node. If the node was paused before the update, make it active
+  // first, wait for its services to start, and then pause it again.
   const isTemporary = previous === 'pause' && expected.size + moves.length > 0
   yield* isTemporary ? setAvailability(context, 'active', availability) : endMaintenance(context)
   if (previous !== 'drain') {

@@ -26,10 +26,13 @@ import { waitForOtherNodesStep } from './waitForNodesToPause.ts'
 import { createTemporaryScaleUp } from './temporaryScaleUp.ts'
 
 /**
- * Sets the node's availability to `drain`. If services are scaled up first or other nodes are drained too,
- * the node is paused first. The drain then starts once the extra tasks have started and the other nodes have
- * stopped accepting tasks.
- * Throws `engine.conflict` if the availability no longer matches `from`.
+ * Sets the node's availability to `drain`.
+ *
+ * The node is set to `pause` first if the drain has to wait for either of these:
+ * - the extra tasks of temporarily scaled-up services to start
+ * - other nodes in the same drain to stop accepting tasks
+ *
+ * Throws `engine.conflict` if the node's availability is no longer `action.from`.
  */
 export async function drainNode(
   engine: Engine,
@@ -142,7 +145,8 @@ async function setAvailability(
     id,
     (raw) => {
       const current = raw.Spec.Availability ?? 'active'
-      // Accept the target value too, because an earlier attempt may have succeeded and lost its response.
+      // The node may already have the new availability, if an earlier request succeeded but its response was
+      // lost. That is not a conflict.
       if (current !== from && current !== availability) {
         throw staleValueError(`The availability of ${hostnameOf(raw)}`, from, current)
       }
@@ -153,7 +157,8 @@ async function setAvailability(
 }
 
 /**
- * A step that does no work. It lets the progress view show a change that was made before the steps started.
+ * Creates a step that is already done. It lets the progress view list a change that was made before the other
+ * steps started.
  */
 const completedStep = (title: string, detail: string): Step => ({
   title,

@@ -105,8 +105,11 @@ const hasSingleNodeService = ({ id }: SwarmNode, { tasks, runsOn }: PlacementInd
   [...(tasks.get(id)?.keys() ?? [])].some((serviceId) => runsOn.get(serviceId)?.size === 1)
 
 /**
- * Sorts by severity. Risks to the swarm itself come first, then services that would stay down. Services that
- * would restart without their data come next, and brief outages come last.
+ * Ranks a point of failure by severity, most severe first:
+ * - risks to the swarm itself
+ * - services that would stay down
+ * - services that would restart without their data
+ * - brief outages
  */
 const getSeverityRank = ({ service, outcome, causes }: SinglePoint): number => {
   if (service === null) return 0

@@ -68,9 +68,9 @@ export async function assessDataLossRisk(
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestartedServices(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // Assess the current specs instead of the new ones, so that the check also covers volumes that the action
-  // unmounts. If the restart moved the service to another node, the user would find such a volume empty when
-  // mounting it again.
+  // Assess the current specs instead of the new ones, so that the check also covers a volume that the action
+  // unmounts. The restart could move the service to another node. If the user later mounted that volume
+  // again, it would be empty on the new node.
   return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 
@@ -106,8 +106,8 @@ const isNodeAction = (action: Action): action is NodeAction =>
 
 async function findServiceChanges(action: ServiceAction, context: AssessmentContext): Promise<SpecChange[]> {
   const { engine, state, signal } = context
-  // An automation rule may find no new image, so do not assess its image update yet. The action calls
-  // `guardData` itself once it knows that the image changes.
+  // When an automation rule updates the image, there may turn out to be no new image. Skip the assessment
+  // here. The action calls `guardData` itself if it finds that the image changes.
   if (action.kind === 'service.image' && context.tools.caller.ruleId !== undefined) return []
   const cachedService =
     state?.services.get(action.service) ??
@@ -173,9 +173,9 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
   const servicesOnNode = new Set(tasks.map(({ serviceId }) => serviceId))
-  // A service may have no running task because it is waiting for this node to come back. Include such a
-  // service when the node is removed, so that the location of its data is recorded before Docker deletes the
-  // node's task history.
+  // When a node is removed, also include services that have no task on it but may be waiting for it to come
+  // back. The location of their data must be recorded now, because Docker deletes the node's task history
+  // with the node.
   const mayWaitForNode = ({ running, desired, constraints }: Service): boolean =>
     action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
   const affected = servicesWithData.filter(

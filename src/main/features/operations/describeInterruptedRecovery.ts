@@ -44,8 +44,8 @@ export function describeInterruptedRecovery({
     }
   }
   const detail = `It is not known whether ${name} is the leader`
-  // If Docker was restarted without a swarm, the Cluster page cannot offer a recovery, so give the command
-  // instead.
+  // If Docker was restarted outside the swarm, the Cluster page cannot offer a recovery. The hint then gives
+  // the Docker command instead of pointing to that page.
   const isOutsideSwarm = steps.some((step) => isOutsideSwarmDetail(step.detail))
   const continueHint = isOutsideSwarm
     ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm on that node in any other way will erase the existing swarm data.`

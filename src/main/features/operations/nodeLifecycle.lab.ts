@@ -48,7 +48,8 @@ function createSlowStoppingService(name: string, seconds: number): void {
 
 /** Polls the number of running tasks. The returned function stops polling and returns the lowest count. */
 function trackMinRunning(service: string): () => Promise<number> {
-  // A failed request must not count as zero tasks.
+  // The `&&` skips the count if `docker service ps` fails. A failed request would otherwise be recorded as
+  // zero tasks.
   const count = `seen=$(docker service ps --format '{{.CurrentState}}' ${service}) && echo "$seen" | grep -c '^Running'`
   const script = `rm -f /tmp/enough /tmp/counts; while [ ! -e /tmp/enough ]; do ${count} >>/tmp/counts; sleep 0.1; done`
   // Redirect all streams, or labScript would wait for the background process.
@@ -87,9 +88,10 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
     /** Matches any reachable manager, leader or not. */
     const reachable = expect.stringMatching(/^(?:Leader|Reachable)$/)
     /**
-     * Makes the `wanted` nodes managers and all others workers. On a busy host, any manager may have become
-     * the leader. If `mayLead` rejects the current leader, that node is demoted briefly to force a new
-     * election.
+     * Makes the `wanted` nodes managers and all others workers.
+     *
+     * On a busy host, any manager can become the leader. Use `mayLead` to limit which nodes may lead. If it
+     * returns false for the current leader, that node is demoted briefly to force a new election.
      * @param via the node to send the commands to, which must stay a manager
      */
     const setManagers = (
@@ -211,8 +213,8 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
   describe('drains', () => {
     it('avoids downtime only if it scales up first', async () => {
       for (const scaleUpFirst of [false, true]) {
-        // The health check delays each task by three seconds, so that downtime is reliably visible. A restart
-        // delay would not work, because drains ignore it.
+        // The health check keeps each new task in `starting` for three seconds, so that any downtime lasts
+        // long enough to detect. A restart delay would not work, because drains ignore it.
         const slowStart = ['--health-cmd', 'ls', '--health-interval', '3s']
         createService('life-one', '--constraint', 'node.hostname!=node1', ...slowStart)
         await waitForTasks('life-one', 1)

@@ -162,8 +162,8 @@ export class ProgressTracker {
    * Swarmdeck or from another tool.
    */
   async #findSuperseding(id: string): Promise<Operation | null> {
-    // Wait briefly for the newer operation to be listed. It is added only when Docker responds to its
-    // request, and a poll can see the change before that.
+    // Wait briefly, because the newer operation may not be in the list yet. An operation is added only after
+    // Docker responds to its request, but a poll can see its effect before that.
     await pause(RESPONSE_GRACE_MS)
     const { connectionId, target } = this.#list.get(id)
     const all = this.#list.all()

@@ -57,8 +57,11 @@ export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<reado
 
 /**
  * Plans an update for every service that uses any version of the secret or config.
- * If the action rotates an object to itself, it means "move every service to this version". The plan then
- * includes all objects with the same base name, even if no rotation created them.
+ *
+ * If the action names the same object as both the old and the new version, it means "move every service to
+ * this version". The plan then covers all objects with the same base name, even those that no rotation
+ * created.
+ *
  * Throws `engine.notFound` if the object does not exist, and `input.invalid` if it cannot be rotated.
  * @param all all secrets or all configs in the swarm, depending on the action
  */
@@ -88,8 +91,9 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
   }
   const hasSameOrigin = (each: SwarmObject): boolean => getOriginalName(each) === getOriginalName(from)
   const rest = sameBaseObjects.filter(({ name }) => name !== to)
-  // The first `action.keep` versions in this list are kept, and the rest may be removed. Versions that are in
-  // use go first, even if they are older, because a rollback would need them.
+  // The first `action.keep` versions in this list are kept, and the rest may be removed. A version that
+  // services use now sorts before any unused version, even a newer one. Those services will need it if they
+  // roll back after the rotation.
   const oldVersions = rest
     .filter((each) => hasSameOrigin(each) || existing === from)
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))

@@ -1,4 +1,4 @@
-// Matches the MTU of the setup's overlay networks to the network between the servers.
+// Chooses the MTU for the setup's overlay networks, based on the MTU of the servers' network interfaces.
 import type { MachineCheck } from '../../../shared/model/setup.ts'
 import { getInterfaceMtu } from './probe/findings/network.ts'
 import type { RunSpec } from './setupDocument.ts'

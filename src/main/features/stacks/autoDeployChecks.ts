@@ -49,8 +49,8 @@ export function checkUnattendedPlan(
   for (const service of services) {
     const { name, live, spec, lookupError } = service
     const image = imageOf(spec)
-    // Ignore the failed lookup if the image is unchanged and has no digest. Such an image may exist only on
-    // the nodes.
+    // A failed registry lookup is not an error if the service already runs this image and the image has no
+    // digest. Such an image may exist only on the nodes.
     const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
     if (lookupError !== undefined && !isLocalImage)
       // Unlike `stack.blocked`, this error code makes the automation rule retry the deploy.
@@ -68,8 +68,8 @@ export function checkUnattendedPlan(
     if (versionError !== null)
       throw deployBlockedError(plan.stack, 'majorVersion', versionError.message, versionError.hint)
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
-    // Wait for a running job only if the commit does not change that job. A commit that changes it may be the
-    // fix for a hanging job.
+    // A deploy would stop a running job, so wait for the job to finish. Do not wait if the commit changes the
+    // job's settings, because that change may be the fix for a hanging job.
     const hasSameSettings =
       settingsOf(pending.digests[name]) === settingsOf(lastRevision.document.digests[name])
     if (service.changes && isJobRunning && hasSameSettings)
@@ -101,8 +101,8 @@ function repeatsRollback(
   const image = imageOf(spec)
   const isNewImage = image !== imageOf(live.spec)
   const wasDeployed = document.images[name] === image
-  // Check the outcome that Swarmdeck recorded first. Docker's update status is less reliable, because any
-  // later update resets it, even scaling.
+  // First check the outcome that Swarmdeck recorded for the revision. Docker's update status is less
+  // reliable, because any later change to the service resets it, even scaling.
   if (wasDeployed && isNewImage && revision.outcome === 'rolledBack') return true
   if (services.get(live.id)?.update.state.startsWith('rollback') !== true) return false
   if (wasDeployed && revision.outcome !== 'converged') return true
@@ -122,8 +122,8 @@ function repeatsEarlierRollback(
     (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
   )
   if (history[index]?.revision.outcome !== 'rolledBack') return false
-  // A revision is marked as rolled back if any service in the stack was rolled back. If this service still
-  // runs that revision, the rollback was of a different service and can be ignored.
+  // A revision is marked as rolled back even if only one of the stack's services was rolled back. If this
+  // service still runs the image and settings from that revision, then a different service was rolled back.
   if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
   const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
   return baseline === undefined || !matches(baseline)

@@ -1,5 +1,6 @@
-// Finds published ports that a container already uses on a node. Swarm does not check for this. A task
-// with a host-mode port would fail on that node. An ingress port would take over the container's traffic.
+// Finds ports that a stack publishes but that a container on a node already uses. Swarm does not check for
+// this conflict. In host mode, the task would fail on that node. In ingress mode, the service would take over
+// the container's traffic.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/buildDeployRequests.ts'
@@ -15,7 +16,10 @@ export interface PortCheckContext {
   readonly holders: NodeInspection['holders']
 }
 
-/** Returns one warning per port and conflicting service or container, listing the affected nodes. */
+/**
+ * Returns one warning for each pair of a port and the service or container that already uses it. The warning
+ * lists the affected nodes.
+ */
 export function findPortsInUse({
   wanted,
   own: stackServices,
@@ -45,8 +49,8 @@ export function findPortsInUse({
 }
 
 /**
- * An ingress port that another service uses does not count as a conflict here. Swarm rejects such a port, so
- * a separate check reports it as an error.
+ * If another service already uses an ingress port, that is not reported here. Swarm itself rejects such a
+ * deploy, and a separate check reports it as an error.
  */
 const isConflict = (
   { service }: PortBinding,

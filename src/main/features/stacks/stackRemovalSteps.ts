@@ -132,8 +132,8 @@ const NETWORK_TIMEOUT_MS = 90_000
 const RETRY_INTERVAL_MS = 1000
 
 /**
- * If a network is still in use, the step retries its removal. It does not retry if a service outside the
- * stack uses the network.
+ * Creates a step that removes the networks. It retries while a network is still in use, unless a service
+ * outside the stack uses that network.
  */
 export function removeNetworksStep(
   networks: readonly Removable[],

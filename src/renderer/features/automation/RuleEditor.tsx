@@ -81,8 +81,9 @@ const findCompatibleTriggers = (actions: RuleStep['actions']) =>
 const isValidStep = (step: RuleStep): boolean => Object.keys(validateStep(step)).length === 0
 
 /**
- * Validates the whole rule and, if it is valid, returns its trigger. Errors in the fields of a step or of the
- * trigger are not returned, because those components display them.
+ * Validates the whole rule and returns its trigger if the rule is valid. An invalid field in a step or in the
+ * trigger also makes the rule invalid, but adds no error message here. The step and trigger components show
+ * those errors themselves.
  */
 function validateRule(
   name: string,

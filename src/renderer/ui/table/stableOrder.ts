@@ -6,9 +6,9 @@ interface Ids {
 }
 
 /**
- * Existing rows keep their position even if they no longer pass the filter. New rows are appended, and deleted rows are
- * removed.
- * @param shown the order on screen, or null if it is not frozen
+ * Returns the row IDs in display order. While the order is frozen, rows on screen keep their position even if
+ * they no longer pass the filter. New rows are appended, and deleted rows are removed.
+ * @param shown the order on screen, or null if the order is not frozen
  * @param sorted the order after filtering and sorting
  * @param existing all IDs that still exist
  */

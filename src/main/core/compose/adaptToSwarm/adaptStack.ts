@@ -123,7 +123,8 @@ function adaptFiles(stack: AdaptContext): void {
     for (const definition of remaining) rule(definition)
   for (const file of files) adaptTopLevel(file)
   adaptVersions(files, remaining, stack.isChanged)
-  // Skip the optional suggestions if the files were already written for Swarm.
+  // If no rule changed anything, the files were already written for Swarm, so skip the optional suggestions
+  // below.
   if (!stack.isChanged) return
   pinToData(remaining)
   for (const definition of remaining) proposeRestartPolicy(definition)
@@ -201,8 +202,8 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
   for (const { service, node, markChanged } of definitions) {
     if (removed.has(service ?? '') || !hasKey(node, 'profiles')) continue
     dropKey(node, 'profiles')
-    // `propose` marks a service as changed, but it is called only for the first service that uses each
-    // profile. The other services also lose their `profiles` key, so mark them here.
+    // Every service that loses its `profiles` key must be marked as changed. `propose` does that only for the
+    // first service that uses each profile, so the others are marked here.
     markChanged()
   }
   return removed
@@ -294,8 +295,8 @@ function writeBackServices(definitions: readonly ServiceDefinition[], removed: R
 }
 
 /**
- * Changing or removing a service drops its YAML anchors. Other services that refer to those anchors must
- * then have their aliases expanded.
+ * Changing or removing a service drops its YAML anchors. This function marks the services that refer to those
+ * anchors as changed, so that they are written back with their aliases expanded.
  */
 function markOrphanedAliases(definitions: readonly ServiceDefinition[], removed: ReadonlySet<string>): void {
   const removedAnchors = new Set<string>()

@@ -96,7 +96,8 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
     problems.error('yaml', [], source.place(offset, offset + 1), message, hint)
     return null
   }
-  // An unclosed bracket or a tab causes follow-up errors, so report only the cause.
+  // An unclosed bracket or a tab in the indentation makes the parser report more errors further down. Report
+  // only the bracket or the tabs in that case.
   const unclosed = document.errors.find(({ message }) => /end with a [\]}]/.test(message))
   const tabs = document.errors.filter(({ code }) => code === 'TAB_AS_INDENT')
   const causes = unclosed !== undefined ? [unclosed] : tabs.length > 0 ? tabs : document.errors
@@ -163,7 +164,8 @@ function findOpeningDelimiter(
       if (quote && (node.type === Scalar.QUOTE_DOUBLE || node.type === Scalar.QUOTE_SINGLE)) consider(node)
     },
     Collection: (_, node) => {
-      // A single pair in a list, as in [a: b], has no opening bracket.
+      // Check that the collection starts with a bracket. In `[a: b]`, the inner mapping `a: b` is a flow
+      // collection without one.
       if (!quote && node.flow === true && /[[{]/.test(text.charAt(node.range?.[0] ?? 0))) consider(node)
     },
   })

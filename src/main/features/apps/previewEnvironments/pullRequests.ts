@@ -31,8 +31,10 @@ const gitHubPullRequest = z
   })
   .transform(({ number, title, html_url: url, state, user, head, base }): PullRequest => {
     const ref = `refs/pull/${number}/head`
-    // `head.repo` is missing if the fork was deleted. On Gitea, anyone with read access can open a pull
-    // request that has no branch. Such a pull request is untrusted, so it also counts as a fork.
+    // Two special cases also count as forks:
+    // - The fork was deleted, so `head.repo` is missing.
+    // - The pull request has no branch. On Gitea, anyone with read access can open such a pull request, so it
+    // is untrusted.
     const isFork = !head.repo || head.repo.id !== base.repo?.id || head.ref === ref
     const by = user?.login ?? ''
     return {

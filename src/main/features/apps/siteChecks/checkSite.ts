@@ -45,8 +45,8 @@ const DIAGNOSTICS_TIMEOUT_MS = 10_000
 
 /**
  * Sends a request to the site and diagnoses any problem.
- * @param history holds the address at which the site last worked. Only background checks pass this argument.
- * A background check collects no diagnostics if the site works.
+ * @param history the address at which the site last worked. Only background checks pass `history`. If it is
+ * passed and the site works, no diagnostics are collected.
  */
 export async function checkSite(
   target: CheckedSite,
@@ -70,8 +70,9 @@ export async function checkSite(
     ? noDiagnostics
     : await collectDiagnostics(probe, site, target, state, tools, limit)
   signal.throwIfAborted()
-  // A site behind a CDN serves the CDN's trusted certificate instead of the swarm's. Background checks ignore
-  // this mismatch, because it would raise a false alert that DNS points to the wrong server.
+  // A site behind a CDN serves the CDN's certificate instead of the swarm's. If the served certificate is
+  // trusted, background checks do not compare it with the swarm's certificate. The mismatch would raise a
+  // false alert that DNS points to the wrong server.
   const mayBeCdn = history !== undefined && response?.certificate?.trusted === true
   const check = diagnoseSite(
     probe,

@@ -52,9 +52,11 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
   )
 
 /**
- * Turns autolock off while `work` runs, because unlocking a restarted manager can break its overlay networks.
- * Turning autolock back on generates a new unlock key, so this is done only in a new swarm that is not in use
- * yet.
+ * Turns autolock off while `work` runs. With autolock on, a manager that restarts must be unlocked, and
+ * unlocking can break its overlay networks.
+ *
+ * Autolock is turned off only in a new swarm that is not in use yet, because turning it back on generates a
+ * new unlock key.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
   const { signal, spec, mayStopTasks } = context

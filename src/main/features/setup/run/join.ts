@@ -69,8 +69,8 @@ export const join: StepHandler = {
     let remark = ''
     if (nodeId === null) {
       assertUnlocked(machine.name, before)
-      // Read the join parameters before cleaning up a partial join. The request fails if the swarm has lost
-      // quorum, and in that case a partially joined manager must not leave the swarm.
+      // The order matters: a partially joined manager must not leave a swarm that has lost quorum.
+      // `readJoinParams` throws if there is no quorum, so it runs before `leavePartialJoin`.
       const joinParams = await readJoinParams(context, machine, manager)
       const staleNodeId = await leavePartialJoin(context, machine, engine)
       nodeId = await sendJoin(context, machine, engine, joinParams)

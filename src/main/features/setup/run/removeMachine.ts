@@ -16,7 +16,10 @@ import { demote, listNodesWithRetry, removeNode } from './nodeOperations.ts'
 import { machineOf, type RunContext, type StepHandler } from './stepHandler.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
-/** If the setup created the swarm, the server just leaves it. Otherwise, its node is also drained and removed. */
+/**
+ * Removes a server from the swarm. If the setup created the swarm, the server only has to leave. If the swarm
+ * existed before, the server's node is also drained and removed from the node list.
+ */
 export const removeMachine: StepHandler = {
   timeoutMs: 200_000,
   cancelable: false,

@@ -47,7 +47,8 @@ export function fetchNewestFiles(
       const [ours, ancestor] = [deployedSource, base].map((source) =>
         source?.files.find((each) => each.path === earlierPath(theirs.path)),
       )
-      // Skip .env. Secrets are removed from its stored copy, and a merge would mistake that for a user's edit.
+      // Do not merge .env. Swarmdeck removes secrets from its stored copy of that file, and a merge would
+      // treat their removal as an edit by the user.
       const isChanged =
         ours !== undefined && ancestor !== undefined && ours.text !== ancestor.text && theirs.path !== '.env'
       const isText = [ours, ancestor, theirs].every((each) => each?.encoding === 'utf8')

@@ -79,5 +79,8 @@ export function containerToCompose(
   }
 }
 
-/** A container's environment variable may contain dots, but a Compose variable cannot. */
+/**
+ * The name of a container's environment variable may contain dots, but the name of a Compose variable may
+ * not.
+ */
 export const toVariableName = (name: string): string => name.replaceAll(/\W|^(?=\d)/g, '_')

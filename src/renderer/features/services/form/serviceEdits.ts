@@ -39,8 +39,8 @@ export const getPairs = (values: FormValues, field: PairField): readonly PairVal
   field === 'env' ? values.env.map(({ name, ...rest }) => ({ key: name, ...rest })) : values[field]
 
 /**
- * Compares the form values with `baseline`, the service spec from before the edits. Each change records the
- * baseline's value as `from`.
+ * Lists the changes between `baseline` and the form values. `baseline` is the service spec before the edits.
+ * In each change, `from` holds the setting's value in `baseline`.
  */
 export function computeEdits(baseline: Json, values: FormValues, names: SpecNames): ServiceEdits {
   const before = toFormValues(baseline, names)
@@ -112,9 +112,11 @@ export const findConflicts = (
   changes.filter((change) => !isSameSetting(change, readSetting(current, change, names), change.from))
 
 /**
- * Returns the form's new baseline (the spec that edits are compared with) after someone else has changed the
- * service. Starts from the current spec, and resets each setting that the user edited to its value from
- * before the edit. Those earlier values are needed to detect conflicts.
+ * Returns the form's new baseline after someone else has changed the service. The baseline is the spec that
+ * edits are compared with.
+ *
+ * The result is the current spec, except that each setting the user edited keeps its value from the old
+ * baseline. Those old values are needed to detect conflicts.
  */
 export const rebaseBaseline = (current: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {
@@ -166,8 +168,8 @@ export function formatSettingValue(change: ServiceChange, form: FormValues): str
 }
 
 /**
- * Returns only the tag of `image` if both images are from the same repository. Otherwise returns the full
- * reference.
+ * Returns only the tag of `image` if `image` and `other` are from the same repository. Otherwise returns the
+ * full reference.
  */
 function formatImageVersion(image: string, other: string): string {
   const [previous, next] = [imageParts(image), imageParts(other)]

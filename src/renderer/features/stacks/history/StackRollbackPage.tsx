@@ -41,7 +41,7 @@ export function StackRollbackPage() {
       : null
   const edit = () => {
     // Mark the draft as edited, because these files may differ from the latest revision. A draft counts as
-    // edited if the hash of its files differs from `begun`, and no hash equals the empty string.
+    // edited if the hash of its files differs from `begun`. An empty `begun` never matches a hash.
     saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }

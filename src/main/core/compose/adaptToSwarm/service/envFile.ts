@@ -25,16 +25,17 @@ export function adaptEnvFile(context: RuleContext): void {
 }
 
 /**
- * The first line of a generated env file. If the stack is adapted again, files with this line are not
- * rewritten, because that would strip quotes that belong to their values.
+ * The first line of a generated env file. If the stack is adapted again, files that start with this line are
+ * skipped. Any quotes in them are part of the values, and a second rewrite would strip those quotes.
  */
 const copyHeader = '# For docker stack deploy: all that follows the = is the value, quotes and # too.\n'
 
 interface EnvFileCopy {
   readonly item: unknown
   /**
-   * `original` and `written` are the paths of the original env file and its copy, as they appear in
-   * `env_file`. `path` is the copy's path relative to the project root.
+   * - `original`: the path of the original env file, as it appears in `env_file`.
+   * - `written`: the path of the copy, as it appears in `env_file`.
+   * - `path`: the path of the copy, relative to the project root.
    */
   readonly original: string
   readonly written: string
@@ -204,7 +205,10 @@ interface RewrittenEnv {
   readonly multiline: readonly string[]
 }
 
-/** When a value refers to `$NAME`, `externalLookup` takes precedence over earlier lines of the env files. */
+/**
+ * Rewrites the text of an env file. To resolve `$NAME` in a value, it tries `externalLookup` first, and then
+ * the variables that earlier lines of the env files define.
+ */
 function rewriteEnv(
   text: string,
   { values, unresolved }: EnvState,
@@ -214,7 +218,8 @@ function rewriteEnv(
   const multiline: string[] = []
   let differs = false
   for (let offset = 0; offset < text.length;) {
-    // Treat `$` as a literal character if no known variable follows it, as in a password hash.
+    // A `$` that is not followed by a known variable name is a literal character. Password hashes contain
+    // such characters.
     let hasLiteralDollar = false
     const { name, value, end } = parseEnvStatement(
       text,

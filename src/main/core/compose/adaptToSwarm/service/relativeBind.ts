@@ -22,9 +22,11 @@ import {
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
- * Removes mounts that a later file overrides. Merging the files normally keeps only the last mount for each
- * target. But a mount that is converted to a config moves out of `volumes`, so the merge would keep both the
- * config and the other mount at that target.
+ * Removes mounts that a later Compose file overrides.
+ *
+ * Merging the files normally does this, because it keeps only the last entry in `volumes` for each target.
+ * But a mount that is converted to a config moves from `volumes` to `configs`. The merge would then keep both
+ * the config and the other mount at the same target.
  */
 export function dropOverriddenMounts(context: RuleContext): void {
   const { node } = context
@@ -153,9 +155,9 @@ export function adaptRelativeBind(
     at: item,
   })
   if (!choice.on) return [item]
-  // The option `out` removes the mount, because the files are in this service's image. Return before the
-  // choice is saved for other services that mount the same path, because their images may not contain the
-  // files.
+  // The option `out` removes the mount, because this service's image already contains the files. Other
+  // options are saved below and reused for other services that mount the same path. `out` must not be reused,
+  // because their images may not contain the files.
   if (choice.way === 'out') return []
   if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
   const enteredText = (choice.text ?? '').trim()
@@ -255,8 +257,9 @@ const areSecrets = (files: readonly StackFile[]): boolean =>
   files.length > 0 && files.every((file) => kindOf(file) === 'secrets')
 
 /**
- * Whether the files can be stored as configs and secrets. A folder that contains one of the stack's Compose
- * files is refused: it is the project folder, and storing it in the swarm would expose its `.env` file.
+ * Whether the files can be stored as configs and secrets. Returns false if they include one of the stack's
+ * Compose files. That would mean that the whole project folder is mounted, and storing that folder in the
+ * swarm would expose its `.env` file.
  */
 const canStoreInSwarm = ({ stack }: RuleContext, files: readonly StackFile[]): boolean =>
   files.length > 0 &&

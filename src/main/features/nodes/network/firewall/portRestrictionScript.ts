@@ -139,8 +139,8 @@ export function getShellLines(command: ScriptCommand): string[] {
 }
 
 /**
- * How long a node keeps new firewall rules before it reverts them, unless Swarmdeck confirms them. The time
- * grows with the swarm, because the network test takes longer.
+ * A node reverts new firewall rules after this many seconds, unless Swarmdeck confirms them first. Swarmdeck
+ * confirms the rules after a network test, which takes longer in a larger swarm.
  */
 export const getTrialSeconds = (nodeCount: number): number => 120 + 5 * nodeCount
 
