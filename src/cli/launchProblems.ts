@@ -25,10 +25,10 @@ export function explainLaunchFailure(electron: string, stderr: string): string |
 }
 
 /**
- * Chromium's sandbox needs either user namespaces or a setuid root helper. AppArmor can be set to block user
- * namespaces for all programs except those whose profile allows them.
- * A profile cannot be tested without starting Electron. This check therefore assumes that any AppArmor
- * profile that mentions Electron allows user namespaces.
+ * Chromium's sandbox needs either user namespaces or a setuid root helper. AppArmor can be set to allow user
+ * namespaces only for programs whose AppArmor profile permits them.
+ * The only way to find out whether a profile permits them is to start Electron. This function instead assumes
+ * that they are permitted if any profile mentions Electron.
  * @param root the file system root, which is `/` except in tests
  */
 export function isSandboxBlocked(electron: string, root: string): boolean {

@@ -109,9 +109,9 @@ function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState
     link: change.link ?? state.link,
     problem: change.problem === undefined ? state.problem : change.problem,
   }
-  // While a new snapshot is loading, keep showing the existing data instead of the incomplete snapshot. The
-  // existing data is usually the previous snapshot. When a large swarm loads for the first time, the existing
-  // data is a list of services that the backend sends ahead of the snapshot.
+  // While a new snapshot is loading, keep showing the data that is already on screen. That is usually the
+  // previous snapshot. On the first load of a large swarm, it is the service list, which the backend sends
+  // early.
   const hasPreviousData =
     state.synced || (change.reset ? state.shown.services.length > 0 : state.next !== state.shown)
   if (isLoading && hasPreviousData) return { ...state, ...connectionStatus, next: objects }

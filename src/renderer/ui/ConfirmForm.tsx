@@ -47,8 +47,8 @@ export interface ConfirmFormProps {
   /** Disables the confirm button and shows no explanation. Use it while loading or while a field shows an error. */
   readonly waiting?: boolean
   /**
-   * True while the action's preview is loading. Pressing Enter in a field queues the submit until the preview
-   * has loaded. A destructive action is never submitted this way.
+   * True while the action's preview is loading. If the user presses Enter in a field during this time, the
+   * form is submitted after the preview has loaded, unless the action is destructive.
    */
   readonly pending?: boolean
   readonly error?: AppErrorData | null
@@ -111,7 +111,8 @@ export function ConfirmForm({
     event.preventDefault()
     setQueued(true)
   }
-  // Ignore a queued Enter for a destructive action, because the user must see the preview first.
+  // If the user pressed Enter while the preview was loading, confirm once it has loaded. Destructive actions
+  // are excluded, because the user must see the preview first.
   const shouldConfirm = isQueued && !pending && canConfirm && !destructive
   if (isQueued && !pending && !shouldConfirm) setQueued(false)
   const confirmQueued = useEffectEvent(() => onConfirm(enteredName))

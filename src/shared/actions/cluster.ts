@@ -300,7 +300,10 @@ function settingsFlags(from: SwarmSettings | undefined, to: SwarmSettings): stri
   ]
 }
 
-/** The CLI expects a file path in `cacert`, so a placeholder file name stands for the certificate. */
+/**
+ * The CLI expects a file path in `cacert`, but only the certificate's text is available. The command
+ * therefore shows a placeholder file name.
+ */
 const externalCaFlag = ({ protocol, url, caCert }: SwarmSettings['externalCas'][number]): string =>
   csvFlag([
     ['protocol', protocol],

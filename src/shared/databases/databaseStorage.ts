@@ -29,8 +29,8 @@ const COPIED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   redis: [],
 }
 /**
- * Docker Hub accounts that publish official database images or variants of them. The account is checked only
- * for Docker Hub images, because any other registry may be a mirror.
+ * Docker Hub accounts that publish official database images or variants of them. This list does not apply to
+ * other registries, which may mirror the official images under any account name.
  */
 const HUB_ACCOUNT = /^(?:library|amd64|arm64v8|arm32v\d|postgis|pgvector|ankane|tensorchord|redis|valkey)$/
 /**

@@ -59,8 +59,8 @@ const ruleTrigger = z.discriminatedUnion('kind', [
 ])
 
 /**
- * Identifies the last alert that the rule handled. Both fields are needed, because the IDs of deleted alerts
- * are reused and the system clock can be set back.
+ * Identifies the last alert that the rule handled. The ID alone is not enough, because the IDs of deleted
+ * alerts are reused. The time alone is not enough, because the system clock can be set back.
  */
 const alertCursor = z.object({ id: z.number().int(), since: z.iso.datetime() })
 export type AlertCursor = z.infer<typeof alertCursor>

@@ -81,7 +81,7 @@ export type UpdateState = z.infer<typeof updateState>
  * node.
  */
 export const withoutData = z.object({
-  /** The IDs of the task and of the node that has the data. */
+  /** `task` is the ID of the rescheduled task. `node` is the ID of the old node, which has the data. */
   task: z.string(),
   node: z.string(),
   /**
@@ -217,8 +217,9 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
 /**
- * Marks a regular service that Swarmdeck has run as a job. `isRunOnce` normally recognizes such a service by
- * its 0 replicas. The first run raises the replica count, so from then on this label identifies the service.
+ * Marks a regular service that Swarmdeck has run as a job. Before its first run, `isRunOnce` recognizes the
+ * service because it has 0 replicas. Running it raises the replica count, so afterward `isRunOnce` relies on
+ * this label.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 
@@ -235,8 +236,8 @@ export const isRunOnce = ({ mode, restart, labels }: Pick<Service, 'mode' | 'res
   ((mode.kind === 'replicated' && mode.replicas === 0) || hasJobLabel({ labels }))
 
 /**
- * Whether a run-once service is between runs. Callers must not scale such a service to 0 and back up, because
- * that would trigger an unscheduled run.
+ * Whether a run-once service is between runs. Do not stop such a service by scaling it to 0, because
+ * restoring its replica count afterward would trigger an unscheduled run.
  */
 export const isIdleRunOnce = (service: Service): boolean => service.running === 0 && isRunOnce(service)
 

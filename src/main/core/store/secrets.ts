@@ -60,7 +60,10 @@ export const owners = {
   revision: (revisionId: string): string => `revision:${revisionId}`,
   /** A swarm's unlock key. */
   swarm: (swarmId: string): string => `swarm:${swarmId}`,
-  /** Additional unlock keys that a manager may need. Each key is stored under its own hop index. */
+  /**
+   * Fallback unlock keys that a manager may need in addition to the current key. The secret's hop number
+   * serves as the list index: 0, 1, 2 and so on.
+   */
   swarmBeside: (swarmId: string): string => `swarm:${swarmId}:beside`,
   /** The unlock key that a swarm backup requires. */
   backup: (backupId: string): string => `backup:${backupId}`,
@@ -196,8 +199,8 @@ export class Secrets {
   }
 
   /**
-   * Copies the encrypted secrets of owner `from` to owner `to`, for both the desktop app and the browser
-   * host. Does nothing if `to` already has secrets.
+   * Copies all secrets of owner `from` to owner `to` without decrypting them. This includes the secrets saved
+   * by the desktop app and those saved by the browser host. Does nothing if `to` already has secrets.
    */
   copy(from: string, to: string): void {
     withStoreErrors('copy the secrets', () => {

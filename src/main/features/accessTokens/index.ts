@@ -49,7 +49,8 @@ export function createPeopleFeature(
 ) {
   const find: FindRequirement = (kind, ids) => {
     const found = ids.flatMap((id) => resolvers[kind](String(id)) ?? [])
-    // If the resource does not exist, require no cluster access, so that the handler can return "not found".
+    // Skip the cluster access check if the resource does not exist, so that the handler can return "not
+    // found".
     if (found.length === 0) return { clusters: 'none' }
     const roles = found.flatMap(({ role }) => role ?? [])
     return {

@@ -7,7 +7,7 @@ export interface ExitEventContext {
   /** The time of the exit on this computer's clock, in milliseconds since 1970. */
   readonly at: number
   readonly node: string | undefined
-  /** If the service also failed shortly before, this is the existing event into which the exit is merged. */
+  /** The event for the service's recent failures, if there is one. This exit is merged into that event. */
   readonly series: SwarmEvent | null
 }
 

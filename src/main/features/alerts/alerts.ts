@@ -173,7 +173,8 @@ export class Alerts {
         const resolved = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
         const firing = all.filter((each) => !resolved.includes(each))
         const name = clusterNames.get(id) ?? ''
-        // Send "resolved" before "firing". If a problem has come back, the user then sees "firing" last.
+        // Send "resolved" before "firing". If a problem was resolved and then came back, the last
+        // notification shows its current state.
         if (resolved.length > 0)
           yield { connectionId, ...buildDesktopNotification('resolved', resolved, name) }
         if (firing.length > 0) yield { connectionId, ...buildDesktopNotification('firing', firing, name) }
@@ -295,9 +296,9 @@ export class Alerts {
     for (const [key, { alert }] of firingAlerts) {
       if (activeKeys.has(key)) continue
       const rule = ruleOf(rules, key)
-      // If the rule is enabled, keep the alert firing while the problem cannot be evaluated, and for
-      // `RESOLVE_DELAY_MS` after the problem clears. If the rule was disabled or removed, resolve the alert
-      // immediately and send no notification.
+      // While the rule is enabled, the alert stays open in two cases: the problem cannot be evaluated, or it
+      // cleared less than `RESOLVE_DELAY_MS` ago. If the rule was disabled or removed, the alert is resolved
+      // immediately, without a notification.
       if (rule?.on && isUnknown(key)) continue
       const clearedAt = this.#clearedSince.get(scopedKey(key)) ?? now
       this.#clearedSince.set(scopedKey(key), clearedAt)
@@ -307,8 +308,8 @@ export class Alerts {
       // notification would be misleading in that case.
       const isExpired =
         rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
-      // A downtime alert fires when Swarmdeck is already running again, so no "resolved" notification is
-      // needed.
+      // A downtime alert reports that Swarmdeck was not running. It can fire only after the downtime has
+      // ended, so no "resolved" notification is needed.
       const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
       alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isExpired && !isDowntime)
     }
@@ -390,7 +391,10 @@ const subscribeChannel = (
 const ruleOf = (rules: readonly AlertRule[], key: string): AlertRule | undefined =>
   rules.find(({ id }) => id === key.split(' ')[0])
 
-/** Whether `start` plus a multiple of `intervalMs` falls between `from` and `until`. */
+/**
+ * For a timer that starts at `start` and fires every `intervalMs`, returns whether it fires between `from`
+ * and `until`.
+ */
 function crossesInterval(start: string, intervalMs: number, from: string, until: string): boolean {
   const count = (time: string): number => Math.floor((Date.parse(time) - Date.parse(start)) / intervalMs)
   return count(until) > Math.max(0, count(from))

@@ -145,8 +145,9 @@ export function createAlwaysOnFeature(
       stopPolling()
       unsubscribe()
       try {
-        // If Swarmdeck runs as a systemd service, even a clean stop counts as downtime. Swarmdeck cannot
-        // distinguish such a stop from a server shutdown.
+        // Record the stop as intentional, unless Swarmdeck runs as a systemd service. A service cannot tell
+        // whether it was stopped on purpose or because the server is shutting down, so every stop counts as
+        // downtime.
         if (lease.held && !isService) downtime.recordIntendedStop()
       } catch (error) {
         logFailure(error)

@@ -57,7 +57,9 @@ interface UnfinishedOperation {
   readonly who: string
 }
 
-/** Stored in the build history and compared later, so the text must not change. */
+/**
+ * Do not change this text. It is stored in the build history, and `shouldResumeDeploy` looks for it there.
+ */
 export const INTERRUPTED_DETAIL = 'Swarmdeck was closed in the middle'
 /**
  * A deploy is no longer resumed after this many interruptions, because the deploy itself may be crashing

@@ -72,7 +72,10 @@ interface Context extends Inventory {
   readonly isQuiesced: boolean
 }
 
-/** Does not throw for deleted or unreachable data. It becomes a `missing` item, and the rest is backed up. */
+/**
+ * Data that is deleted or unreachable does not cause an error. The plan lists it as a `missing` item and
+ * still backs up the remaining data.
+ */
 export function planBackup(
   inventory: Inventory,
   {
@@ -105,7 +108,8 @@ export function planBackup(
   const isInScope = (each: { readonly stack: string | null }): boolean =>
     stack === undefined || each.stack === stack
   const services = [...state.services.values()].filter((each) => isInScope(each) && !isExcluded(each))
-  // A stack's services may mount a volume that belongs to another stack, or to none.
+  // Also include every volume that the stack's services mount, even if the volume belongs to another stack or
+  // to no stack.
   const names = new Set([...state.services.values()].filter(isInScope).map(({ name }) => name))
   const data = context.all.filter((each) => isInScope(each) || each.services.some((name) => names.has(name)))
   const unsupportedInScope = unsupported.filter(isInScope)
@@ -261,8 +265,8 @@ function planVolume(
 }
 
 /**
- * Returns a node that can read the network share. The volume must point to the same share on every node that
- * has the volume. Otherwise, returns undefined.
+ * Returns a node that can read the network share. Returns undefined unless the volume points to the same
+ * share on every node that has it.
  */
 function anyReaderOfShare(volume: Volume | undefined): NodeVolume | undefined {
   const shares = new Set(volume?.on.map(shareAt))
@@ -293,10 +297,10 @@ function markAbandoned(
 }
 
 /**
- * Decides what to do about each node whose volumes could not be listed:
- * - If a service may have data on the node, the node is reported as a failure.
- * - In a backup of all data, a node that is up is also a failure, because it may run standalone containers.
- * - Any other node is skipped.
+ * Handles each node whose volumes could not be listed. The node is reported as a failure in two cases:
+ * - A service may have data on the node.
+ * - The backup covers all data and the node is not down. Standalone containers may have data there.
+ * All other such nodes are skipped.
  */
 function checkUnreadNodes(
   services: readonly Service[],
@@ -334,8 +338,8 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
     // Swarm moved a task off this node, but its data is still here.
     if (withoutData.some(({ node }) => node === nodeId)) return true
     if (running > 0 && running >= desired) return false
-    // A service that is scaled to 0 has no tasks that show where its data is. If no other node has its volume,
-    // assume that the volume may be on this node.
+    // The service's data may be on this node if the node has any of its tasks. A service that is scaled to 0
+    // has no tasks, so also include it if one of its volumes was not found on any other node.
     return nodeTasks.length > 0 || local.some((name) => (nodesByVolume.get(name) ?? []).length === 0)
   })
 }

@@ -116,7 +116,8 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     await eventually(() =>
       expect([runningNodes('writer'), runningNodes('agent')]).toEqual([['node2'], ['node2']]),
     )
-    // Reactivate the idle nodes. Swarm would move the restarted service there if the backup did not prevent it.
+    // Reactivate the other nodes, which are idle. Swarm would prefer them when the service restarts, so this
+    // tests that the backup keeps the service on node2.
     setOthers('active')
     const agent = dockerOn(2, 'ps', '--quiet', '--filter', 'name=agent.')
     const action = backupOf('notes', { meanwhile: 'stop' })

@@ -26,8 +26,8 @@ export class EmptinessCheck {
   }
 
   /**
-   * Returns false for MySQL and MongoDB dumps, because even an empty database contains system data. Only a
-   * restore test can detect that they are empty.
+   * Whether the backup contains no data. This check cannot recognize an empty MySQL or MongoDB database,
+   * because its dump still contains system data. Only a restore test can detect that.
    */
   isEmpty(plainBytes: number): boolean {
     if (plainBytes === 0) return true

@@ -56,7 +56,8 @@ export async function* withMountedVolume(
   read: (engine: Engine, helperId: string) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const engine = await host.engine(signal)
-  // Mounting a missing volume would create an empty one.
+  // Check that the volume exists, because Docker would create an empty one when the helper container mounts
+  // it.
   if ((await inspectVolume(engine, volume, signal)) === null)
     throw new AppError('engine.notFound', `There is no volume named ${volume} on this node.`)
   const helperId = await createHelperContainer(engine, { volume, readOnly: true, paused, logins }, signal)
@@ -99,9 +100,9 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
-    // This function can fall back to the Docker API only if it has not yielded any data yet. If the Docker
-    // CLI fails immediately, the compressor still writes a few bytes. `batchChunks` holds those bytes back,
-    // so the CLI's error is thrown before anything is yielded.
+    // Falling back to the Docker API is possible only until the first chunk is yielded. The compressor writes
+    // a few bytes even if the Docker CLI fails immediately, and yielding them would rule out the fallback.
+    // `batchChunks` buffers those bytes, so the CLI's error is thrown first.
     const compressed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'

@@ -88,8 +88,8 @@ export async function readDefinitionSource(
         ...node,
         data: definition.data.filter(({ nodeId }) => nodeId === node.id).map(({ name }) => name),
       }))
-      // A node that rejoined the swarm is listed twice. A lookup by hostname finds the first entry, so sort
-      // the entry with the data first.
+      // A node that rejoined the swarm has two entries with the same hostname. Lookups by hostname use the
+      // first entry, so put the entry that has more backed-up data first.
       .sort((a, b) => a.hostname.localeCompare(b.hostname) || b.data.length - a.data.length),
     missingSecrets,
     plan: async (mapping) => {
@@ -141,8 +141,8 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     const manualLabels = getManualDeployLabels(saved)
     const mapped = mapSpec({ ...saved, Labels: { ...labelsOf(saved), ...manualLabels } }, mapping)
     const dataNodes = data.findDataNodes(saved.Name)
-    // A spec can mount a network share by volume name, without driver options. The service must then run on
-    // the nodes where the restore recreates that volume.
+    // A spec can mount a network share by volume name alone, without driver options. That mount works only on
+    // nodes that already have the volume, so pin the service to the nodes where the restore recreates it.
     const { localVolumes } = getServiceData(mountsOf(saved))
     const shareNodes = objects.volumes
       .filter(({ name }) => localVolumes.includes(name))
@@ -162,8 +162,9 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     }
   })
   const swarmId = state.info?.swarmId ?? ''
-  // A running stack normally keeps its current stack files. Restore the backed-up files only if this is the
-  // original swarm and Swarmdeck has no revisions of the stack, such as on a new computer.
+  // If a stack is already running, its stack files are normally not restored. The exception is a stack in the
+  // original swarm for which Swarmdeck has no revisions, for example because Swarmdeck runs on a new
+  // computer.
   const lacksFiles = (stack: string): boolean =>
     swarmId === definition.swarmId && tools.stacks.revisions.list(swarmId, stack).length === 0
   const stacks = definition.stacks.filter(
@@ -219,8 +220,8 @@ function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildToo
   const { databases = [], others = [] } = Object.groupBy(services, ({ spec }) =>
     databaseStorage(spec) === null ? 'others' : 'databases',
   )
-  // If a service exists but its ID is not the one in the backup, an interrupted restore may have created it.
-  // Verify such services now, because that restore may have stopped before verifying them.
+  // An existing service whose ID differs from the ID in the backup may have been created by an earlier,
+  // interrupted restore. That restore may not have verified the service, so verify it now.
   const unchecked = plan.existing.filter(({ Name }) =>
     definition.services.some(
       ({ id, name }) => name === Name && !live.services.some((each) => each.id === id),

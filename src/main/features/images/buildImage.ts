@@ -169,8 +169,8 @@ async function pullBases(
   const isBeforeDocker23 = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
   for (const image of images) {
     const { registry } = parseImage(image)
-    // Before Docker 23, pull from a secure registry only if the image is missing. This matches newer Docker
-    // versions, which use a local image if there is one.
+    // Docker 23 and later use a local image if there is one. Match that behavior on older versions: pull from
+    // a secure registry only if the image is missing.
     const inspectRequest = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
     const isMissing = (): Promise<boolean> =>
       engineRequest(engine, inspectRequest, signal).then(

@@ -26,8 +26,8 @@ const MAX_PARALLEL_CHECKS = 4
 /** Smaller offsets cannot be distinguished from network latency. */
 const MAX_CLOCK_SKEW_MS = 5_000
 /**
- * Nodes renew their certificate at 50% to 80% of its lifetime. If a certificate is past this fraction of its
- * lifetime, its renewal has failed.
+ * A node normally renews its certificate after 50% to 80% of the certificate's lifetime. A certificate that
+ * is still in use after 85% of its lifetime means that the renewal has failed.
  */
 const RENEWAL_OVERDUE_RATIO = 0.85
 

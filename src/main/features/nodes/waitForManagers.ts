@@ -24,8 +24,8 @@ const POLL_INTERVAL_MS = 500
 type PendingManagerFilter = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
 
 /**
- * Before the leader is demoted, waits until the other managers' node objects have been unchanged for 30 s,
- * but for at most 45 s in total.
+ * Call this before demoting the leader. It waits until the other managers have had time to catch up, which
+ * means that their node objects have not changed for 30 s. It gives up after 45 s.
  * A new or restarted manager is reported as reachable and ready long before it knows its peers. If the leader
  * steps down during that time, the two remaining managers never regain a majority (SwarmKit, seen with Engine
  * 20.10).
@@ -64,10 +64,9 @@ const selectLaggingSuccessors =
   }
 
 /**
- * Waits until all managers have been unchanged for 5 s. Stops waiting after 10 s.
- *
- * Two promotions in quick succession have blocked the leader for 90 s ("data store lock held too long", seen
- * with Engine 20.10 on a busy server).
+ * Waits until no manager's node object has changed for 5 s, but for at most 10 s.
+ * This spaces out promotions. Two promotions in quick succession can block the leader for 90 s ("data store
+ * lock held too long", seen with Engine 20.10 on a busy server).
  * @param caughtUpIds IDs of managers that are known to be up to date, which are not waited for
  * @param onWait called after each poll with the managers that are still catching up
  */

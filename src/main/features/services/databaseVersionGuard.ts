@@ -64,7 +64,7 @@ export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
 interface Versioning {
   /** The number of components in the major version: 1 for PostgreSQL 17, or 2 for MySQL 8.4. */
   readonly majorParts: 1 | 2
-  /** Releases before this version have a two-part major version. For example, PostgreSQL 9.6 preceded 10. */
+  /** The first release with a one-part major version. For PostgreSQL this is 10, which followed 9.6. */
   readonly twoPartsBefore?: number
   /** An example tag for error messages. */
   readonly example: string
@@ -128,7 +128,8 @@ function readMajor(versioning: Versioning, image: string): string | null {
   const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
   const numbers = (suffix ?? (versioning.isExtension ? undefined : leadingVersion))?.split('.') ?? []
   const first = Number(numbers[0])
-  // Assume that a version below 9 belongs to a product built on PostgreSQL, and not to PostgreSQL itself.
+  // A version below 9 is assumed to be the version of a product built on PostgreSQL, so the PostgreSQL
+  // version is unknown.
   if (versioning.isPostgres && first < 9) return null
   const partCount = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
   return numbers.length < partCount ? null : numbers.slice(0, partCount).join('.')
@@ -191,7 +192,10 @@ export function checkFloatingDatabase(spec: RawSpec, service: Service): AppError
   )
 }
 
-/** Restricts an automatic update to patch versions if a minor update would change a database's data format. */
+/**
+ * Limits an automatic update to patch versions for databases with a two-part major version. For example,
+ * MySQL 8.0 to 8.4 looks like a minor update, but changes the data format.
+ */
 export function limitUpdateStep(spec: RawSpec, step: 'patch' | 'minor'): 'patch' | 'minor' {
   const image = imageOf(spec)
   const versioning = findVersioning(spec, image)

@@ -26,8 +26,8 @@ export async function rollbackService(
   action: RollbackAction,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  // Docker's built-in rollback can remove the spec's Placement field, which crashes managers (see
-  // updateServiceSpec.ts). In that case, send the previous spec as a regular update instead.
+  // Docker's built-in rollback removes the Placement field if the previous spec has none, and that crashes
+  // managers (see updateServiceSpec.ts). To avoid this, send such a previous spec as a regular update.
   const { Spec: current, PreviousSpec: previousSpec } = await readService(engine, action.service, signal)
   const canUseNativeRollback = !previousSpec || !losesPlacement(current, previousSpec)
   const { before, warnings } = await updateServiceSpec(

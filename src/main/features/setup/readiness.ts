@@ -19,8 +19,8 @@ export interface ReadinessInput {
   readonly choices: SetupChoices
   readonly checks: readonly MachineCheck[]
   /**
-   * The results of checking each server individually. Role recommendations use these results, because the
-   * checks between servers depend on the roles.
+   * The results of checking each server on its own. Role recommendations are based only on these results.
+   * They cannot use the server-to-server checks, because those checks depend on the chosen roles.
    */
   readonly localChecks: readonly MachineCheck[]
   readonly checking: boolean
@@ -72,7 +72,8 @@ export function assertReady(input: ReadinessInput): void {
       throw notReadyError(`The password or passphrase for ${name} is missing.`, 'secretsMissing', machine.id)
     }
     const check = checks.find(({ machineId }) => machineId === machine.id)
-    // A server from an earlier attempt needs no new check here, because the preflight step checks it again.
+    // A server that was part of an earlier setup attempt does not need a check result here. The preflight
+    // step checks that server again when the setup runs.
     const knownBefore = previous?.machines.some(({ id }) => id === machine.id) ?? false
     if (check === undefined && knownBefore) continue
     if (check?.state !== 'done')

@@ -63,8 +63,8 @@ function removePorts(file: YamlFile, { service, targets }: ServicePorts): string
   })
   if (remainingPorts.length === ports.items.length) return null
   ports.items = remainingPorts
-  // Remove the `ports` key if its list is now empty. Keep the empty list if it may override inherited ports,
-  // which is the case if the service has a merge key (`<<`) or the list has a tag (`!override`).
+  // Remove the `ports` key if its list is now empty, unless the service has a merge key (`<<`) or the list
+  // has a tag such as `!override`. In those cases, the empty list may be needed to override inherited ports.
   if (remainingPorts.length === 0 && !hasKey(definition, '<<') && ports.tag === undefined)
     dropKey(definition, 'ports')
   return file.text()

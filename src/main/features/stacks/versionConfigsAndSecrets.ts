@@ -1,6 +1,7 @@
 // Chooses a versioned name for each config and secret, because Swarm cannot change their content. If a
 // deployed version has the same content, its name is reused. Otherwise the next unused version is chosen.
-// Only the swarm is consulted, so the result is the same on a computer without a deploy history.
+// Versions are read from the swarm and not from the local deploy history, so every computer gets the same
+// result.
 import { renameSecretOrConfig } from '../../../shared/compose/renameSecretOrConfig.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -88,9 +89,10 @@ async function findByContent(
 }
 
 /**
- * Swarm never returns a secret's value, so this function sends an update with the expected value. The update
- * has version 0, which no object has, so Swarm always rejects it. Swarm checks the value before the version.
- * A version error therefore means that the values are equal.
+ * Checks whether a secret's value equals `data`. Swarm never returns a secret's value, so this function sends
+ * an update that contains `data` and looks at the error.
+ * The update uses version 0, which no object has, so it always fails and changes nothing. Swarm checks the
+ * value first and the version second. If the error is about the version, the value must have matched.
  */
 async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, signal: AbortSignal) {
   const subject = `secret ${secret.name}`
@@ -111,8 +113,8 @@ async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, 
 }
 
 /**
- * Upgrades Compose file versions 3.0 to 3.4 to 3.5, which the `name` key requires. Version 3.5 accepts
- * everything that those versions accept.
+ * The `name` key requires Compose file version 3.5, so change any version from 3.0 through 3.4 to 3.5. A file
+ * that is valid in those versions is also valid in 3.5.
  */
 const withNameSupport = (source: StackSource): StackSource => ({
   ...source,

@@ -105,8 +105,8 @@ const containerState = z.object({
 })
 
 /**
- * A copy container must start within this time. Otherwise, the process that created it is assumed to have
- * crashed.
+ * A container that copies a volume must start within this time after it is created. If it does not, the
+ * process that created it is assumed to have crashed.
  */
 const START_GRACE_MS = 3000
 

@@ -81,7 +81,10 @@ export function LogLines(props: LogLinesProps) {
    * are off screen, because the browser would otherwise lose the selection.
    */
   const selectionKeys = useRef<readonly number[]>([])
-  /** The rows from the last render. If `rows` differs, follow mode has yet to scroll to the new last row. */
+  /**
+   * The `rows` value from the last render. If it differs from the current `rows`, follow mode has not
+   * scrolled to the new last row yet.
+   */
   const lastScrolledRows = useRef(rows)
   const [expandedKeys, setExpanded] = useState<ReadonlySet<number>>(new Set())
   /** The keys of lines whose details are expanded. */
@@ -250,8 +253,8 @@ export function LogLines(props: LogLinesProps) {
           const row = rows[item.index]
           if (row === undefined) return null
           const { line } = row
-          // A top margin takes the place of any unrendered rows above this row. The margin is set only if
-          // there is a gap, because inline styles stop Chromium from sharing computed styles between rows.
+          // Add a top margin to fill the space of any unrendered rows above this row. Omit the style if there
+          // is no gap, because inline styles stop Chromium from sharing computed styles between rows.
           const gap = item.start - (items[position - 1]?.end ?? 0)
           return (
             <div

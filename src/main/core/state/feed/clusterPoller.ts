@@ -16,13 +16,16 @@ import { reuseIfEqual } from './reuseUnchanged.ts'
 import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
 import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
 
-/** Services are polled most often, because their replica counts reveal changes to their tasks. */
+/**
+ * Services are polled most often, because a change in a service's replica count shows that its tasks have
+ * changed too.
+ */
 const SERVICES_INTERVAL_MS = 1_500
 const NODES_INTERVAL_MS = 4_000
 const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
 /**
- * A poll result stays fresh for the poll's duration multiplied by this factor. For example, the result of a
- * 200 ms poll is reused for 2 s. This reduces the load on slow swarms.
+ * A poll result stays fresh for this many times as long as the poll took. For example, if a poll took 200 ms,
+ * its result is reused for 2 s. This reduces the load on slow swarms.
  */
 const MAX_AGE_FACTOR = 10
 

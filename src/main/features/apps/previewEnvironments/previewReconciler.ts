@@ -63,8 +63,9 @@ export class PreviewReconciler {
     { readonly commit: string; readonly at: number; readonly why: string }
   >()
   /**
-   * Maps each app to the name of its most recently started preview. This is used to detect a build in
-   * progress, because a preview has no service until its build finishes.
+   * Maps each app to the name of its most recently started preview. The name is needed to check whether that
+   * preview is still building. The service list cannot show this, because the service is created only after
+   * the build.
    */
   readonly #lastStarted = new Map<string, string>()
 

@@ -193,9 +193,9 @@ export function diagnoseSite(
   }
 
   const { code, certificate: servedCertificate, isPlain404 } = probe
-  // An unknown address can mean a wrong DNS record, or a router or load balancer in front of this swarm. The
-  // certificate shows which: through a router or load balancer, the domain serves the same certificate as
-  // this swarm's Traefik.
+  // If the domain resolves to an address outside this swarm, either the DNS record is wrong or a router or
+  // load balancer forwards traffic to the swarm. Compare certificates to tell these cases apart. If traffic
+  // is forwarded, the domain serves the same certificate as this swarm's Traefik.
   const isOtherServer =
     isOtherAddress &&
     (diagnostics.matchesOurCertificate === false ||

@@ -197,8 +197,8 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
     },
 
     /**
-     * Stores an image archive. If an earlier definition already stored this image, its file is reused. The
-     * file is written again if a test found that the earlier definition is damaged.
+     * Stores an image archive, or reuses the file if an earlier backup already contains this image. If a
+     * backup test found that earlier backup damaged, the file is written again.
      */
     addImage: async (
       destination: string,

@@ -17,7 +17,10 @@ const MAX_PARTS = 10_000
  */
 const MIN_PART_BYTES = 32 * MIB
 const MAX_PART_BYTES = 512 * MIB
-/** The part size is chosen so that the upload still fits if it is this many times larger than estimated. */
+/**
+ * Safety margin for choosing the part size. The upload stays within S3's limit on the number of parts even if
+ * it grows to this multiple of its estimated size.
+ */
 const GROWTH_FACTOR = 4
 /**
  * An unfinished upload counts as abandoned after this time, which matches Cloudflare R2's limit. A more recent
@@ -83,8 +86,8 @@ export function createS3Storage(
     if (deleteMarker !== true) return
     try {
       const versions = (await withRetries(signal, (s3) => s3.listObjectVersions(key))) ?? []
-      // Remove the delete markers last. If a version cannot be deleted, its marker must remain so that the
-      // version stays hidden.
+      // Remove the delete markers last. If an old version cannot be deleted, the marker must remain, or S3
+      // would show that version as the current object again.
       const ordered = versions.toSorted(
         (a, b) => Number(a.IsDeleteMarker === true) - Number(b.IsDeleteMarker === true),
       )
@@ -132,7 +135,8 @@ export function createS3Storage(
         const completed = await withRetries(signal, (s3) =>
           s3.completeMultipartUpload(key, id, uploadedParts),
         )
-        // Check for an ETag, because some servers send a success status before the upload is complete.
+        // A success status is not enough, because some servers send it before the upload is complete. Only an
+        // ETag confirms that the upload succeeded.
         if (typeof completed.etag !== 'string')
           throw destinationError(`${bucket.bucket} did not complete the multipart upload of ${path}.`)
       } catch (error) {
@@ -237,7 +241,10 @@ const tooLargeError = (partBytes: number): AppError =>
 const readXmlField = (error: S3ServiceError, name: string): string | undefined =>
   new RegExp(`<${name}>([^<]+)</${name}>`).exec(error.body ?? '')?.[1]
 
-/** Some 400 responses are transient, because Amazon S3 uses that status for a stalled or corrupted upload. */
+/**
+ * `RequestTimeout` (a stalled upload) and `BadDigest` (a corrupted upload) are transient, even though Amazon
+ * S3 returns them with status 400.
+ */
 const isTransient = (error: unknown): boolean =>
   error instanceof S3ServiceError
     ? (error.status >= 500 && error.status !== 507) ||

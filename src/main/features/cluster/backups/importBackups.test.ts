@@ -47,7 +47,7 @@ describe('an archive without a manifest', () => {
     parent = await mkdtemp(join(tmpdir(), 'swarmdeck-adopted-'))
     folder = join(parent, 'backups')
     backups = createFileBackups(folder, unnamed)
-    // Listing creates the folder.
+    // Call `list` once, because it creates the backup folder.
     expect(await backups.list()).toEqual([])
   })
   afterEach(() => rm(parent, { recursive: true, force: true }))

@@ -30,7 +30,7 @@ export function openBlockFile(path: string, maxBytes: number): OpenBlockFile {
   }
 }
 
-/** SQLITE_CORRUPT and SQLITE_NOTADB. */
+/** Error code 11 is SQLITE_CORRUPT, and 26 is SQLITE_NOTADB. */
 const isDamaged = (error: unknown): boolean =>
   error instanceof Error && 'errcode' in error && (error.errcode === 11 || error.errcode === 26)
 
@@ -166,7 +166,10 @@ class SqliteBlockFile implements OpenBlockFile {
   }
 }
 
-/** The SQL equivalent of `belongsTo`. Bind the returned value to both of the condition's placeholders. */
+/**
+ * Returns a SQL condition that selects the subject's series, as `belongsTo` does in memory. The condition has
+ * two placeholders. Bind `value` to both.
+ */
 function conditionOf(subject: Subject): readonly [condition: string, value: string] {
   if (subject.kind === 'node')
     return [`kind = 'node' AND name = ? OR kind = 'task' AND node_id = ?`, subject.nodeId]

@@ -75,8 +75,8 @@ export class MultiServerChecker {
   }
 
   /**
-   * Returns the results of comparing this server with the other servers. They take precedence over results on
-   * the same topic from checking the server alone.
+   * Returns the findings from comparing this server with the other servers. If the single-server check has a
+   * finding on the same topic, the finding returned here takes precedence.
    */
   findings(machineId: string): readonly Finding[] {
     return this.#findings.get(machineId) ?? []

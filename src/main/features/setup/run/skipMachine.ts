@@ -18,8 +18,8 @@ export const skipMachine: StepHandler = {
   run: async (context) => {
     const machine = machineOf(context)
     const nodeId = context.spec.nodeIds[machine.id] ?? (await readNodeId(context, machine))
-    // A manager must be demoted and removed before it leaves. Otherwise, the other managers still count it
-    // as a Raft member, and the swarm can lose quorum.
+    // Demote and remove a manager before it leaves the swarm. Otherwise, the other managers would still
+    // count it as a Raft member, and the swarm could lose quorum.
     if (machine.role === 'manager') await removeFromSwarm(context, machine, nodeId)
     const hintSuffix = await leave(context, machine).then(
       () => '',
@@ -51,8 +51,8 @@ export async function readNodeId(context: RunContext, machine: MachineSpec): Pro
 }
 
 /**
- * Removes the server from the swarm's node list. The swarm can lose quorum if the server failed to join as
- * its second manager. In that case, quorum is recovered first.
+ * Removes the server from the swarm's node list. If the server failed while joining as the second manager,
+ * the swarm may have lost quorum. This function then restores quorum first.
  * Throws `swarm.quorumAtRisk` if the server is a manager and cannot be removed. Failure to remove a worker is
  * ignored.
  * @param nodeId the server's node ID, or null if it is unknown

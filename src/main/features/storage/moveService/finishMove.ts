@@ -177,9 +177,9 @@ async function cleanUpTarget(move: Move): Promise<void> {
 }
 
 /**
- * Keeps the services on their current nodes, so that none starts with the copied volume on the target node.
- * The journal lists the temporary placement constraints that Swarmdeck will remove later. Deleting a journal
- * entry therefore makes its constraint permanent.
+ * Keeps the services pinned to their current nodes, so that none of them can start on the target node and use
+ * the copied volume. Swarmdeck later removes every placement constraint that is listed in the journal, so
+ * this function deletes the journal entries to keep the constraints.
  */
 function makePinsPermanent({ record, tools, warnings }: Move, volume: string): void {
   const { pins } = tools.replicaJournal

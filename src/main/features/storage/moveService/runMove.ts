@@ -148,7 +148,10 @@ async function* prepare(
   return await prepareCopy(move, plan, image, deadline)
 }
 
-/** Copies in several passes, as long as each pass has less data to send than the previous pass. */
+/**
+ * Copies the data while the service runs. Each later pass sends only the changes. Stops when a pass is small
+ * or is no smaller than the previous pass, or after `MAX_LIVE_PASSES`.
+ */
 async function* copyWhileRunning(copy: PreparedCopy, signal: AbortSignal): Progress<string> {
   let previous = Infinity
   for (let pass = 1; pass <= MAX_LIVE_PASSES; pass += 1) {
@@ -181,8 +184,9 @@ const copyPass = (
   })
 
 /**
- * Enters the `switching` phase, and stops crash recovery from restoring replica counts. Starting the services
- * is unsafe in this phase, because some may be assigned to the source node and others to the target node.
+ * Enters the `switching` phase, in which the services are reassigned one by one. After a crash in this phase,
+ * some services could be on the source node and others on the target node, so starting them would be unsafe.
+ * This function therefore also stops crash recovery from restoring their replica counts.
  */
 function beginSwitch(move: Move): void {
   move.save({ phase: 'switching', keepsCopies: false })
@@ -235,8 +239,8 @@ async function* startOnTarget(
 }
 
 /**
- * Stops the services and checks that they wrote nothing on the target node, so that a revert loses no data.
- * Returns false if the check fails.
+ * Stops the services and returns true if they wrote nothing on the target node. In that case, the move can be
+ * reverted without losing data. Returns false if the volumes could not be compared.
  */
 async function* isCopyUnchanged(
   move: Move,

@@ -236,7 +236,8 @@ export async function* testShare(
     // This also runs if the consumer stops iterating early.
     if (needsCleanup) leftBehind = await cleanUp()
   }
-  // Diagnose missing paths only after cleanup, because Swarm keeps restarting failed tasks while the job exists.
+  // Remove the test job before investigating a missing path. As long as the job exists, Swarm keeps
+  // restarting its failed tasks.
   const notFound = [...lines.values()].filter(({ outcome }) => outcome === 'no-such-export')
   if (notFound[0] !== undefined && !signal.aborted) {
     yield snapshot({ detail: 'Checking why the path was not found' })

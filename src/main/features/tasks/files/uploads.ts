@@ -212,8 +212,9 @@ function* entriesOf(
   for (const { name, bytes } of files) {
     const topLevelName = firstSegmentOf(name)
     const path = `${tempNames.get(topLevelName) ?? topLevelName}${name.slice(topLevelName.length)}`
-    // Omit folder entries when uploading without temporary names. These entries would reset the permissions
-    // of existing folders. Docker still creates any missing folders.
+    // Without temporary names, the archive is extracted directly into the destination, and folder entries
+    // would reset the permissions of existing folders. Omit them in that case. Docker still creates any
+    // missing folders.
     const segments = tempPrefix === null ? [] : path.split('/').slice(0, -1)
     for (const index of segments.keys()) {
       const folder = segments.slice(0, index + 1).join('/')
@@ -265,8 +266,8 @@ async function putArchive(
 
 /**
  * Throws if the folder is a tmpfs mount. Docker accepts uploads to such a folder, but the container cannot
- * see the files. To detect this, the function uploads an empty file and tries to remove it inside the
- * container.
+ * see the files. To detect this, upload an empty file and run `rm` on it inside the container. If `rm` fails,
+ * the container cannot see the file.
  */
 async function assertUploadVisible(
   container: TaskContainer,

@@ -64,7 +64,8 @@ export function useRepository(source: AppSource): Repository {
   const refs = useQuery({
     queryKey: ['refs', url],
     queryFn: ({ signal }) => client.apps.refs({ url }, { signal }),
-    // The repository may need credentials, so list its branches only after it has been read successfully.
+    // List the branches only after the repository has been read successfully. That shows that any required
+    // credentials are in place.
     enabled: found?.source.url === source.url,
     staleTime: 60_000,
     retry: false,

@@ -184,8 +184,8 @@ function BackupFields({
   const [selection, setSelection] = useState(EVERYTHING)
   const fixedStack = presetStack ?? definition.stack
   const stack = fixedStack ?? (selection === EVERYTHING ? undefined : selection)
-  // Keep the chosen stack selected even if this backup does not contain it. Otherwise, the selection would
-  // silently change to the whole cluster.
+  // Always include the selected stack in the options, even if this backup does not contain it. Otherwise, the
+  // selection would silently change to the whole cluster.
   const stacks = [...new Set([...definition.stacks, ...(stack === undefined ? [] : [stack])])]
   const source = { destination: definition.destination, copy: definition.path }
   const newer = findNewerDefinition(availableDefinitions, definition, stack)

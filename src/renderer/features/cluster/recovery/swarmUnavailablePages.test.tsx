@@ -97,7 +97,8 @@ describe('a server that is not in a swarm', () => {
     await press('Create a swarm…')
     const field = await screen.findByRole('combobox', { name: /Advertise address/ })
     expect(field).toHaveValue('')
-    // Paste the address. If it were typed slowly, the partial text would be valid and trigger a preview.
+    // Paste the address instead of typing it. The prefix `http` passes validation, so slow typing would
+    // trigger a preview.
     await userEvent.click(field)
     await userEvent.paste('http://x')
     expect(await screen.findByText(/Enter an address without spaces or slashes/)).toBeVisible()

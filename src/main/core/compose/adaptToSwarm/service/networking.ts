@@ -213,8 +213,8 @@ function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
   dropKey(node, key)
   if (way !== 'open') setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar('0'))
   const owner = stack.services.get(vpn)?.find((definition) => hasKey(definition.node, 'ports'))
-  // If several services share the VPN service's network, do not move its ports. The ports could belong to any
-  // of those services.
+  // The VPN service publishes ports on behalf of the services that share its network. Move the ports only if
+  // there is just one such service. With several, it is not known which service each port belongs to.
   if (owner === undefined || (stack.networkSharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
   const ports = seqIn(owner.node, 'ports')
   if (ports === null) return

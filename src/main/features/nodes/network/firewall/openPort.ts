@@ -1,9 +1,10 @@
-// Builds the commands that open a Swarm port to the other nodes only, for each supported firewall tool.
+// Builds the commands that open a Swarm port, for each supported firewall tool. The rules allow only traffic
+// to or from the other nodes.
 import type { RuleLocation } from './readRules.ts'
 import { formatExtraLine } from './allowList.ts'
 import { formatScriptCommand, restrictionChain } from './portRestrictionScript.ts'
 
-/** A port to open, from the point of view of the node with the firewall. */
+/** A port to open in a node's firewall. `direction` is relative to that node. */
 export interface PortOpening {
   readonly proto: 'tcp' | 'udp'
   readonly port: number
