@@ -37,7 +37,7 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
   const traffic = { bytes: 0 }
   const host = withTrafficCounter(openHost(deps)(sshTo(2), { hops: [] }), traffic)
   try {
-    // Start standalone containers one at a time instead of creating a service. Startup time is not measured.
+    // Start the containers one at a time, without a service. This is slow, but startup time is not measured.
     const runCommand = `docker run --detach --label ${label} registry.lab:5000/web:1.0 sleep 100000`
     exec(node, 'sh', '-c', `for i in $(seq ${CONTAINER_COUNT}); do ${runCommand}; done`)
     const containers = await listContainers(host, signal)

@@ -78,7 +78,7 @@ async function typeInto(
   const slowestResponse = measureSlowestResponse(client, typing.signal)
   const { tasks } = await recordTasks(page, async () => {
     for (let key = 0; key < keys; key++) {
-      // Occasional pauses make the page and the main process validate the whole file.
+      // Pause for 4 s every 20 keys, so that the page and the main process validate the whole file.
       await pause(key % 20 === 19 ? 4000 : KEY_INTERVAL_MS)
       await page.keyboard.press(key % 20 === 0 ? 'Enter' : 'x')
     }

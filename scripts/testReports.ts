@@ -54,7 +54,7 @@ const vitestReport = z
     ),
   })
   .transform((report): Report => {
-    // Count files that fail to load separately, because they report no failed tests.
+    // A file that fails to load reports no failed tests, so count each such file as one failure.
     const unloaded = report.testResults.filter(
       ({ status, assertionResults }) =>
         status === 'failed' && assertionResults.every((test) => test.status !== 'failed'),

@@ -176,7 +176,10 @@ export function containerLoad(cluster: Cluster, task: DemoTask): ContainerLoad {
   }
 }
 
-/** A node's counters must not drop when a container exits, so each sample adds to these running totals. */
+/**
+ * Running totals for a node. Each sample adds to them, so that the node's counters do not drop when a
+ * container exits.
+ */
 interface NodeCounters {
   at: number
   readonly coreSeconds: number[]

@@ -144,9 +144,9 @@ export function weightsFor(
 const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
- * Returns the repository's latest commit if it needs to be deployed. Returns null if it is the commit of the
- * running version or of the most recent build. The commit of any older build counts as new, because a force
- * push can reset the branch to that commit.
+ * Returns the repository's latest commit if it needs to be deployed. Returns null if the running version or
+ * the most recent build already has that commit. Older builds are not compared, so a commit is deployed again
+ * if a force push resets the branch to it.
  */
 export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,

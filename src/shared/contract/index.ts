@@ -109,10 +109,13 @@ export interface HandlerContext {
   readonly caller: Caller
 }
 
-/** The source of a coalesced stream also defines how to merge two queued items. */
+/**
+ * The source of a stream with `delivery: 'coalesced'`. `merge` combines two items that are waiting to be
+ * sent.
+ */
 export interface CoalescedSource<T> extends AsyncIterable<T> {
   merge(older: T, newer: T): T
-  /** Splits an item that is large enough to delay other messages. */
+  /** Splits a large item, so that sending it does not delay other messages. */
   split?(item: T): readonly [first: T, rest: T | null]
 }
 

@@ -4,7 +4,10 @@ import { databaseKindOf } from './databaseStorage.ts'
 
 type ImageAndLabels = Pick<Service, 'image' | 'labels'>
 
-/** Data stores that `databaseKindOf` omits, because backups have no special support for them. */
+/**
+ * Data stores that `databaseKindOf` does not recognize. That function covers only the databases that have
+ * special backup support.
+ */
 const OTHER_IMAGES =
   /(?:^|\/)(?:memcached|keydb|dragonfly|elasticsearch|opensearch|cassandra|clickhouse-server|couchdb|etcd|mssql\/server)(?:[:@][^/]*)?$/
 /** SQL Server, MySQL, PostgreSQL, Redis, Memcached and MongoDB. */

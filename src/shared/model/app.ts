@@ -36,8 +36,8 @@ export const appOverrides = z.object({
     .optional(),
   port: z.number().int().min(1).max(65_535).optional(),
   /**
-   * The build command. If empty, the build step is skipped, unless the language requires a build. In that
-   * case, the detected command is used.
+   * The build command. If empty, the detected command is used for languages that require a build, and the
+   * build step is skipped for all other languages.
    */
   build: commandLine.optional(),
   /** If empty, the detected command is used. */

@@ -34,8 +34,8 @@ const savedNode = z.object({
 export type SavedNode = z.infer<typeof savedNode>
 
 /**
- * This also covers apps, their databases and Traefik, because each is a service that stores its settings in
- * labels.
+ * A backed-up service. Apps, their databases and Traefik need no separate entries, because each is a service
+ * that stores its settings in labels.
  */
 const savedService = savedObject.extend({
   /** The nodes that had a task of the service. */

@@ -11,7 +11,8 @@ const CONVENTIONAL_ENTRY_POINTS = Object.entries({ web: 80, http: 80, websecure:
 const isSecureName = (name: string): boolean => /(?<!in)secure|https/i.test(name)
 
 /**
- * Returns a null port if the router uses only entry points that are unknown or that Traefik does not publish.
+ * Returns the published port at which a router is reachable. The port is null if all of the router's entry
+ * points are unknown or unpublished.
  * @param label the router's `entrypoints` label
  */
 export function findRoutePort(

@@ -221,8 +221,8 @@ function put(spec: Json, path: readonly string[], value: unknown): Json {
 }
 
 /**
- * Deletes a value, and then any parent objects that became empty. Docker treats an empty policy differently
- * from a missing policy.
+ * Deletes a value, and then any parent objects that became empty. Empty parents must not remain, because
+ * Docker treats an empty update or rollback policy differently from a missing one.
  */
 function deletePath(spec: Json, path: readonly string[]): Json {
   const after = withPath(spec, path, undefined)

@@ -4,7 +4,7 @@ import type { PromptUser, Attempt } from '../dockerEndpoints/transportDeps.ts'
 import { toAppError } from './toAppError.ts'
 import { lowerFirst } from '../../../shared/text/strings.ts'
 
-/** Keeps the user's total wait under 10 s. */
+/** Just under 10 s, so that the user waits less than 10 s in total for a connection attempt. */
 const ATTEMPT_TIMEOUT_MS = 9000
 const TCP_TIMEOUT_MS = 6000
 

@@ -25,8 +25,8 @@ export interface ShellCommand {
   /** The line printed to stdout and stderr just before the script starts. */
   readonly scriptMarker: string
   /**
-   * The line printed as soon as sh starts. If it appears without `scriptMarker`, the shell works but sudo
-   * failed.
+   * The line printed as soon as sh starts. If the output has this line but not `scriptMarker`, the shell
+   * works but sudo failed.
    */
   readonly shellMarker: string
 }
@@ -48,9 +48,10 @@ const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
   ].join('; ')
 
 /**
- * Verifies the password with a separate test run of sudo before the script starts. The password and the
- * script share stdin. Without the test, a wrong password would make sudo prompt twice more and read the
- * following lines as passwords. (sudo reads one byte at a time, so it consumes only the lines it needs.)
+ * Verifies the password with a separate test run of sudo before the script starts. The test is needed because
+ * stdin carries the password and then the script. After a wrong password, sudo would prompt twice more and
+ * read the next lines of stdin as passwords. (sudo reads one byte at a time, so it consumes only the lines it
+ * needs.)
  *
  * If the test run prompts a second time, the password was wrong and the test run is killed. Closing its stdin
  * instead would count as another failed attempt, and three failed attempts lock the account.

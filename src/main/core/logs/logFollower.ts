@@ -293,7 +293,7 @@ export class LogFollower {
       this.#serviceNamesById.set(id, name)
       if (this.#getNodeEngine === null) this.#startStream({ kind: 'service', id }, signal)
     }
-    // The number of streams has just exceeded `maxStreams`. Abort all streams, so that they switch to
+    // If the new streams pushed the count above `maxStreams`, abort all streams so that they switch to
     // polling.
     if (before <= maxStreams && this.#streams.size > maxStreams) this.#abortStreams()
   }
@@ -390,8 +390,8 @@ export class LogFollower {
    * streaming their logs.
    */
   async #checkSilentTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
-    // A node can silently stop sending logs only if they go through a manager. Skip the check if the logs are
-    // read directly from the node.
+    // Skip the check if the logs are read directly from the node. Only streams that go through a manager can
+    // stop without an error.
     if (this.#getNodeEngine !== null) return
     const now = Date.now()
     const silent = context.tasks

@@ -68,9 +68,9 @@ export async function findProxy(
     return {
       ...proxyConfig,
       network: proxyConfig.network || (attachedNetwork?.name ?? ''),
-      // If Swarmdeck manages Traefik, every app also gets a plain HTTP route. When Traefik's redirect to
-      // HTTPS is on, it takes precedence over these routes. The redirect can therefore be turned on or off
-      // without updating any apps.
+      // If Swarmdeck manages Traefik, every app also gets a plain HTTP route, so that the redirect to HTTPS
+      // can be turned on or off without updating any apps. While the redirect is on, it takes precedence over
+      // these routes.
       plainEntryPoint: isManaged ? 'web' : null,
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Lists the user's key files, such as `~/.ssh/id_ed25519`. If there is no private key file, lists the `.pub`
- * file instead, because an agent may hold the key.
+ * Lists the user's key files, such as `~/.ssh/id_ed25519`. If a key has only a `.pub` file, that file is
+ * listed, because an agent may hold the private key.
  */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -45,8 +45,9 @@ export interface SystemSshFallback {
   readonly settings: SshSettings
   readonly ask: PromptUser | null
   /**
-   * Whether the ssh command may show login prompts. True only if the server requires a key first. Any prompt
-   * is then for a second factor, and not for a password as an alternative to the key.
+   * Whether the ssh command may show login prompts. True only if the server requires a key first, which means
+   * that any prompt is for a second factor. If the key were optional, a prompt could be a fallback to
+   * password login.
    */
   readonly asksNext: boolean
 }
@@ -131,10 +132,11 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
 }
 
 /**
- * Chooses credentials like the ssh command, with one difference: the key files configured for the host are
- * offered before other agent keys. The order matters because servers disconnect after a few rejected keys.
- * Unusable keys are skipped. Interactive prompts come last, and the user is asked for a missing key
- * passphrase before a password.
+ * Chooses credentials like the ssh command, except that the key files configured for the host are offered
+ * before other agent keys. The order matters because servers disconnect after a few rejected keys.
+ *
+ * Unusable keys are skipped, and interactive prompts come last. If a key's passphrase is missing, the user is
+ * asked for that passphrase rather than for a password.
  */
 async function prepareAutoLogin(hop: SshHop, context: LoginContext): Promise<Login> {
   const { settings, deps } = context
@@ -196,9 +198,11 @@ const toKeyCredential = (username: string, path: string, key: ParsedKey): SshCre
 })
 
 /**
- * Offers the credentials that the server supports, in order.
- * Keyboard-interactive authentication comes next, if the user selected it or the server requires a second
- * factor. A single hidden prompt is answered with the password. Other prompts are shown to the user.
+ * Tries to authenticate in this order:
+ * 1. The credentials whose method the server supports.
+ * 2. Keyboard-interactive, if the user selected it or the server requires a second factor. A single hidden
+ * prompt is answered with the password. Other prompts are shown to the user.
+ *
  * With `auto` authentication, the user is also prompted after all keys have failed. If the server does not
  * send a prompt of its own, Swarmdeck asks for the password.
  */
@@ -281,8 +285,8 @@ function createLogin(
     return { type: 'password', username: hop.user, password: enteredPassword }
   }
 
-  // If a key needs a passphrase, do not prompt for a password. The login then fails, and the UI asks for the
-  // passphrase.
+  // If a key needs a passphrase, do not prompt for a password. Let the login fail, so that the UI asks for
+  // the passphrase.
   const promptsAsLastResort =
     hop.auth.kind === 'auto' && context.ask !== null && keyError?.code !== 'ssh.passphraseNeeded'
 
@@ -346,9 +350,9 @@ function createLogin(
       // Try the `none` method first. The server rejects it with a list of the supported methods, and does not
       // count it as a failed login.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // For agent keys, ssh2 does not report that the server wants a second factor. Infer it instead: the
-      // server accepted the key, but authentication is still in progress. Try keyboard-interactive next. If
-      // the server needs another method, it replies with the methods it supports.
+      // ssh2 does not report when the server accepts an agent key but wants a second factor. So if the agent
+      // has signed and authentication is still in progress, assume that a second factor is needed and try
+      // keyboard-interactive. If the server needs another method, it replies with the methods it supports.
       const wasAgentKeyAccepted = offered?.agentKey?.hasSigned === true
       offered = null
       needsSecondFactor ||= partial || wasAgentKeyAccepted

@@ -68,9 +68,10 @@ export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: 
   identityFiles.filter((file) => !defaultKeyNames.some((name) => file === join(homeDir, '.ssh', name)))
 
 /**
- * If `hop` has a port other than 22, that port overrides the SSH config.
- * Earlier Swarmdeck versions saved addresses instead of aliases. If an address matches no Host line, this
- * function looks for an alias with the same address, user and port, and uses its settings.
+ * Returns the settings for `hop` from the SSH config. A port other than 22 in `hop` overrides the config.
+ *
+ * Earlier Swarmdeck versions saved a host's address instead of its SSH alias. So if the address matches no
+ * Host line, this function uses the settings of an alias with the same address, user and port.
  */
 export async function resolveSshSettings(hop: HopTarget, deps: SshSettingsDeps): Promise<SshSettings> {
   const host = bareHost(hop.host)

@@ -290,7 +290,7 @@ const steps: readonly string[] = [
     last_used_from TEXT NOT NULL DEFAULT ''
   ) STRICT;
   `,
-  // Clusters in which service labels define automation rules.
+  // Lists the clusters that have enabled automation rules defined by service labels.
   `
   CREATE TABLE automation_labels (
     connection_id TEXT PRIMARY KEY REFERENCES connections (id) ON DELETE CASCADE

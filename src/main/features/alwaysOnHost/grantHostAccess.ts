@@ -45,8 +45,8 @@ export async function toRemoteLocation(
 }
 
 /**
- * Saves a backup destination on the always-on host, which tests it first. For an SSH destination, the backup
- * server must therefore already accept the always-on host's key.
+ * Saves a backup destination on the always-on host. The host tests the destination before saving it, so an
+ * SSH backup server must already accept the host's key.
  */
 export async function addDestination(
   { destination: { name, place: location, encrypted }, remoteName }: DestinationMatch,

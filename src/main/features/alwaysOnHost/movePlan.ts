@@ -54,8 +54,8 @@ export async function planMove(
 ): Promise<MovePlan> {
   const { localClient, store, transportDeps } = deps
   const { id, name, endpoint, address } = connection
-  // Look for the same cluster on the always-on host. Compare swarm ids, because addresses are not unique. If
-  // a swarm id is unknown, compare addresses instead. The move checks the swarm id later.
+  // Check whether the always-on host already has this cluster. Match by swarm ID, because addresses are not
+  // unique. If either swarm ID is unknown, match by address; the move verifies the swarm ID later.
   const existingConnection =
     remoteConnections.find(({ swarmId }) => swarmId !== undefined && swarmId === connection.swarmId) ??
     remoteConnections.find(

@@ -1,6 +1,6 @@
 // Monitors canary deployments. A canary's traffic is increased in steps, and the canary is promoted after 30
-// minutes at 100%. If it fails or is removed manually, all traffic goes back to the live version. If several
-// Swarmdeck processes are running, only the process that runs background jobs does this.
+// minutes at 100%. If the canary fails or is removed manually, all traffic goes back to the live version. If
+// several Swarmdeck processes are running, only the one that runs background jobs monitors canaries.
 import type { Action } from '../../../shared/actions/index.ts'
 import { nextShare, SHARE_STEP_MS, weightKey } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -103,7 +103,7 @@ export function getDueAction(
   const { name, next } = app
   if (readOnly) return null
   // If the canary was removed manually, the app may be left with a Traefik weight of 0 and get no requests.
-  // An empty settings change removes that weight.
+  // Running `app.settings` with no changes removes that weight.
   if (next === null)
     return service.labels[weightKey(name)] === '0' ? { kind: 'app.settings', app: name } : null
   const why = next.percent === 0 ? null : getRollbackReason(next, canary, errors)

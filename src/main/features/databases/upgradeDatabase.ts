@@ -66,9 +66,9 @@ async function planUpgrade(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
-    // Never reuse the volume name of a stored version, because the name identifies that version. Listing the
-    // node's volumes is not enough to find these names: if the database has moved, those volumes are on its
-    // previous node.
+    // Also avoid the volume names of the database's other stored versions, because each name identifies a
+    // version. The node's volume list may not include these names: if the database has moved, those volumes
+    // are still on its previous node.
     record.others.map((each) => each.volume),
   )
   const [oldVersion, newVersion] = [

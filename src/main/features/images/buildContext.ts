@@ -207,8 +207,8 @@ const canRead = (path: string, entry: Dirent): Promise<boolean> =>
   )
 
 /**
- * The filter never excludes Dockerfiles, because the user has not chosen one yet. `applyIgnoreFile` filters
- * them later.
+ * The filter never excludes Dockerfiles, because the user has not yet chosen which Dockerfile to build.
+ * `applyIgnoreFile` filters them later.
  */
 const createIgnoreFilter = (text: string): ((path: string) => boolean) => {
   const isExcluded = readDockerignore(text)

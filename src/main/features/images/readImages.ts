@@ -78,8 +78,8 @@ const hostnameIn =
     state.nodes.get(id)?.hostname
 
 /**
- * Lists when each image was last used. Exited containers count too, because Swarm may already have deleted
- * their tasks.
+ * Lists when each image was last used, based on tasks and exited containers. The containers are needed
+ * because Swarm may already have deleted their tasks.
  */
 const usesIn = (
   { tasks, containers, endedAt }: NodeContents,

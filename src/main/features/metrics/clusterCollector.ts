@@ -156,8 +156,8 @@ export class ClusterCollector {
       const intervalMs = this.#watchers > 0 ? watchedIntervalMs : BACKGROUND_INTERVAL_MS
       const remainingMs = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
       if (state !== null) await this.#pollTimer.wait(remainingMs(intervalMs), signal)
-      // The wait above ends early when a client opens a page. Still wait for a minimum interval, because
-      // reading all nodes takes seconds in a large cluster.
+      // The wait above ends early when a client opens a page. Enforce a minimum interval between polls
+      // anyway, because reading all nodes takes seconds in a large cluster.
       await pause(remainingMs(watchedIntervalMs - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
     }
   }
@@ -225,7 +225,7 @@ export class ClusterCollector {
     return collector
   }
 
-  /** Publishes once for all nodes that respond late at about the same time. */
+  /** Publishes after a short delay, so that late responses from several nodes are batched into one update. */
   async #schedulePublish(state: ClusterState, signal: AbortSignal): Promise<void> {
     if (this.#isPublishScheduled || this.#listeners.size === 0) return
     this.#isPublishScheduled = true

@@ -3,13 +3,14 @@
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
 /**
- * The first list shows the commands that the program reads from stdin. The second list shows the lines of its
- * response, in which `-` marks an unknown value.
+ * The program reads these commands from stdin:
  *
  *     + N ID [PID]  track container ID as number N; the first container's PID locates the cgroups
  *     - N           stop tracking N
  *     d             free space of Docker's folder
  *     t             one reading
+ *
+ * It responds with these lines, in which `-` marks an unknown value:
  *
  *     t uptime load1 load5 load15
  *     c used all, then the same for each core (ticks)

@@ -125,8 +125,8 @@ export function assertDrainable(
   action: UpdateAction,
 ): void {
   for (const { service, to } of moves.filter(hasLocalData)) {
-    // A placement constraint can limit a service to the nodes with its data, but it applies to all replicas
-    // alike. It cannot stop a replica from moving to a node that holds another replica's data.
+    // Reject the drain if a replica would move to a node that holds another replica's data. A placement
+    // constraint cannot prevent this move, because a constraint allows the same nodes for every replica.
     const dataNodes = findTaskNodes(tasks, service.id)
     if (!to.some(({ id }) => dataNodes.includes(id))) continue
     throw new AppError(

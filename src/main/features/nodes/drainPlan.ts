@@ -56,8 +56,10 @@ export interface ServiceMove {
   readonly hostPaths: readonly string[]
   /**
    * True if all running tasks of the service are on this node, so the service is down until a replacement
-   * starts. The tasks may also be spread over several nodes that are drained together. In that case, this is
-   * true only for the node with the lowest ID, so that the service is scaled up only once.
+   * starts.
+   *
+   * If all tasks are on several nodes that are drained together, this is true only for the node with the
+   * lowest ID, so that the service is scaled up only once.
    */
   readonly runsOnlyHere: boolean
 }
@@ -314,9 +316,9 @@ const findDataLeftBehind = (
 })
 
 /**
- * Predicts what SwarmKit does with the service's tasks when their node is drained. A job's tasks keep
- * running, because SwarmKit ignores drains for jobs. (For a global job, SwarmKit notices the drain only when
- * one of the job's tasks finishes.)
+ * Predicts what SwarmKit does with the service's tasks when their node is drained. A drain does not stop a
+ * job's running tasks. (For a global job, SwarmKit does react to the drain, but only after one of the job's
+ * tasks finishes.)
  */
 function fateOf({ mode, restart }: Service): ServiceMove['fate'] {
   if (isJob({ mode })) return 'finishes'
@@ -337,7 +339,7 @@ function explainNoPlacement(
   return `${(clauses.length > 3 ? [...clauses.slice(0, 2), 'the other nodes are also unsuitable'] : clauses).join('; ')}.`
 }
 
-/** Returns why a second task must not run alongside the first, or null if it is safe. */
+/** Returns the reason that the service cannot safely run an extra task, or null if scaling up is safe. */
 function findScaleUpBlocker({ service }: ServiceMove): string | null {
   if (service.restart === 'none') return 'its restart condition is “none”'
   const ports = hostPortsOf(service)

@@ -32,8 +32,9 @@ export function findStaleAddress(
 }
 
 /**
- * Finds the managers whose Raft address is outdated. To save connections, a manager is queried directly only
- * if the node list shows two different addresses for it. Unreachable managers are assumed to be fine.
+ * Finds the managers whose Raft address is outdated. To avoid unnecessary connections, a manager is queried
+ * directly only if its Raft address differs from its node address in the node list. Unreachable managers are
+ * assumed to be fine.
  */
 export async function findStaleAddresses(
   engine: Engine,

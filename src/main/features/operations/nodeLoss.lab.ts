@@ -31,8 +31,8 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
   })
 
   it('reports a removal that was interrupted after the demotion, and can undo it', async () => {
-    // This test starts a Swarmdeck process and later kills it. Trust all host keys first, or that process
-    // could connect only to node1.
+    // Connect once to trust all host keys. Without them, the Swarmdeck process that this test starts and
+    // kills later could connect only to node1.
     const before = await startLabInstance(lab, folder)
     await before.connect('node1')
     await before.close()

@@ -94,7 +94,8 @@ async function assess(
   const found =
     replicaCount(change.before) === 0
       ? await locateStoppedServiceData(change, savedLocation, deps)
-      : // Fall back to the saved location, because failed tasks can push the last working task out of the history.
+      : // Fall back to the saved location if the task history has no working task. Docker keeps only a few
+        // tasks, so repeated failures can push out the last one that worked.
         (locateData(tasks) ?? (savedLocation && { nodes: savedLocation.nodes, mounts: [] }))
   const location =
     found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
@@ -192,8 +193,8 @@ async function locateStoppedServiceData(
     const eligible = candidateNodes.filter((node) => meetsConstraints(node, summarizeSpec(spec).constraints))
     return eligible.length > 0 ? eligible : candidateNodes
   }
-  // Prefer the nodes that match the current constraints, because moving a volume leaves an outdated copy on
-  // the previous node.
+  // Several nodes may have the volume, because a move leaves an outdated copy on the previous node. Prefer
+  // the nodes that match the current constraints, and then the nodes that match the new constraints.
   const candidates = narrow(narrow(nodesWithVolume, before), after).map(({ id }) => id)
   return { nodes: candidates, mounts, isAmbiguous: candidates.length > (replicaCount(after) ?? 0) }
 }

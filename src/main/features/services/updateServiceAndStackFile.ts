@@ -39,8 +39,8 @@ export async function updateServiceAndStackFile(
   const { image } = change
   const apply = (spec: RawSpec): RawSpec => ensureSameMajor(spec, change.apply(spec))
   const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
-  // Skip an automation rule's update if it changes nothing, because every update overwrites the PreviousSpec
-  // that a rollback needs. Rules that update images have their own check.
+  // If an automation rule's update would change nothing, skip it. Even an empty update overwrites
+  // PreviousSpec, which a rollback needs. Image updates are checked separately.
   if (
     context.tools.caller.ruleId !== undefined &&
     action.kind !== 'service.image' &&

@@ -74,8 +74,8 @@ export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
 
 /**
  * Returns the advertise addresses from the previous run, except those that a server no longer has. A resumed
- * setup reuses them because check results are lost when Swarmdeck restarts. A new recommendation from
- * incomplete results could pick different addresses.
+ * setup must reuse them: a restart of Swarmdeck loses the server check results, and without those results it
+ * could recommend different addresses.
  */
 function previousAddresses({ choices, localChecks, previous }: AddressInput): ReadonlyMap<string, string> {
   const remaining =
@@ -164,7 +164,7 @@ export function buildRunSpec(input: RunSpecInput): RunSpec {
   }
 }
 
-// The rest of this file recommends advertise addresses on a network that all servers share.
+// The code below recommends an advertise address for each server, on a network that all servers share.
 
 type Addresses = MachineFacts['addresses']
 type Address = Addresses[number]
@@ -223,7 +223,7 @@ function withoutDuplicateAddresses(machines: readonly Machine[]): readonly Machi
   }
   return machines.map((machine) => {
     const unique = machine.addresses.filter(({ address }) => serverCounts.get(address) === 1)
-    // Keep the duplicates if the server has no other address, so that the conflict is reported.
+    // If a server has only addresses that other servers also use, keep them so that the conflict is reported.
     return unique.length === 0 ? machine : { ...machine, addresses: unique }
   })
 }
@@ -275,9 +275,9 @@ function createNetworkFilter(machines: readonly Machine[]): (address: string) =>
 }
 
 /**
- * Guesses whether the servers' private networks can reach each other. Networks from the same address block
- * usually belong to one organization. In contrast, 192.168.1.10 at home cannot reach 172.31.5.4 in a
- * cloud.
+ * Guesses whether the servers' private networks can reach each other. Returns true if all servers have a
+ * private default-route address with the same first octet, because such networks usually belong to one
+ * organization. For example, 192.168.1.10 (at home) and 172.31.5.4 (in a cloud) give false.
  */
 function arePrivateNetworksRouted(machines: readonly Machine[]): boolean {
   const blocks = machines.map(({ addresses }) => {
@@ -321,8 +321,8 @@ function privateOf(addresses: Addresses): Addresses {
 }
 
 /**
- * Some clouds add a private address to the public interface, such as DigitalOcean's anchor IP. Other
- * servers cannot reach this address, even though their addresses have the same prefix.
+ * Some clouds add a private address to the public interface, such as DigitalOcean's anchor IP. Other servers
+ * cannot reach such an address, even if it looks like it is on the same network as theirs.
  */
 const isOnPublicInterface = (candidate: Address, addresses: Addresses): boolean =>
   candidate.defaultRoute &&

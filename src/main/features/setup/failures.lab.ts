@@ -118,7 +118,7 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
     // joined.
     const id = await labDraft(swarmdeck, lab, nodes, 3, autolock)
     await runUntil(id, 'Join node2')
-    // Docker has received the request, so the join continues without Swarmdeck.
+    // Wait until Docker has received the join request. From then on, the join continues without Swarmdeck.
     await eventually(async () => expect(await state('node2')).not.toBe('inactive'))
     await swarmdeck.end()
     await eventually(async () => expect(await listNodes()).toContain('node2 Ready Reachable'))

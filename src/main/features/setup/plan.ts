@@ -144,8 +144,8 @@ const DEFAULT_SUBNET_BITS = 24
 const DEFAULT_DATA_PATH_PORT = 4789
 
 /**
- * Docker ignores a custom subnet size unless an address pool is also given. If the user changed only the
- * size, this returns Docker's default pool so that it is passed explicitly.
+ * Returns the address pools for `docker swarm init`. Docker ignores a custom subnet size unless a pool is
+ * also given, so Docker's default pool is returned if the user changed only the size.
  */
 export function poolsOf({ addressPools, subnetSize }: RunSpec['options']): readonly string[] {
   return addressPools.length === 0 && subnetSize !== DEFAULT_SUBNET_BITS ? [DEFAULT_POOL] : addressPools

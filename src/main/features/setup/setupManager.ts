@@ -62,8 +62,8 @@ export class SetupManager {
   }
 
   /**
-   * Defaults to the network test image from the cluster's last successful setup. The standard image comes
-   * from Docker Hub, which the nodes may be unable to reach.
+   * Reuses the network test image from the cluster's last successful setup, because the nodes may be unable
+   * to pull the default image from Docker Hub.
    */
   #withTestImageOf({ id }: Connection, document: SetupDocument): SetupDocument {
     const lastTestedSetup = this.#deps.table

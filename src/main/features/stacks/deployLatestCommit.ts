@@ -50,8 +50,9 @@ export async function deployNewest(
     signal,
   )
   try {
-    // If the plan would create every service, the stack was removed and must not be recreated. The plan is
-    // used for this check because it is more up to date than the cached cluster state.
+    // If none of the plan's services exists yet, someone has removed the stack, and this deploy must not
+    // recreate it. This check uses the plan because the plan is more up to date than the cached cluster
+    // state.
     if (pendingPlan.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
       throw stackRemovedError(stack)
     if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== lastRevision.revision.id)

@@ -63,7 +63,10 @@ export function planVolumeFiles(
   }
 }
 
-/** Returns paths relative to the folder. For the project root, skips Compose and env files. */
+/**
+ * Returns the stack's files in `folder`, with paths relative to that folder. If `folder` is the project root,
+ * Compose files and env files are left out.
+ */
 function filesIn(folder: string, { files, compose }: Pick<StackSource, 'files' | 'compose'>): StackFile[] {
   if (folder === '.') return files.filter(({ path }) => !compose.includes(path) && !path.endsWith('.env'))
   return files.flatMap((file) =>

@@ -14,10 +14,10 @@ export type CopyMode = 'check' | 'copy' | 'verify'
 /** Arguments: the source folder, the target folder, a unique name for the probe file, and the `CopyMode`. */
 const script = [
   'from=$1 to=$2 probe=$3 mode=$4',
-  // The source and target may be the same share, mounted with different server names or options. cp would
-  // then truncate each file before reading it. To detect this, write a probe file to the target and look for
-  // it in the source.
-  // Also look two levels down. If the target is a subfolder of the source, the copy would fill the share.
+  // Write a probe file to the target and look for it in the source. This detects two dangerous cases:
+  // - The source and target are the same share, mounted with different server names or options. cp would
+  //   truncate each file before reading it.
+  // - The target is a subfolder of the source (checked two levels deep). The copy would fill the share.
   'echo "Swarmdeck test file" >"$to/$probe" || exit 1',
   'shows=',
   'for each in "$from/$probe" "$from"/*/"$probe" "$from"/*/*/"$probe"; do',

@@ -333,7 +333,8 @@ describe('a migration with a copy', () => {
     copy = { Status: 'exited', ExitCode: 1 }
     const paths = (): string[] => fake.requests.map(({ path }) => path)
     const result = runMigration(migration)
-    // The first request for containers comes from planning. Later requests show that the migration is polling.
+    // The planning step lists the containers once. Wait for further requests, which show that the migration
+    // is polling.
     await eventually(() =>
       expect(paths().filter((path) => path === '/containers/json').length).toBeGreaterThan(2),
     )

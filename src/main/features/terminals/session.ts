@@ -255,7 +255,10 @@ function parseCommandLine(line: string): readonly string[] {
   return read.words
 }
 
-/** A terminal cannot reattach after a disconnect, so the error explains what happened to the shell. */
+/**
+ * Adds a hint to a lost-connection error that explains what happened to the shell, because a terminal cannot
+ * reattach after a disconnect.
+ */
 function withDisconnectHint(error: AppError, { shell, backend }: ShellRun): AppError {
   if (error.code !== 'link.lost') return error
   const hint = shell === null ? 'No shell had started yet.' : backend.disconnectHint

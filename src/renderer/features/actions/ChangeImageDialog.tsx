@@ -28,9 +28,9 @@ const versionOptions = [
 ] as const
 
 /**
- * If the user did not choose a new image, the action defaults to the newest build of the service's tag. That
- * tag is looked up each time the action runs. With a fixed tag, a saved automation rule could downgrade a
- * service that has since moved to a newer tag.
+ * If the user did not choose a new image, the action defaults to the newest build of the service's current
+ * tag, which is looked up on each run. Storing today's tag would be unsafe: a saved automation rule could
+ * downgrade a service that has since moved to a newer tag.
  */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action
@@ -55,8 +55,8 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
   ])
   const [firstAction] = baseActions
   const isSingleService = baseActions.length === 1
-  // Track only the options that the user changes. In a saved automation rule, each action may have different
-  // options, and those must not be overwritten.
+  // Start with no choices, and apply only the options that the user changes. The actions of a saved
+  // automation rule can each have different options, and untouched options must keep their values.
   const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
   const form = useFormState({
     initial: { image: firstAction.image, choices: noChoices },

@@ -28,7 +28,7 @@ export function SwarmUnavailable({ problem, connection, onRetry }: ClusterProble
       return <LockedPage {...page} />
     case 'swarm.noQuorum':
       return <RecoveryView {...page} />
-    // Docker also returns this generic error if it cannot start swarm mode on a manager. That may require a
+    // One cause of this generic error is that Docker cannot start swarm mode on a manager. That may require a
     // restore, so show the recovery view.
     case 'engine.failed':
       return <RecoveryView {...page} problem={problem} />

@@ -20,7 +20,10 @@ interface Row extends DefinitionSummary {
   readonly paths: readonly string[]
 }
 
-/** A restored cluster usually has the same name as the original, so backups of other swarms are marked. */
+/**
+ * Adds "(other swarm)" to backups of another swarm. The name alone is ambiguous, because a restored cluster
+ * usually has the same name as the original.
+ */
 function DefinitionName({ cluster, stack, swarmId }: Row) {
   const isCurrentSwarm = useClusterSelect(({ info }) => info?.swarmId ?? swarmId) === swarmId
   return `${stack === null ? '' : `${stack} in `}${cluster}${isCurrentSwarm ? '' : ' (other swarm)'}`

@@ -22,8 +22,8 @@ export function restoreDefaults(
     copies.find((each) => isUsable(each) && each.undersized !== true) ?? copies.find(isUsable) ?? copies[0]
   const originalHostname = data.node ?? backup?.node
   const constraints = dependentServices.flatMap((service) => service.constraints)
-  // Criteria for choosing the target node, most important first. After the restore, a placement constraint
-  // pins the service to the chosen node, so a worker is a better choice than a manager.
+  // Criteria for choosing the target node, most important first. Workers rank above managers, because the
+  // restore adds a placement constraint that keeps the service on the chosen node.
   const rank = (node: SwarmNode): readonly number[] => [
     Number(node.availability === 'active'),
     Number(node.hostname === originalHostname),

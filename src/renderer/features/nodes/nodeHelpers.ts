@@ -4,7 +4,10 @@ import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { formatPlural } from '../../ui/format.ts'
 
-/** The text to show if a node has no known tasks. A node that is down may still be running containers. */
+/**
+ * The text to show if a node has no known tasks. A down node gets "Tasks unknown", because it may still be
+ * running containers.
+ */
 export const formatNoTasks = ({ state }: Pick<SwarmNode, 'state'>): string =>
   state === 'down' ? 'Tasks unknown' : 'No tasks'
 

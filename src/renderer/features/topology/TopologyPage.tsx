@@ -242,7 +242,8 @@ const NO_EXPANDED_GROUPS: readonly string[] = []
 
 /**
  * Returns the stacks or zones to expand: the group that contains the selected item, and the groups that match
- * the filter. If the user then selects an item in another column, the last selected group stays expanded.
+ * the filter. If the selected item is not in one of these groups (`selectedGroup` is null), the group of the
+ * previously selected item stays expanded.
  */
 function useExpandedGroups(
   selected: MapItemRef | null,

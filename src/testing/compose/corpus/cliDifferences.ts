@@ -1,11 +1,14 @@
 // Docker CLI releases differ in a few request fields that have no effect. Swarmdeck imitates the CLI release
-// that matches the daemon's API version. Some expected requests were recorded with a newer CLI than that, so
-// tests ignore these fields when they compare against those recordings.
+// that matches the daemon's API version, but some expected requests were recorded with a CLI newer than the
+// daemon. Tests ignore these fields when they compare against such a recording.
 import type { RecordedRequest } from './recordingEngine.ts'
 
 export const cliByApiVersion = { '1.41': '20.10', '1.45': '26.1', '1.51': '28.5' } as const
 
-/** @param native true if the CLI and the daemon are from the same release. No fields are removed in that case. */
+/**
+ * Removes the request fields that differ between Docker CLI versions.
+ * @param native true if the CLI and the daemon are from the same release. No fields are removed in that case.
+ */
 export const normalizeForCli = (native: boolean, requests: readonly RecordedRequest[]): unknown =>
   native ? requests : requests.map((each) => ({ ...each, body: withoutNoise(each.body) }))
 

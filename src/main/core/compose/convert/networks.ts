@@ -44,7 +44,8 @@ export function usedNetworks(context: ConvertContext): {
 
 function networkBody({ stack, apiVersion }: ConvertContext, name: string, network: ComposeNetwork): Json {
   return {
-    // Older CLIs always sent these two fields, although they have no effect.
+    // These two fields have no effect. They are sent to older API versions only to match the Docker CLI of
+    // that release.
     ...(isApiAtLeast(apiVersion, '1.44') ? {} : { CheckDuplicate: false }),
     ...(isApiAtLeast(apiVersion, '1.48') ? {} : { EnableIPv6: false }),
     Driver: nonEmpty(network.driver) ?? 'overlay',

@@ -19,8 +19,8 @@ const UNWATCHED_POLL_MS = 8_000
 const POLL_MS_PER_SERVICE = 0.5
 const MAX_POLL_MS = 15_000
 /**
- * After a slow poll, Swarmdeck waits longer before the next one. This constant caps that wait in a small
- * swarm. In a larger swarm the cap is higher, because each poll puts more load on the manager.
+ * The wait after a slow poll is capped at `BACKOFF_PER_OBJECT_MS` per object, because polling a larger swarm
+ * puts more load on the manager. This constant is the minimum for that cap, so it applies to small swarms.
  */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5
@@ -39,7 +39,7 @@ export interface SyncClusterStateDeps {
   current(): FeedSnapshot
   /** Whether a client is subscribed to the cluster state or has requested it recently. */
   isWatched(): boolean
-  /** Whether a large swarm must also load the tasks of its stable services. */
+  /** Whether all tasks must be loaded. If false, a large swarm can skip the tasks of its stable services. */
   readonly needsAll: () => boolean
   publish(snapshot: FeedSnapshot): void
   /** Returns the unexpected task exits that Swarmdeck recorded earlier for this swarm. */

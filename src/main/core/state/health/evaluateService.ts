@@ -57,7 +57,7 @@ const hasJobFailed = (service: Service, tasks: readonly Task[]): boolean =>
   newestFirst(tasks).find(({ phase }) => phase !== 'complete')?.phase === 'failed'
 
 function countJob(service: Service, tasks: readonly Task[], now: number): Service {
-  // Docker counts a task on a node that is down as running.
+  // Correct Docker's running count, which includes tasks on nodes that are down.
   const running = tasks.some(mayStillRun)
     ? Math.min(service.running, tasks.filter(({ phase }) => phase === 'running').length)
     : service.running

@@ -250,8 +250,8 @@ export const countRestarts = (slots: ReturnType<typeof getCurrentExits>): Count 
 
 const MINUTE_MS = 60_000
 /**
- * A service is crash looping after three exits within this period. The period also caps `recoveryMs` in
- * `isLoop`.
+ * A service is crash looping if it exits three times within this period. This value is also the maximum time
+ * that a service must run without an exit to count as recovered (`recoveryMs` in `isLoop`).
  */
 const LOOP_WINDOW_MS = 10 * MINUTE_MS
 const MIN_LOOP_EXITS = 3

@@ -46,8 +46,8 @@ export function describeDefinition(
 }
 
 /**
- * Predicts which cluster definitions the next backup deletes. The prediction assumes that the next backup is
- * complete. That is the worst case, because retention deletes fewer definitions after an incomplete backup.
+ * Predicts which cluster definitions the next backup will delete. It assumes that the next backup will be
+ * complete, which is the case that deletes the most definitions.
  */
 export async function predictExpiredDefinitions(
   action: BackupAction,

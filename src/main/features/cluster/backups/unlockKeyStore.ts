@@ -79,8 +79,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         const previousKey = current(swarmId)
         if (previousKey !== key) await copyKeyToBackups(swarmId)
         if (previousKey !== null && previousKey !== key) await saveFallback(swarmId, previousKey)
-        // If this process has no keychain, it holds the new key only in memory. In that case, any key that
-        // the desktop app saved stays on disk, because that key may be the only persistent copy.
+        // If this process has no keychain, `save` holds the new key only in memory. It does not delete a key
+        // that the desktop app saved on disk, because that key may be the only persistent copy.
         await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },
@@ -100,7 +100,7 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
           secrets.forgetAll(owners.swarm(swarmId))
           secrets.forgetAll(owners.swarmBeside(swarmId))
         } catch (error) {
-          // The swarm change has already succeeded, so a leftover key must not fail the operation.
+          // Only log the failure, because the swarm change has already succeeded.
           log('warn', 'Could not delete an obsolete unlock key', { error: String(error) })
         }
       },

@@ -1,6 +1,8 @@
-// Decrypts the key file of an autolocked manager, including the Raft key in its header. Docker cannot force a
-// new cluster while the key file is encrypted (moby/moby#36852). Unlocking the manager through Docker normally
-// needs the quorum that was lost, so Swarmdeck decrypts the file itself while Docker is stopped.
+// Decrypts the key file of an autolocked manager, including the Raft key in its header.
+//
+// Docker cannot force a new cluster while the key file is encrypted (moby/moby#36852). Unlocking the manager
+// through Docker normally needs a quorum, but a new cluster is forced precisely because the quorum is lost.
+// Swarmdeck therefore decrypts the file itself while Docker is stopped.
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import nacl from 'tweetnacl'
 import { AppError } from '../../../../shared/errors.ts'
@@ -13,7 +15,10 @@ interface Pem {
 }
 
 const unlockKeyPattern = /^SWMKEY-1-([A-Za-z0-9+/]{43})=*$/
-/** These PEM headers contain the keys that encrypt the Raft log. They are also encrypted with the unlock key. */
+/**
+ * These PEM headers contain the keys that encrypt the Raft log. Like the private key, the header values are
+ * encrypted with the unlock key.
+ */
 const raftKeyHeaders = ['raft-dek', 'raft-dek-pending']
 
 /** Whether `certificates/swarm-node.key` is encrypted. */

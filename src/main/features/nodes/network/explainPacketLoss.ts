@@ -60,8 +60,8 @@ export function explainLosses(lost: readonly FailedRoute[], rules: RuleSnapshots
 }
 
 /**
- * Checks the receiver's inbound rules before the sender's outbound rules, because they are the likelier
- * cause.
+ * Checks the receiver's inbound rules first, because they are more likely to be the cause than the sender's
+ * outbound rules.
  */
 function findBlockingRule(
   { from, to, proto, port, sent }: FailedRoute,

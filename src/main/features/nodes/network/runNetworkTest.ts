@@ -82,8 +82,8 @@ export async function runNetworkTest(options: NetworkTestOptions, signal: AbortS
 }
 
 /**
- * Selects the routes to test. They are ordered in rounds in which each node sends to a different node, so
- * that all nodes can send and receive in parallel.
+ * Selects the routes to test, and orders them in rounds. Within a round, no two nodes send to the same node,
+ * so all nodes can send and receive in parallel.
  */
 function planRoutes(
   { nodes, dataPathPort, isFull, previous, round }: NetworkTestOptions,

@@ -10,10 +10,9 @@ beforeAll(startFastClock)
 const names = ['m1', 'm2', 'm3']
 
 /**
- * Describes a connection loss during a write request. `at` is the number of the request, or 0 for a loss
- * before the first request.
- * If `when` is `asked`, the request never arrives.
- * If `when` is `done`, Docker applies the request but the response is lost.
+ * Describes a connection loss during a write request.
+ * - `at`: the request's sequence number, or 0 for a loss before the first request.
+ * - `when`: `asked` if the request never arrives, or `done` if Docker applies it but the response is lost.
  */
 interface Outage {
   readonly at: number

@@ -74,7 +74,10 @@ async function waitForAllReady(context: RunContext, engine: Engine): Promise<rea
   )
 }
 
-/** Nodes that were in the swarm before the setup may be down. The summary names up to three such nodes. */
+/**
+ * Summarizes how many nodes are ready, and names up to three that are not. Nodes that were in the swarm
+ * before the setup may be down.
+ */
 export function describeReadiness(nodes: ReadonlyArray<Pick<SwarmNode, 'hostname' | 'state'>>): string {
   const unready = nodes.filter(({ state }) => state !== 'ready').map(({ hostname }) => hostname)
   if (unready.length === 0)
@@ -190,8 +193,10 @@ function createReadinessCheck(
 
 /**
  * Finds servers that can neither send nor receive overlay traffic. The first manager is never included.
- * Docker's networking library (libnetwork) tries only once to join the other nodes' gossip cluster. If the
- * daemon knows no other node at that moment, it stays isolated until Docker is restarted.
+ *
+ * A server can become isolated because Docker's networking library (libnetwork) tries only once to join the
+ * other nodes' gossip cluster. If the daemon knows no other node at that moment, it stays isolated until
+ * Docker is restarted.
  */
 export function findIsolatedMachines(
   pairs: readonly OverlayPair[],

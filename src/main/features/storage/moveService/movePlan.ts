@@ -49,8 +49,8 @@ const nodeError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
 
 /**
- * @param running the move in progress, when rechecking its plan. That move keeps its target volume names and
- * does not count as a conflict.
+ * @param running pass this to recheck the plan of a move that is already in progress. That move keeps its
+ * target volume names and is not reported as a conflict with itself.
  */
 export async function planMove(
   action: MoveAction,

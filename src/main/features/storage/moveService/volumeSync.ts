@@ -74,10 +74,9 @@ export class VolumeSync {
     const { isLive, signal } = options
     const files = await listFiles(this.#source, options)
     if (isLive) {
-      // The next pass detects changes by comparing ctimes in whole seconds. Wait for the next second, so that
-      // any later write changes the ctime.
-      // Also flush dirty pages. A write to a memory-mapped file updates the ctime only if the page has no
-      // unflushed changes.
+      // Make sure that any later write changes the file's ctime, which the next pass uses to detect changes:
+      // - Wait for the next second, because ctimes are compared in whole seconds.
+      // - Flush dirty pages, because a write to a dirty memory-mapped page does not update the ctime.
       await pause(TIMESTAMP_RESOLUTION_MS, signal)
       await runScript(this.#source, { name: 'flush', text: FLUSH_SCRIPT }, signal)
     }
@@ -157,7 +156,10 @@ export class VolumeSync {
     return sum === undefined ? this.#zeroHash : sum
   }
 
-  /** Also removes obsolete files and creates folders. */
+  /**
+   * Removes obsolete files from the target and creates folders, then copies the small files that have
+   * changed.
+   */
   async #copySmallFiles(files: FileList, changed: FileList, options: PassOptions): Promise<void> {
     const obsolete = [...this.#targetFiles.values()].filter(({ path, kind }) => {
       const file = changed.get(path)
@@ -174,8 +176,8 @@ export class VolumeSync {
   }
 
   /**
-   * Copies the changed blocks of large files. Returns the blocks that this pass wrote, including the single
-   * block of each small file.
+   * Copies the changed blocks of large files. Returns all blocks that this pass wrote. Small files are copied
+   * separately, but the result also includes them, as one block each.
    */
   async #copyBlocks(
     contents: BlockSelection,
@@ -210,8 +212,8 @@ export class VolumeSync {
         yield chunk
       }
     }
-    // Tolerate errors only when unpacking, because an archive of changing files can be incomplete. Writing the
-    // blocks of a large file must always succeed.
+    // Tolerate errors only when unpacking during a live pass, because the archive can be incomplete if files
+    // changed while they were packed. Writing the blocks of a large file must always succeed.
     const script = { name: 'write', text: write, input: count(), isLive: isLive && write === UNPACK_SCRIPT }
     await runScript(this.#target, script, signal)
   }

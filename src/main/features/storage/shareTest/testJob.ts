@@ -279,8 +279,8 @@ export async function removeLeftovers(
         ),
       )
     } catch (error) {
-      // Ignore the error, because the caller retries. A container that is being removed may still be using
-      // the volume.
+      // The deletion can fail while a container that is being removed still uses the volume. Ignore the
+      // error, because the caller retries.
       if (!(error instanceof AppError)) throw error
     }
   }

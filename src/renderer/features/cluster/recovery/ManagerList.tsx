@@ -42,9 +42,9 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
 }
 
 /**
- * A button that opens the saved connection to a manager. If there is none, the button lets the user change
- * the current connection to that manager's address. It does not add a second connection, because the swarm
- * would then be listed twice.
+ * A button that opens the saved connection to a manager. If that manager has no saved connection, the button
+ * lets the user change the current connection's address to that manager. Adding a second connection would
+ * list the swarm twice.
  */
 export function ConnectToManagerButton({
   connection,

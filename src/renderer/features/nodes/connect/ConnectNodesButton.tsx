@@ -44,8 +44,8 @@ export function ConnectNodesButton({
 }
 
 /**
- * Offers to connect the nodes that are ready in the swarm but provide no metrics. Usually, Swarmdeck lacks
- * their SSH host keys or credentials.
+ * Offers to connect the nodes that are ready in the swarm but provide no metrics. The usual cause is that
+ * Swarmdeck lacks their SSH host keys or credentials.
  */
 export function ConnectMissingNodesButton({
   connectionId,

@@ -38,8 +38,8 @@ export function buildFetchScript(addresses: readonly string[], attempts: number)
     '    sleep 0.3 2>/dev/null || sleep 1',
     '    n=$((n+1))',
     '  done',
-    // The network may have started working between the large request and the small one. If only the small
-    // page arrives, fetch the large page once more before reporting an MTU problem.
+    // If only the small page arrives, fetch the large page once more before reporting an MTU problem. The
+    // earlier requests may have failed only because the network was not ready yet.
     '  if [ $r = nothing ] && [ "$(get "$1" small.html)" -gt 0 ]; then r=small; large "$1" && r=whole; fi',
     '  echo "overlay $1 $r"',
     '}',

@@ -28,8 +28,9 @@ export function parseSubnets(lines: ScriptLines): UsedSubnets {
 }
 
 /**
- * Adds the subnets of the server's local Docker networks. Bridge subnets are then listed by network name
- * instead of interface name. Networks without an address on the host, such as macvlan, are included too.
+ * Adds the subnets of the server's local Docker networks, including networks without an address on the host,
+ * such as macvlan. For a bridge network, the new entry uses the network name and replaces the entry that used
+ * the interface name.
  */
 export async function withDockerSubnets(
   facts: MachineFacts,
