@@ -8,13 +8,17 @@ import { chromiumFlags, findChromium } from './e2e/chromium.ts'
 import type { HostOptions } from './e2e/fixtures/swarmdeck.ts'
 
 const chromium = findChromium()
-/** Set by the test scripts if Electron is unavailable. Chromium then runs every spec that does not need Electron. */
+/**
+ * The test scripts set SWARMDECK_NO_ELECTRON if Electron is unavailable. The specs that do not need Electron
+ * then run in Chromium.
+ */
 const hasElectron = process.env.SWARMDECK_NO_ELECTRON === undefined
 
 export default defineConfig<object, HostOptions>({
   testDir: 'e2e/specs',
   outputDir: 'test-results',
-  // Specs on one lab would disturb each other, and retries would hide flaky specs.
+  // Use one worker, because specs that share a lab would interfere with each other. Do not retry, because
+  // retries would hide flaky specs.
   workers: 1,
   retries: 0,
   fullyParallel: false,
@@ -32,8 +36,8 @@ export default defineConfig<object, HostOptions>({
     viewport: { width: 1280, height: 800 },
     actionTimeout: 40_000,
     navigationTimeout: 60_000,
-    // With this off, Electron shows its save dialog, as it does for users. Specs that read a downloaded file
-    // turn this on.
+    // With `acceptDownloads` off, Electron shows its save dialog, as it does for users. Specs that read a
+    // downloaded file turn the option on.
     acceptDownloads: false,
     screenshot: 'only-on-failure',
     // Tracing uses more CPU than the specs. Turn it on with SWARMDECK_TRACE=1.

@@ -59,7 +59,8 @@ async function testPackage(): Promise<void> {
     const path = resolve(options.executable ?? (await buildPackage(session.runtime)))
     const executable = join(session.makeReadable(dirname(path)), basename(path))
     for (const [name, check] of Object.entries(fileChecks)) await test(name, () => check(executable))
-    // Windows looks for these folders in USERPROFILE, which is a temporary folder here. Electron needs them to start.
+    // Electron needs these folders to start on Windows. Create them, because USERPROFILE points to a
+    // temporary folder during this test.
     for (const name of ['Roaming', 'Local'])
       mkdirSync(join(folders.home, 'AppData', name), { recursive: true })
     session.giveToUser(dirname(folders.home))
@@ -71,8 +72,9 @@ async function testPackage(): Promise<void> {
 }
 
 /**
- * Packages the app and returns the path of the executable. The package may contain the test-only Electron from
- * conda-forge. It is written to a temporary folder instead of dist/, so that it cannot be released by accident.
+ * Packages the app and returns the path of the executable. The package may contain conda-forge's Electron
+ * build, which is only for tests. To prevent an accidental release, the package is written to a temporary
+ * folder instead of dist/.
  */
 async function buildPackage(runtime: ElectronRuntime): Promise<string> {
   await ensureBuilt()

@@ -83,8 +83,8 @@ export class BackupLedger {
           const workload = workloadOf(name)
           if (workload === undefined) throw new Error(`${name} does not belong to any workload`)
           backup ??= { path, workload, name, node, createdAt, owner, writes: null }
-          // When data moves to another volume or node, Swarmdeck lists the old backups under the new location.
-          // The name and node must therefore be updated.
+          // When data moves to another volume or node, Swarmdeck lists the old backups under the new
+          // location. Update the tracked backup's name and node to match.
           return [
             { ...backup, name, node, writes: trackedBackup?.writes ?? (await this.#restoreAndRead(backup)) },
           ]

@@ -13,8 +13,8 @@ import {
 } from './workloads.ts'
 
 /**
- * A filler service that runs on the same node as the `floating` workload. Its tasks make Swarm prefer
- * another node when it reschedules the workload.
+ * A filler service that runs on the same node as the `floating` workload. Its tasks make that node look busy,
+ * so Swarm prefers another node when it reschedules the workload.
  */
 const FILLER_SERVICE = 'crowd'
 

@@ -68,8 +68,8 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
     ...(isCopied
       ? ([
           ['mkdir', '-p', installDir],
-          // Skip files that are already in the install folder. This command may be running from that folder,
-          // and would otherwise delete the files that it is about to copy.
+          // Do not replace Node.js or the script if it is already running from the install folder. Replacing
+          // it would delete the files that are about to be copied.
           ...(node === nodePath
             ? []
             : ([
@@ -115,7 +115,10 @@ export const uninstallSteps = (): Step[] => [
 interface Unit {
   readonly port: number
   readonly user: string
-  /** systemd refuses to start a service with a group that does not exist. */
+  /**
+   * Whether this computer has a `docker` group. The unit lists the group only if it exists, because systemd
+   * refuses to start a service with an unknown group.
+   */
   readonly hasDockerGroup: boolean
   readonly command: readonly string[]
 }
@@ -293,7 +296,10 @@ async function printAccessInstructions({ port, user }: { port: number; user: str
   return 0
 }
 
-/** Sends an authenticated request, because another program could be listening on the port. */
+/**
+ * Checks that Swarmdeck responds at `address`. The request uses Swarmdeck's token, so that another program on
+ * the same port is not mistaken for Swarmdeck.
+ */
 async function isResponding(address: string): Promise<boolean> {
   try {
     const authorization = `Bearer ${readFileSync(tokenFile, 'utf8').trim()}`

@@ -154,8 +154,9 @@ async function readContainerVariables(lab: Lab): Promise<string> {
 }
 
 /**
- * Waits until the commit is deployed or Swarmdeck raises an alert. If the alert is about a valid commit, the
- * outcome is `failed`. The test accepts that outcome only in a step with an injected failure.
+ * Waits until the commit is deployed or Swarmdeck raises an alert. An alert gives the outcome `refused` for
+ * an invalid commit and `failed` for a valid commit. The test accepts `failed` only in a step with an
+ * injected failure.
  */
 async function waitForAutoDeploy(
   { lab, swarmdeck }: Context,
@@ -199,7 +200,7 @@ async function readStatus(swarmdeck: Swarmdeck) {
     .find(({ name }) => name === RULE)?.last
   const open = alerts.parse(await swarmdeck.data('GET', '/api/alerts?state=open'))
   const alert = open.find(({ link }) => link?.kind === 'stack' && link.name === STACK)
-  // An open alert may still be about an earlier commit, because Swarmdeck has not reevaluated its alerts yet.
+  // An open alert may still be about an earlier commit, if Swarmdeck has not reevaluated its alerts yet.
   // Accept the alert only if it contains the error from the rule's latest run.
   return {
     last,

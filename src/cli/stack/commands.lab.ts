@@ -75,7 +75,7 @@ describe.skipIf(!hasLab)('the installed commands', { timeout: 240_000 }, () => {
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'swarmdeck-installed-'))
-    // Vitest sets NODE_ENV, which would make this a development build.
+    // Remove the NODE_ENV that Vitest sets, so that `npm pack` does not make a development build.
     const { NODE_ENV: _, ...env } = process.env
     await execute('npm', ['pack', '--silent', '--pack-destination', folder], {
       cwd: join(import.meta.dirname, '../../..'),

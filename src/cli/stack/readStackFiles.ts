@@ -75,7 +75,8 @@ async function readVariables({ envFiles }: Options, terminal: Terminal): Promise
     const text = decodeText(stackFileOf(path, await readInputFile(resolve(terminal.cwd, path))), problems)
     if (text === null) continue
     // A line such as `URL=$HOST` must use this file's HOST, even if an earlier file also sets HOST. So read
-    // the file twice: first to find the variables that it sets, and then with their earlier values removed.
+    // the file twice. The first pass finds the variables that the file sets. The second pass ignores the
+    // values that earlier files gave those variables.
     const redefined = readEnvFile(text, variables, new Problems())
     const inherited = Object.fromEntries(Object.entries(variables).filter(([name]) => !redefined.has(name)))
     Object.assign(

@@ -33,7 +33,8 @@ export const appInfoQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.app,
     queryFn: ({ signal }) => client.app.info(undefined, { signal }),
-    // The keyring may become available after startup.
+    // While secrets cannot be saved permanently, let the result go stale after 5 s, because the keyring may
+    // become available after startup.
     staleTime: ({ state }) => (state.data?.secrets.persistent === false ? 5_000 : Infinity),
   })
 

@@ -60,8 +60,8 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     '--providers.swarm.endpoint=unix:///var/run/docker.sock',
     '--providers.swarm.exposedByDefault=false',
     `--providers.swarm.network=${proxyNetwork.name}`,
-    // Docker waits only 2 seconds before it stops a task. Refresh every second, so that Traefik stops routing
-    // to the task in time.
+    // When Docker shuts down a task, it waits only 2 seconds before stopping the container. Refresh every
+    // second, so that Traefik stops routing to the task before then.
     '--providers.swarm.refreshSeconds=1',
     '--providers.providersThrottleDuration=0',
     // Connections to a removed task hang instead of being refused. Time out quickly to try another task.

@@ -7,7 +7,10 @@ import { command, query, stream } from './defineMethod.ts'
 import { stackIndependent } from './stackAccessRules.ts'
 
 const byId = z.object({ id: z.string().min(1) })
-/** Setup requires an admin, because it can connect to any server with the OS user's SSH keys. */
+/**
+ * Only admins can use the setup wizard, because the wizard can connect to any server with the SSH keys of the
+ * OS user that runs Swarmdeck.
+ */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 /** The schema's defaults are removed, so that an omitted field keeps its current value. */

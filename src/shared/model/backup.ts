@@ -6,7 +6,10 @@ import { reference } from '../actions/describeAction.ts'
 export const dataKind = z.enum(['volume', 'postgres', 'mysql', 'mongodb', 'redis'])
 export type DataKind = z.infer<typeof dataKind>
 
-/** Identifies a volume on a specific node, or a service's database on whichever node it runs. */
+/**
+ * The data to back up. A volume is identified by its name and node. A database is identified only by its
+ * service, so it can be on any node.
+ */
 export const dataSource = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('volume'), volume: reference, node: reference }),
   z.object({ kind: z.literal('database'), service: reference }),
@@ -118,8 +121,9 @@ export const backupManifest = z.object({
    */
   earlierTest: restoreTest.optional(),
   /**
-   * The creation time of the last backup whose small size the user confirmed as expected. Size drops up to
-   * that backup are no longer reported. Each later backup inherits this value.
+   * The user can confirm that an unusually small backup is expected. This is the creation time of the last
+   * backup confirmed that way. Size drops up to that time are no longer reported. Each later backup inherits
+   * this value.
    */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })

@@ -27,8 +27,8 @@ export function watchRoleChange(nodeId: string, role: Role, isConnectedNode: boo
       try {
         const node = await getNode(engine, nodeId, signal)
         name = node.hostname
-        // The node that Swarmdeck is connected through has been demoted. It responds to manager requests for
-        // only a moment longer, so finish now and tell the user to connect to another manager.
+        // Swarmdeck is connected to the node that was just demoted. That node is about to stop accepting
+        // manager requests, so finish now and tell the user to connect to another manager.
         if (isConnectedNode && role === 'worker' && node.role === 'worker' && node.manager === null) {
           return finalStatus('converged', describeSelfDemotion(name))
         }

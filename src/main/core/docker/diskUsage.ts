@@ -23,7 +23,10 @@ const diskUsageSchema = z.object({
   BuildCache: list(z.unknown()),
 })
 
-/** Docker measures volumes file by file, which is slow. Callers can abort earlier. */
+/**
+ * The timeout is long, because Docker measures volumes file by file. A caller can stop waiting sooner by
+ * aborting its signal.
+ */
 const SCAN_TIMEOUT_MS = 180_000
 
 export interface DockerDiskUsage {

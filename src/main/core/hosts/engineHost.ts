@@ -24,7 +24,8 @@ const INFO_TIMEOUT_MS = 5000
 const engineInfoSchema = z.object({ Name: z.string(), KernelVersion: z.string() })
 
 /**
- * A host that is not reached over SSH. Only a local endpoint provides a shell, using this computer's /bin/sh.
+ * A host that is not reached over SSH. If the endpoint is local, shell commands run in this computer's
+ * /bin/sh. Other endpoints have no shell.
  */
 export class EngineHost implements Host {
   readonly address: string
@@ -130,8 +131,8 @@ export class EngineHost implements Host {
   }
 
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
-    // Container addresses are reachable only if Docker runs directly on this computer. Call `shell` as a
-    // check, because it throws if Docker runs in a VM or on another host.
+    // Container addresses are reachable only if Docker runs directly on this computer. `shell` is called only
+    // because it throws if Docker runs in a VM or on another host.
     await this.shell(signal)
     const socket = net.connect({ host: address, port })
     try {

@@ -1,5 +1,6 @@
-// Drops the lines that Docker sends again when a log stream is reopened. A task's stdout and stderr each
-// arrive in order, so it is enough to track the newest timestamp and how many lines have that timestamp.
+// Drops the lines that Docker sends again when a log stream is reopened. Within a task's stdout or stderr,
+// lines arrive in order. For each stream, it is therefore enough to track the newest timestamp and the number
+// of lines with that timestamp.
 import { toSortKey, type Line } from './lineReader.ts'
 
 interface Newest {

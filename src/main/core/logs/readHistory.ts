@@ -172,7 +172,10 @@ function toTimedSource(
   }
 }
 
-/** Yields one task's lines and returns `LineReader.pieces`. If the read fails, adds a message to `notes`. */
+/**
+ * Yields one task's lines. Returns the number of pieces read (`LineReader.pieces`), which can exceed the
+ * number of lines because Docker splits long lines. If the read fails, adds a message to `notes`.
+ */
 async function* readTask(
   engine: Engine,
   task: Task,
@@ -225,7 +228,7 @@ export function describeReadFailure(error: unknown, node: string, isDirect = fal
   }
 }
 
-/** Reads all tasks of a service in one request, and sorts the lines within a sliding window. */
+/** Reads the logs of all of a service's tasks in one request, and sorts the lines within a sliding window. */
 async function* readServiceLog(
   engine: Engine,
   serviceId: string,

@@ -78,8 +78,8 @@ export function logIn(
     const onAbort = (): void => fail(signal.reason)
     const onCanceled = (): void => fail(hop.login.canceled.reason)
 
-    // ssh2 would wait forever if a server sends something other than an SSH banner. The overall connection
-    // timeout covers the other cases: a silent server and a slow key exchange.
+    // This timer fails the login if the server sends something other than an SSH banner, because ssh2 would
+    // wait forever. A silent server or a slow key exchange is handled by the overall connection timeout.
     const bannerTimer = setTimeout(() => {
       if ('bytesRead' in sock && sock.bytesRead !== 0 && !hasGreeted())
         fail(toSshError(new Error('no greeting'), false, hop, address, firstLine()))
@@ -203,8 +203,8 @@ function toSshError(
   const text = error.message
   if (error.level === 'client-authentication') return hop.login.getError()
   // A disconnect without a message has two possible causes: the server rejected too many keys, or the server
-  // is still booting. A booting server disconnects after it has accepted a key, so the number of rejected
-  // keys tells the two cases apart.
+  // is still booting. A booting server accepts a key and then disconnects. So if more than two keys were
+  // rejected, assume the first cause.
   if (/too many authentication failures/i.test(text) || (authenticating && hop.login.countRejectedKeys() > 2))
     return hop.login.getError(true)
   if (authenticating)

@@ -81,8 +81,8 @@ export function createStackScope(
     // The object is not in the cached state, so infer its stack from its name. Use everything before the last
     // underscore, because `shop_eu_web` may belong to a stack named `shop_eu` rather than to `shop`.
     if (kind === 'service' || kind === 'network') return scope.names.has(/^(.*)_/.exec(id)?.[1] ?? '')
-    // Secrets, configs and volumes often have more underscores (`shop_db_password`). For them, use the
-    // longest prefix that is the name of a known stack.
+    // The names of secrets, configs and volumes often contain underscores after the stack name, as in
+    // `shop_db_password`. For these objects, use the longest prefix that is the name of a known stack.
     for (let end = id.lastIndexOf('_'); end > 0; end = id.lastIndexOf('_', end - 1)) {
       const stack = id.slice(0, end)
       if (scope.names.has(stack) || existingStacks.has(stack)) return scope.names.has(stack)
@@ -93,8 +93,9 @@ export function createStackScope(
     targets?.every((part) => isInScope(connectionId, part)) ?? false
 
   /**
-   * Finds the stacks that own an object. It queries Docker, because the cached state can be seconds old.
-   * Names must be resolved exactly as in the API handlers, or a different object could be checked.
+   * Finds the stacks that own an object. Queries Docker, because the cached state can be seconds old. This
+   * function must resolve names exactly as the API handlers do. Otherwise it could check one object while the
+   * handler acts on another.
    */
   async function readOwners(
     connectionId: string,

@@ -51,8 +51,8 @@ export const defaultAlertRules: AlertRule[] = [
 ]
 
 /**
- * The IDs of the default rules in the first release. Settings saved by that release do not record which
- * default rules were added, so they are assumed to have received these rules.
+ * The IDs of the default rules in the first release. That release did not record which default rules it had
+ * added, so Swarmdeck assumes that an installation from that release already received all of these rules.
  */
 export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)
 
@@ -71,7 +71,10 @@ const LEGACY_NAMES = new Map([
   ['serviceCpu', 'Service busy'],
 ])
 
-/** Gives a rule its name from earlier releases, unless the user has renamed it. */
+/**
+ * Returns the rule with the default name that it had in earlier releases. A rule that the user has renamed is
+ * returned unchanged.
+ */
 export function withLegacyName<Rule extends Pick<AlertRule, 'id' | 'name'>>(current: Rule): Rule {
   const hasDefaultName = defaultAlertRules.some(({ id, name }) => id === current.id && name === current.name)
   return hasDefaultName ? { ...current, name: LEGACY_NAMES.get(current.id) ?? current.name } : current

@@ -37,7 +37,8 @@ function toLocationKey(place: BackupLocation): string | null {
 }
 
 /**
- * `local` lists this computer's backup destinations. `resolved` is the location with SSH aliases expanded.
+ * Finds the matching destination on the always-on host (`remote`) for each of this computer's backup
+ * destinations (`local`). In `local`, `resolved` is the destination's location with SSH aliases expanded.
  */
 export function matchDestinations(
   local: ReadonlyArray<{ readonly destination: BackupDestination; readonly resolved: BackupLocation }>,

@@ -109,8 +109,8 @@ export async function planSettingsChange(
     const record = { ...changedRecord(currentRecord, action), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
     const next = withSettings(spec, { ...action, login }, record, resources)
     const affectsHealthCheck = action.healthCheck !== undefined || action.port !== undefined
-    // The image is not inspected here. If the service has no health check, assume that the image defines its
-    // own (`hasCheck`), so that a settings change does not add a default health check.
+    // A settings change must not add a default health check. If the service has no health check, set
+    // `hasCheck` as if the image defined one. The image itself is not inspected here.
     const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
     const specWithHealthCheck = affectsHealthCheck
       ? withHealthCheck(next, record, capabilities, resources.healthTiming)

@@ -78,9 +78,9 @@ function isRetryDue(
 }
 
 /**
- * If the last deploy failed but the failure no longer matters, returns the reason. For example, someone may
- * have deployed the stack manually since then. Returns null in all other cases. Call this only if no commit
- * is waiting to be deployed.
+ * Explains why a failed deploy no longer needs attention, for example because someone has since deployed the
+ * stack manually. Returns null if the last deploy did not fail or its failure still matters. Call this only
+ * if no commit is waiting to be deployed.
  */
 function describeRecovery(
   last: AutomationRun | null,

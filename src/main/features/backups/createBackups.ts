@@ -30,7 +30,9 @@ type ReadableItem = Extract<BackupItem, { kind: 'database' | 'volume' }>
 
 const MAX_ATTEMPTS = 3
 const RETRY_DELAY_MS = 5000
-/** How long a retry waits for Swarm to restart a database task after its node was unreachable. */
+/**
+ * How long a retried backup waits for Swarm to restart the database's task after the node was unreachable.
+ */
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
 /**
@@ -72,8 +74,8 @@ export async function createBackups(
     async *run(signal, steps) {
       if (item.kind === 'missing') throw item.error
       const abandoned = item.kind === 'volume' ? item.abandoned : undefined
-      // Fail a scheduled backup if the service has moved to another volume. A success would hide the fact that the
-      // current volume has no backup.
+      // Fail a scheduled backup if the service no longer uses this volume because it has moved to another
+      // one. Otherwise the rule would report success while the service's current volume has no backup.
       if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
       const backup = yield* backUp(item, { ...shared, steps }, signal)
       bytes += backup.bytes
@@ -130,8 +132,8 @@ interface Omission {
 }
 
 /**
- * Describes the data that a backup skips. Skipping it is not a failure. Both the preview and the result show
- * this list.
+ * Lists the data that a backup skips, for both the preview and the result. Skipped data does not make the
+ * backup fail.
  */
 export function describeOmissions({ excluded, unsupported, skippedNodes }: BackupPlan): Omission[] {
   const all: Omission[] = [
@@ -178,8 +180,8 @@ async function* backUp(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, StoredBackup> {
   let hasStarted = false
-  // A dump calls `onStart` when it starts. The byte count cannot show the start, because it stays at 0 while
-  // the compressor on the node buffers its output.
+  // A dump calls `onStart` when it starts. Checking the byte count is not enough, because the count stays at
+  // 0 while the compressor on the node buffers its output.
   const onStart = (): void => void (hasStarted = true)
   for (let attempt = 1; ; attempt += 1) {
     const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }

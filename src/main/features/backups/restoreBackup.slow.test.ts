@@ -1,4 +1,5 @@
-// Runs on the demo swarm. After a restore moves services, the next stack deploy must not revert the move.
+// Tests on the demo swarm that, after a restore moves services to another volume, the next stack deploy does
+// not move them back.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -69,7 +70,7 @@ volumes:
     expect(items.filter(({ verb }) => verb !== 'leave')).toEqual([])
   }
 
-  // The stack file does not declare mounts that were added manually. The restore must still work for those
+  // Add mounts manually, so that the stack file does not declare them. The restore must still work for these
   // mounts.
   for (const name of ['first', 'second'])
     await done({ kind: 'volume.mount', service: 'notes_app', name, target: `/${name}`, stackFile: false })

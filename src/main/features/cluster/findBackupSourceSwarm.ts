@@ -20,10 +20,10 @@ export interface RestoreTarget {
 }
 
 /**
- * Looks for another connection that shows the backed-up swarm running with a leader. Returns that
- * connection's name, or null if there is none.
- * Throws `engine.conflict` if the running swarm still counts the target node as a manager. To detect this,
- * the function also queries the other managers that the current connection knows.
+ * Checks whether the swarm in the backup is still running with a leader. Returns the name of another
+ * connection to that swarm, or null if there is none.
+ * Throws `engine.conflict` if that swarm still lists the target node as a manager. For this check, the
+ * function also queries the other managers known to the current connection.
  */
 export async function findRunningSwarm(
   { backup: { swarmId }, membership, advertise }: RestoreTarget,

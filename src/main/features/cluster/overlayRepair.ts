@@ -25,7 +25,10 @@ interface OverlayRepairOptions {
 const REJOIN_TIMEOUT_MS = 3 * 60_000
 const RESTART_TIMEOUT_MS = 10 * 60_000
 
-/** Creates the repair step. The returned `pendingMessage` gives a warning while Docker may still be stopped. */
+/**
+ * Creates the repair step. The returned `pendingMessage` function returns a warning if Docker may still be
+ * stopped.
+ */
 export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRepairOptions): {
   readonly step: Step
   readonly pendingMessage: () => string | null

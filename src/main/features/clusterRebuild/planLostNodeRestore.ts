@@ -95,9 +95,10 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const volumes = new Map(
     services.flatMap((service) =>
       service.data.localVolumes.map((volume) => {
-        // Prefer a backup from the lost node. If the volume moved to that node recently, its only backups may
-        // come from another node. Such a backup could also be of a new, empty volume with the same name, so
-        // use it only if no service could be using a volume with this name on another node.
+        // Prefer a backup that was made on the lost node. If the volume moved there recently, it may only
+        // have backups from another node. That is risky, because the other node could have a new, empty
+        // volume with the same name. So use a backup from another node only if no service could be using this
+        // volume name outside the lost node.
         const candidates = findBackups(volume, services)
         const isOnlyCopy =
           isStranded(service) && !other.some(({ data }) => data.localVolumes.includes(volume))

@@ -98,8 +98,9 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
   const nodes = new Map<string, SwarmNode>(
     [...state.nodes].map(([id, node]) => [id, { ...node, labels: { ...labels.get(id), ...node.labels } }]),
   )
-  // Recreate the volumes that have driver options. A service can mount such a volume by name alone. If the
-  // volume were missing, Docker would create an empty local volume with that name.
+  // Recreate the volumes that have driver options. A service may mount such a volume by name, without
+  // repeating the options. If the volume were missing, Docker would create an empty local volume with that
+  // name.
   const volumes = definition.volumes
     .filter(({ driver, options }) => volumeKind(driver, options) !== 'local')
     .flatMap((volume) =>

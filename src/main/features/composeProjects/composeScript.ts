@@ -27,8 +27,8 @@ export const unpackScript = (project: string, bytes: number, compose: readonly s
     'umask 077',
     projectFolderLine(project),
     'mkdir -p "$d"; chmod 700 "$d"; cd "$d"',
-    // Fail early if a required command is missing, because every file would then appear to have been changed
-    // on the host.
+    // Fail early if a required command is missing. Without these commands, the script would wrongly conclude
+    // that every file was changed on the host.
     'for c in awk cksum stat xargs; do command -v $c >/dev/null || { echo "there is no $c command" >&2; exit 1; }; done',
     // The folder itself is private, but non-root containers must be able to read the files mounted from it.
     'umask 022',

@@ -58,7 +58,7 @@ export function databaseDraft(
     name,
     image,
     mode: { kind: 'replicated', replicas: 1 },
-    // Two servers on one volume would corrupt it.
+    // Two database servers that share a volume would corrupt its data.
     maxPerNode: 1,
     args: server.args?.(file) ?? [],
     env: Object.entries({ ...server.env(file), ...layout.env }).map(([key, value]) => ({ name: key, value })),

@@ -29,8 +29,8 @@ export interface NodeResult {
 }
 
 /**
- * For each image, the response lists the services that need it on each node. To keep the response small, each
- * node's list is limited to this number divided by the number of nodes.
+ * Keeps the response small. For each image and node, the response lists the services that need the image.
+ * This limit is divided evenly among the nodes.
  */
 const MAX_LISTED_SERVICES = 5_000
 const MIN_LISTED_SERVICES_PER_NODE = 10

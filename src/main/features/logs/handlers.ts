@@ -1,5 +1,5 @@
-// A log stream outlives a reconnect, which replaces the Docker client. The handlers therefore pass a function
-// that returns the current client.
+// A reconnect replaces the Docker client while a log stream is still open. The handlers therefore pass a
+// function that returns the current client, instead of the client itself.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { NodeLinks } from '../../core/nodeConnections/nodeConnections.ts'
 import { readLogs } from '../../core/logs/readLogs.ts'

@@ -5,8 +5,10 @@ import { consequence, pluralize, formatList } from '../../core/actions/previewTe
 import type { DrainPlan, ServiceMove } from './drainPlan.ts'
 
 /**
- * @param scaleUpFirst null when previewing a node removal. A removal has no scale-up option, and its preview
- * lists local volumes separately.
+ * Describes what a drain does to the node's tasks.
+ * @param scaleUpFirst whether services are scaled up before the drain. Pass null when previewing a node
+ * removal, which has no scale-up option. The result then omits local volumes, because the removal preview
+ * lists them separately.
  */
 export function describeDrain(
   { hostname }: SwarmNode,

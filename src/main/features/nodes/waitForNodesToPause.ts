@@ -6,8 +6,8 @@ import { retryRequest, type StepProgress, type Outcome, type Step } from '../../
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 /**
- * Stop waiting if no further node is paused for this long. Each node is paused by a separate action, and that
- * action may have been rejected.
+ * Stop waiting if this much time passes without another node being paused. A node may never pause, because
+ * each node is paused by a separate action that can be rejected.
  */
 const PROGRESS_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 500

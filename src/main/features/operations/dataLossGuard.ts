@@ -95,7 +95,8 @@ export function dataLossGuard({ actions, store, journal, state }: DataGuardDeps)
     try {
       for (const { change, location } of pinned)
         await pinService(engine, change.id, location.nodes, { nodes: initial.nodes, journal: pins }, signal)
-      // A deploy does not know its changes until it is running, so give it `guardData` to check them then.
+      // A deploy's changes are not known until it runs. Pass it `guardData`, so that it can check them for
+      // data risks at that point.
       accepted = await actions.run(action, {
         ...context,
         tools: {

@@ -236,9 +236,9 @@ const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolea
   replaceReferences(spec, kind, new Set([to.id]), to) !== null
 
 /**
- * Updates the service to use the new version.
- * If the service already uses that version, for example after a retried request, nothing is sent. If the
- * service's update is paused, however, the unchanged spec is sent again to resume the update.
+ * Updates the service to use the new version. If the service already uses that version, for example after a
+ * retried request, nothing is sent. The exception is a paused update, which is resumed by sending the
+ * unchanged spec again.
  * @returns `runsNowhere` for a global service with no eligible node, which has no tasks to wait for
  */
 async function switchVersion(

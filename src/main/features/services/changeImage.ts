@@ -75,9 +75,9 @@ export async function prepareImage(
 }
 
 /**
- * Throws if the nodes are unlikely to be able to pull the image: either the service's current registry is
- * unreachable, or its current tag was deleted. As in the Docker CLI, other lookup failures are allowed,
- * because the image may exist only on the nodes or may need the credentials stored with the service.
+ * Throws if the nodes probably cannot pull the image, which is the case if the service's current registry is
+ * unreachable or its current tag was deleted. Other lookup failures are allowed, as in the Docker CLI: the
+ * image may exist only on the nodes, or may need the credentials stored with the service.
  */
 function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): void {
   const current = imageOf(before)
@@ -182,9 +182,8 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
 }
 
 /**
- * Returns true if the update should be skipped when the image is unchanged. This applies only to "update to
- * newest" requests. If the user specifies an image or sends new credentials, the update is always sent, as in
- * the Docker CLI.
+ * Whether to skip the update if the image has not changed. Only "update to newest" requests are skipped. If
+ * the user specifies an image or sends new credentials, the update is always sent, as in the Docker CLI.
  */
 const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
   newest !== undefined && !withRegistryAuth
@@ -305,7 +304,8 @@ async function withTargetImage(
   const { newest, except, lastImage: _, ...action } = requested
   if (newest === undefined) return action
   const current = imageOf(spec)
-  // An image without a tag must keep its digest. Otherwise, Docker would use the `latest` tag.
+  // If the image is referenced only by digest, keep it as is. Removing the digest would make Docker use the
+  // `latest` tag.
   if (parseImage(current).tag === null) return { ...action, image: current }
   const tagged = withoutDigest(current)
   if (newest === 'build') return { ...action, image: tagged }

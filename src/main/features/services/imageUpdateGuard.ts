@@ -99,7 +99,8 @@ export async function findReasonToSkip(
     )
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
     // A paused update is not always a failure: Docker also pauses an update when a one-off task exits
-    // normally. Throw only if the image was rejected earlier, or if the service is meant to keep running.
+    // normally. Throw only if the image was rejected earlier, or if the service's restart condition is `any`,
+    // which means that its tasks are not expected to exit.
     if (state === 'paused' && (isExcluded || normalized.restart === 'any'))
       throw new AppError(
         'operation.failed',
@@ -130,9 +131,9 @@ export async function findReasonToSkip(
   // An automatic rollback clears the previous spec, so the failed tasks are the only record of the bad image.
   const hasFailed =
     isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
-  // If the target image is the service's previous image, check who replaced it:
-  // - A user or a rollback replaced it. Do not deploy it again.
-  // - This rule replaced it. The publisher must have moved the tag back, so deploy it.
+  // If the service ran the target image before, check what replaced that image:
+  // - If a user or a rollback replaced it, do not deploy it again.
+  // - If this rule replaced it, the publisher must have moved the tag back to it, so deploy it.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcluded || hasFailed || wasReplaced) {
@@ -148,8 +149,8 @@ export async function findReasonToSkip(
   if (majorChange !== null) throw majorChange
   if (runsToCompletion(normalized) && tasks.some(isLive)) {
     const reason = `${name} was not updated, because the job is still running`
-    // A one-time rule must fail instead of skipping the update. A skipped update counts as a success, and the
-    // rule would then be deleted.
+    // A one-time rule must fail here instead of skipping the update. A skipped update counts as a success,
+    // and a one-time rule is deleted once it succeeds.
     if (context.tools.imageRule?.isOneTime !== true) return reason
     throw new AppError('engine.conflict', `${reason}.`, {
       hint: 'Run the rule again when the job has finished.',

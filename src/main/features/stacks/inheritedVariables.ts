@@ -1,5 +1,6 @@
-// When the user opens the files of an earlier revision, the files inherit that revision's variables. The
-// values may be secret, so they stay in the main process. A value sent by the renderer takes precedence.
+// When the user opens the files of an earlier revision, the variables saved with that revision apply too.
+// Their values may be secret, so the main process adds them and never sends them to the renderer. A value
+// sent by the renderer overrides the saved value.
 import { AppError } from '../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../shared/model/stack.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
@@ -25,8 +26,8 @@ export type LostVariables =
   { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
 
 /**
- * Adds the variables that were saved with the revision. A variable is skipped if the renderer sent a value
- * for it, or if it has since changed in `.env`.
+ * Adds the variables that were saved with the revision in `source.variablesOf`. A saved variable is skipped
+ * if the renderer sent a value for it, or if its value in `.env` has changed since that revision.
  */
 export function withInheritedVariables(
   source: StackSource,

@@ -154,8 +154,8 @@ describe('revisions', () => {
       profiles: [],
     }
     expect(JSON.stringify(withoutSecrets(source, ['key.txt']))).not.toContain('hush')
-    // `kept` lists the secret files that are sent without content. It is not stored, because the revision has
-    // its own list of secret files.
+    // `kept` lists the secret files that are sent without content. A revision has its own list of secret
+    // files, so `kept` is not stored.
     expect(withoutSecrets({ ...source, kept: ['key.txt'] }, ['key.txt'])).not.toHaveProperty('kept')
   })
 })

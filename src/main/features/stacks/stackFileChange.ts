@@ -86,8 +86,9 @@ async function prepareChange(
       `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
     )
   const { number, outcome } = from.revision
-  // Do not edit the files of a failed stack deploy, because they do not describe the running stack. A
-  // revision without a plan is exempt: it comes from updating a single service, not from a stack deploy.
+  // Do not edit the files of a failed stack deploy, because those files do not describe the running stack.
+  // This check skips revisions without a plan, which record an update of a single service rather than a stack
+  // deploy.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = getRevisionSource(from, tools.stacks)
@@ -99,8 +100,9 @@ async function prepareChange(
 }
 
 /**
- * An edit that adds a network share refers to the share's password through a variable. Returns the values of
- * these new variables. Throws `stack.fileUnchanged` if a password is missing or its variable is already in use.
+ * When an edit adds a network share, it writes a variable to the stack file in place of the share's password.
+ * This function returns the values of these new variables. Throws `stack.fileUnchanged` if a password is
+ * missing or its variable is already in use.
  */
 function getSharePasswordVariables(
   stack: string,
@@ -137,7 +139,8 @@ export async function saveChangedFile(
     digestsOf(serviceFields(canonicalizeSpec(spec, networks))),
   )
   const fieldDigests = new Map(Object.entries(document.digests[after.Name] ?? {}))
-  // Update the hashes of only the changed fields, so that earlier manual changes still count as drift.
+  // Update only the hashes of the fields that this change touched. The other hashes stay the same, so earlier
+  // manual changes to those fields still count as drift.
   for (const field of new Set([...Object.keys(previous ?? {}), ...Object.keys(next ?? {})])) {
     const now = next?.[field]
     if (now === previous?.[field]) continue

@@ -21,9 +21,10 @@ export function getVolumeLocation({ driver, options }: DriverConfig): string | n
 }
 
 /**
- * Returns `within` if the folder of `to` is inside the folder of `from`, and `around` for the reverse. If the
- * volumes use different names for the same server, the result is `apart` even if their folders overlap.
- * Detecting that overlap would require mounting both volumes.
+ * Compares the folders of two volumes. Returns `within` if `to` is inside `from`, and `around` if `from` is
+ * inside `to`.
+ * An overlap is not detected if the volumes use different names for the same server, because that would
+ * require mounting both volumes. The result is then `apart`.
  */
 export function compareLocations(
   from: DriverConfig,

@@ -1,4 +1,4 @@
-// A lost connection must never be mistaken for the end of a command.
+// Tests that `runCommand` never mistakes a lost connection for the end of a command.
 import { Readable } from 'node:stream'
 import { expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'

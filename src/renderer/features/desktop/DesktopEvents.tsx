@@ -55,9 +55,9 @@ export function DesktopEvents() {
 }
 
 /**
- * Prevents Alt shortcuts from focusing the menu bar. Electron does not see keys that the page handles, so a
- * shortcut such as Alt+Left looks like a press of Alt alone. That would focus the menu bar, which would then
- * capture the next keystrokes.
+ * Prevents Alt shortcuts from focusing the menu bar. Electron does not see keys that the page handles, so it
+ * treats a shortcut such as Alt+Left as a press of Alt alone. Pressing Alt alone focuses the menu bar, which
+ * then captures the next keystrokes.
  */
 function keepFocusAfterAltShortcuts(): () => void {
   const stop = new AbortController()

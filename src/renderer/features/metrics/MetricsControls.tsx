@@ -51,7 +51,10 @@ const breakdownLabels = { node: 'Each task', service: 'Each task', stack: 'Each 
 
 export interface MetricsControlsProps {
   readonly kind: MetricsSubject['kind']
-  /** Hides the choice between a total and separate lines. Used for the charts of a single task. */
+  /**
+   * Hides the control that switches between one total line and separate lines. The charts of a single task do
+   * not need that control.
+   */
   readonly isOneLine?: boolean
 }
 

@@ -94,7 +94,7 @@ export const objectRequest = (live: LiveObject | null, desired: Json): SpecReque
     : { kind: 'update', id: live.ID, version: live.Version.Index, body: desired }
 
 export interface ObjectChange {
-  /** Whether any label differs. According to Docker, labels are the only part that can be updated. */
+  /** Whether any label differs. Docker's error message says that only labels can be updated. */
   readonly labels: boolean
   /** True if the data has changed. Docker rejects such an update. Null for secrets, whose data cannot be read. */
   readonly data: boolean | null

@@ -59,8 +59,8 @@ export const deno: Detect = async (folder, overrides) => {
   const packageText = (await read('package.json')) ?? ''
   const tasks = { ...config.safeParse(tryParseJsonc(packageText)).data?.scripts, ...denoConfig?.tasks }
   const entry = await findEntry(folder)
-  // Node.js projects can contain Deno files too, for publishing to JSR or for edge functions. If there is a
-  // Node.js lockfile, the app therefore counts as a Deno app only if its start command runs Deno.
+  // Node.js projects can contain Deno files too, for publishing to JSR or for edge functions. So an app with
+  // a Node.js lockfile counts as a Deno app only if its start command runs Deno.
   const isDeno = [...paths].some((path) =>
     /^(?:package-lock\.json|pnpm-lock\.yaml|yarn\.lock|bun\.lockb?)$/.test(path),
   )

@@ -69,8 +69,8 @@ export const ruby: Detect = async (folder, overrides) => {
       needsAllFiles ? 'COPY . .' : `COPY ${manifestFiles.join(' ')} ./`,
       'RUN bundle install',
       !needsAllFiles && 'COPY . .',
-      // Add Puma, because Ruby 3 bundles no web server. Do this after the COPY, which would overwrite the
-      // Gemfile.
+      // Add Puma, because Ruby 3 does not include a web server. This must come after the COPY, or the COPY
+      // would overwrite the updated Gemfile.
       !hasServer && 'RUN bundle add puma',
       ...(hasNode ? await installNodePackages(folder) : []),
       build !== '' && runInstruction(build),

@@ -62,13 +62,15 @@ export async function readRegistryAuth(tools: Tools, signal: AbortSignal): Promi
 }
 
 /**
- * Deletes an app's old manifests. The arguments are the app name, followed by the digests to keep.
+ * Deletes an app's old manifests. The arguments are the app name, followed by the digests to keep. The script
+ * edits the registry's files directly, because the registry API does not list untagged manifests.
  *
- * The script edits the registry's files directly, because the registry API does not list untagged manifests.
- * It also keeps manifests that a retained image index refers to. Manifests that are newer than every retained
- * version are kept too, because they may belong to a deploy in progress.
+ * The script also keeps:
+ * - manifests that a kept image index refers to
+ * - manifests that are newer than all the given digests, because they may belong to a deploy in progress
  *
- * The registry is paused during garbage collection. Otherwise, the layers of a concurrent push could be deleted.
+ * The registry is paused during garbage collection. Otherwise, the layers of a concurrent push could be
+ * deleted.
  */
 const PRUNE_SCRIPT = `set -e
 root=${storeFolder}/docker/registry/v2

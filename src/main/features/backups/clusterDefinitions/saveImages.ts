@@ -73,7 +73,8 @@ async function* exportImage({ engine, Id }: FoundImage, signal: AbortSignal): As
     tail = Buffer.concat([tail, chunk.subarray(-TAR_END.length)]).subarray(-TAR_END.length)
     yield chunk
   }
-  // Docker has already sent a success status when an export fails midway, so check for the tar end marker.
+  // Docker sends its success status before the export finishes. To detect an export that failed midway, check
+  // for the tar end marker.
   if (!tail.equals(TAR_END)) throw new AppError('engine.failed', 'Docker exported only a part of the image.')
 }
 

@@ -85,7 +85,10 @@ async function buildManifest(path: string, stem: string): Promise<Manifest> {
   }
 }
 
-/** `node` holds the node ID. The hostname is only in the archive's Raft log, which Swarmdeck does not parse. */
+/**
+ * `node` holds the node ID instead of the hostname. The hostname appears only in the archive's Raft log,
+ * which Swarmdeck does not parse.
+ */
 type ArchiveMetadata = Pick<Backup, 'swarmId' | 'node' | 'nodeAddress' | 'autolock' | 'at'>
 
 const files = {

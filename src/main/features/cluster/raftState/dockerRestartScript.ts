@@ -25,8 +25,9 @@ export interface Job {
 }
 
 /**
- * How long a node waits for Swarmdeck to commit a change before rolling it back. Swarmdeck's own timeout for
- * starting Docker is shorter, so this period expires only if Swarmdeck has exited or cannot reach the node.
+ * How long a node waits for Swarmdeck to commit a change. After this time, the node rolls the change back.
+ * Swarmdeck's own timeout for starting Docker is shorter, so this time runs out only if Swarmdeck has
+ * exited or cannot reach the node.
  */
 export const TRIAL_SECONDS = 300
 
@@ -43,11 +44,11 @@ checksum() {
  * restart policy.
  *
  * Before Docker stops, the ID of each running container is recorded in the folder `plain/`. A background
- * process starts these containers again and keeps retrying after the job ends, because a container on an
+ * process starts these containers again. It keeps retrying after the job ends, because a container on an
  * overlay network cannot start until the node is unlocked and has rejoined the swarm.
  *
- * Recorded IDs are never removed. A rollback stops Docker a second time and lists the running containers
- * again. That second list can miss a container that has not restarted yet.
+ * A rollback stops Docker a second time and records the running containers again. Some containers may not
+ * have restarted by then, so the new IDs are added to the earlier ones instead of replacing them.
  */
 const standaloneContainerFunctions = String.raw`
 local_docker() {

@@ -34,8 +34,8 @@ function fakeProbers(
           if (!isBlocked(id, address)) counts.set(address, (counts.get(address) ?? 0) + times)
           return true
         },
-        // Simulates a port on which nothing is listening. The kernel counts the connections that it refuses, but not
-        // those that a firewall rejects.
+        // Simulates a port on which nothing is listening. The target's kernel refuses the connection and
+        // counts the refusal. A connection that a firewall rejects is not counted.
         connect: async (_port, addresses) => {
           for (const address of addresses)
             if (!isBlocked(id, address)) refused.set(address, (refused.get(address) ?? 0) + 1)

@@ -32,7 +32,8 @@ async function readSwarmIdFromDisk(
     const rootDir = await readDockerRootDir(await host.engine(signal), signal)
     const file = shellQuote(`${rootDir}/swarm/certificates/swarm-node.crt`)
     const shell = await host.shell(signal)
-    // Match the format of the inspection script, so that its parser can be reused.
+    // Prefix each line as the server inspection script does, so that `parseInspectionOutput` can parse the
+    // certificate.
     const output = await shell.runOrThrow(`sed 's/^/certificate /' ${file}`, { signal, asRoot: true })
     return parseInspectionOutput(output).facts.swarm.clusterId
   } catch (error) {

@@ -47,7 +47,10 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
     const flags = `--constraint node.hostname==node1 --mount source=${name},target=${target} --update-monitor 3s --restart-delay 100ms`
     await docker('node1', 'service', 'create', '--name', name, ...flags.split(' '), ...rest)
   }
-  /** The service takes the whole grace period to stop, unless `script` handles SIGTERM. */
+  /**
+   * Creates a service and fills its volume with files. The service takes the whole grace period to stop,
+   * unless `script` handles SIGTERM.
+   */
   async function createWithFiles(name: string, script = ':', grace = '1s'): Promise<string> {
     await create(
       name,

@@ -57,8 +57,8 @@ export async function* stopServices(move: Move, side: Side, tools: StepTools, si
 }
 
 /**
- * Whether a task may still start a container. It is not enough to check for existing containers. A service in
- * a crash loop may briefly have no container, and its next task can start even after the stop request.
+ * Whether a task may still start a container. Checking for existing containers is not enough: a service in a
+ * crash loop may briefly have no container, and its next task can start even after the stop request.
  */
 async function* hasStartingTask(
   { record }: Move,
@@ -94,9 +94,9 @@ export const isOnTarget = (spec: RawSpec, { constraints }: MovedService): boolea
   )
 
 /**
- * Assigns a stopped service to the source node or the target node, without starting it. The service is
- * started in a separate update, because Swarm rolls back only the latest update. A rollback therefore cannot
- * undo the assignment and return the service to its old data.
+ * Assigns a stopped service to the source node or the target node, without starting it. A second update
+ * starts the service. Swarm rolls back only the latest update, so a rollback can undo the start but not the
+ * assignment. This keeps a rollback from returning the service to its old data.
  */
 export async function* switchService(
   move: Move,
@@ -116,7 +116,7 @@ export async function* switchService(
     return pins && side === 'source' ? addPin({ ...raw, Spec }, nodes, tools.state().nodes, pins) : Spec
   }
   yield* requestOrThrow(tools, signal, (engine, each) => updateServiceSpec(engine, id, { apply }, each))
-  // A permanent constraint keeps the service on the target node. Record that there are no temporary
-  // constraints to remove later.
+  // On the target node, the service needs no temporary constraints, because a permanent constraint keeps it
+  // there. Record an empty list, so that no constraint is removed later.
   if (side === 'target') pins?.add({ id, name, nodes, constraints: [] })
 }

@@ -51,7 +51,8 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
   const finishedDeploys = useOperations().filter(
     ({ target, state }) => target.name === stack && state !== 'running',
   ).length
-  // The app's URLs depend on its services. Their state is part of the query key, so a change causes a refetch.
+  // The app's URLs depend on its services. Include the services' state in the query key, so that the URLs are
+  // refetched when a service changes.
   const services = useClusterSelect((cluster) => cluster.services).filter((each) => each.stack === stack)
   const serviceStates = services.map(({ updatedAt, running }) => `${updatedAt} ${running}`).join()
   const { data } = useQuery({
@@ -61,8 +62,9 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
       query?.queryKey[1] === connectionId && query.queryKey[3] === stack ? previous : undefined,
     retry: false,
   })
-  // When the user hides the note, store the ID of one of the stack's services. A recreated stack has new
-  // service IDs, so its note is shown again.
+  // When the user hides the note, store the ID of one of the stack's services. The note stays hidden only
+  // while that service exists. If the stack is recreated, its services get new IDs, so the note appears
+  // again.
   const [hiddenFor, setHiddenFor] = useLocalStorage({
     key: `swarmdeck.firstVisitHidden.${connectionId}.${stack}`,
     defaultValue: '',

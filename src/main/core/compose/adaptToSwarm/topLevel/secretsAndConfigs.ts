@@ -55,8 +55,9 @@ function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', n
 const variablePattern = /\$(?:\$|[A-Za-z_]\w*|\{(?:[^{}]|\{[^{}]*\})*\})/g
 
 /**
- * Interpolates variables as Compose would, because config files are not interpolated at deploy time. Skips
- * unset variables and stack variables that may hold a secret, and lists them in `unresolved`.
+ * Interpolates the variables in a config's content as Compose would. This must happen now, because config
+ * files are not interpolated at deploy time. Unset variables, and stack variables that may hold a secret, are
+ * left as they are and listed in `unresolved`.
  */
 function interpolateContent(
   { stack }: RuleContext,

@@ -32,8 +32,8 @@ function mayAcceptPacket(table: Table): boolean {
     if (cached !== undefined) return cached
     const outcomes = new Set<string>()
     cache.set(name, outcomes)
-    // A jump target such as LOG is not a chain. It is treated as an empty chain, so evaluation continues with
-    // the next rule of the calling chain.
+    // Some jump targets, such as LOG, are not chains. Treat them as empty chains, so that evaluation
+    // continues with the next rule of the calling chain.
     for (const { conditions, verdict, target } of table.get(name)?.rules ?? []) {
       if (conditions.includes(false)) continue
       const results = new Set(verdict === 'jump' || verdict === 'goto' ? getOutcomes(target) : [verdict])

@@ -48,8 +48,9 @@ function isSameMachine(one: MachineFacts, other: MachineFacts): boolean {
 }
 
 /**
- * Deletes both files that can determine the engine ID. Docker 23 and later store the ID in `engine-id` in the
- * data root. Earlier versions derive it from key.json, which later versions also still read.
+ * Builds a fix that gives the server a new engine ID. Docker 23 and later store the ID in `engine-id` in the
+ * data root. Earlier versions derive the ID from key.json. The fix deletes both files, because newer versions
+ * still read key.json too.
  */
 function newEngineIdRemedy(peer: NamedMachine) {
   const service = getDockerServiceCommands(peer.facts)

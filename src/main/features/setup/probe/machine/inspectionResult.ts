@@ -5,8 +5,8 @@ import type { RemoteAccess } from '../../../../core/hosts/insecureAccessCheck.ts
 
 export interface MachineReading {
   /**
-   * The script infers `docker` and `swarm` from files and processes. If Docker responds, both are later
-   * replaced with values from its API.
+   * The script infers `facts.docker` and `facts.swarm` from files and processes. If Docker responds, both
+   * fields are later replaced with values from the Docker API.
    */
   readonly facts: MachineFacts
   /** For example, `Linux` or `Darwin`. Empty if the script did not run. */
@@ -24,7 +24,9 @@ export interface MachineReading {
   readonly isDaemonMissing: boolean
   /** True if Docker was installed as a snap, which uses a different service name. */
   readonly snap: boolean
-  /** True if daemon.json enables `live-restore`. A dockerd flag can also enable it. */
+  /**
+   * True if daemon.json enables `live-restore`. This field does not reflect dockerd's `--live-restore` flag.
+   */
   readonly liveRestoreInFile: boolean
   /** The server's time when the script started, in milliseconds since the epoch. */
   readonly time: number | null
