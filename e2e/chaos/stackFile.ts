@@ -8,7 +8,10 @@ export const initialLocations: Readonly<Record<WorkloadName, Location>> = mapWor
   volume: volumeName(workload, 'data'),
 }))
 
-/** `revision` provides a container label for each workload. Deploying a new value restarts that workload. */
+/**
+ * `revision` returns the value of a workload's `revision` container label. Deploying with a different value
+ * restarts that workload.
+ */
 export function stackFile(
   locations: Readonly<Record<WorkloadName, Location>>,
   revision: (workload: WorkloadName) => string,

@@ -97,7 +97,10 @@ function xdgItem({ env, homeDir, executable, args }: LoginItemDeps): LoginItem {
   }
 }
 
-/** The Desktop Entry specification escapes twice: once for the quoted argument, and once for the string value. */
+/**
+ * Quotes an argument for the `Exec` key. The Desktop Entry specification requires two rounds of escaping:
+ * first for the quoted argument, then for the key's whole value.
+ */
 const quoteExecArgument = (argument: string): string =>
   `"${argument.replaceAll(/["`$\\]/g, '\\$&')}"`
     .replaceAll('\\', '\\\\')

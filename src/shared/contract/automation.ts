@@ -100,8 +100,8 @@ export const automationContract = {
         connectionId,
         runs: runs.map((run) => visibleRun(run, access, connectionId)),
       }),
-      // No stack filter is declared here, because the handler filters by stack before it truncates the list.
-      // If the list were truncated first, it might contain only the runs of other stacks.
+      // The handler filters by stack itself, so no filter is declared here. A filter here would run after the
+      // handler has truncated the list, and the truncated list might contain only runs of other stacks.
       stacks: { about: () => [] },
     },
   ),
@@ -134,9 +134,12 @@ export const automationContract = {
    */
   followLabels: command(onConnection.extend({ on: z.boolean() }), z.void()),
   /**
-   * Creates a rule. If `keepId` is set, it becomes the rule's ID, and the rule is saved even if its service
-   * or alert does not exist. Only admins may set `keepId`, because the new rule takes over all backups that
-   * were made under that ID.
+   * Creates a rule.
+   *
+   * If `keepId` is set, the rule gets that ID and is saved even if its service or alert does not exist. Only
+   * admins may set `keepId`, because backups belong to a rule by ID: the new rule would own all backups made
+   * under that ID.
+   *
    * Throws `input.invalid` if an action cannot run automatically, or if the service or alert does not exist.
    * Throws `engine.conflict` if the ID is taken. Can also throw `connection.readOnly`.
    */

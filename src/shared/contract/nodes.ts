@@ -12,8 +12,8 @@ import { stackIndependent } from './stackAccessRules.ts'
 
 const node = onConnection.extend({ node: z.string().min(1) })
 /**
- * Only admins may call methods that use the OS user's SSH keys, because those keys also work outside this
- * cluster.
+ * Some methods use the SSH keys of the OS account that runs Swarmdeck. Only admins may call these methods,
+ * because the keys may also give access to servers outside this cluster.
  */
 const admin = { role: 'admin', clusters: 'all' } as const
 

@@ -33,16 +33,17 @@ export interface ShellOptions {
 }
 
 /**
- * Runs POSIX sh scripts on a host, regardless of the user's login shell. Scripts run with LC_ALL=C and with
- * the sbin directories in PATH. A script may contain any text.
- * The script and its input do not appear in the process list. Arguments that the script passes to other
- * programs do appear there.
- * Over SSH, at most 5 scripts run on a host at a time. Further scripts are queued.
+ * Runs POSIX sh scripts on a host, regardless of the user's login shell.
+ * - Scripts run with LC_ALL=C and with the sbin directories in PATH. A script may contain any text.
+ * - The script and its input do not appear in the process list, but the arguments that it passes to other
+ *   programs do.
+ * - Over SSH, at most 5 scripts run on a host at a time. Further scripts are queued.
  *
  * If the signal aborts or the connection drops, the script and all its child processes receive SIGTERM. Use
- * `trap` to clean up and `setsid` for processes that must survive. A script with streamed input is an
- * exception: it may run until its next write. To such a script, a dropped connection looks like the end of
- * its input, so the script should verify the input's length or checksum.
+ * `trap` to clean up, and `setsid` for processes that must survive.
+ *
+ * A script with streamed input is an exception: it may keep running until it next writes output. It cannot
+ * tell a dropped connection from the end of its input, so it should verify the input's length or checksum.
  */
 export interface Shell {
   /**

@@ -37,8 +37,9 @@ const TRANSFER_GRACE_MS = 60_000
 const POLL_INTERVAL_MS = 500
 
 /**
- * When the host stops responding, the next caller opens a new connection. Terminals and forwarded ports cannot
- * be moved, so they stay on this connection until TCP times out, as they would with the ssh command.
+ * One open SSH connection to a host. If the host stops responding, new work uses a new connection. Existing
+ * terminals and forwarded ports cannot move to that connection, so they stay on this one until TCP times out,
+ * as they would with the ssh command.
  */
 export class SshHostConnection {
   readonly #ssh: SshLink
@@ -121,8 +122,8 @@ export class SshHostConnection {
         () => {
           release()
           done()
-          // The long-running script collects metrics. Once it stops, the connection is less likely to be
-          // needed, so shorten the idle timeout.
+          // The only long-running script is the metrics collector. When it stops, the connection is probably
+          // no longer needed, so shorten the idle timeout.
           if (longRunning && Number.isFinite(this.#idleMs))
             this.#currentIdleTimeoutMs = Math.min(this.#idleMs, SHORT_IDLE_TIMEOUT_MS)
         },

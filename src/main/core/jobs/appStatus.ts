@@ -76,7 +76,7 @@ export function watchStatus(
       listeners.add(listener)
       return () => listeners.delete(listener)
     },
-    /** Stops reading the counts from the database, so that it can be closed. `runningWork` stays up to date. */
+    /** Stops polling the counts, so that the database can be closed. `runningWork` stays up to date. */
     freezeCounts: (): void => {
       isFrozen = true
       stopPolling()

@@ -62,8 +62,8 @@ export class LineReader {
     // Bytes beyond the limit are counted but not stored.
     if (line.bytes <= MAX_LINE_BYTES) line.pieces.push(parsed.text)
     line.bytes += parsed.text.length
-    // Docker splits a line only when it reaches PIECE_BYTES. If the first piece of a line is shorter than
-    // that, the line is complete even without a line break.
+    // Docker splits a long line into pieces of PIECE_BYTES. A first piece that is shorter than PIECE_BYTES is
+    // therefore a complete line, even if it has no line break.
     if (!hasLineBreak && (isContinuation || parsed.text.length >= PIECE_BYTES))
       this.#unfinished.set(key, line)
     else {
@@ -131,7 +131,8 @@ function toLine({ head, stream, pieces, bytes }: PartialLine): Line {
   const cut = bytes > MAX_LINE_BYTES
   const [first = Buffer.alloc(0)] = pieces
   const whole = pieces.length === 1 ? first : Buffer.concat(pieces)
-  // `stream: true` drops a multibyte character that was split by the truncation.
+  // Truncating can split a multibyte character. With `stream: true`, the decoder omits the incomplete
+  // character instead of emitting a replacement character.
   const text = cut
     ? new TextDecoder().decode(whole.subarray(0, MAX_LINE_BYTES), { stream: true })
     : whole.toString('utf8')

@@ -24,10 +24,12 @@ const BATCH_LINES = 500
 const DIRECT_READ_THRESHOLD_LINES = 5_000
 
 /**
- * Yields log lines, and notes that tell the user about missing lines. A slow consumer applies backpressure,
- * so no lines are dropped. Uses GET /services/ID/logs and /tasks/ID/logs.
- * If `follow` is false, the stream ends after the history. Otherwise, it yields a `live` item and continues
- * with new lines until the requested task finishes or the requested service, stack or node is removed.
+ * Streams the logs of the query's target, using GET /services/ID/logs and /tasks/ID/logs. Also yields notes
+ * that tell the user about missing lines. If the consumer is slow, reading pauses, so no lines are dropped.
+ *
+ * If `follow` is false, the stream ends after the history. If it is true, the stream then yields a `live`
+ * item, followed by new lines. It ends when the target task finishes, or when the target service, stack or
+ * node is removed.
  * @param getEngine called again after a lost connection, so that live logs resume after a reconnect
  * @param getNodeEngine connects directly to a node. It is used if the query is for one node or for many
  * lines. If the direct connection fails, the logs are read through the manager.
@@ -127,7 +129,8 @@ async function connectToNodes(
 
 /**
  * Finds the services whose logs Docker cannot read because of their log driver.
- * @param isEmpty true if no lines were read. Only in that case is the default log driver checked too.
+ * @param isEmpty true if no lines were read. If false, services that use the default log driver are not
+ * checked.
  */
 async function findUnreadableServices(
   engine: Engine,

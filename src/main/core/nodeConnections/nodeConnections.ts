@@ -24,7 +24,10 @@ export interface KnownNode {
   readonly connected?: true
 }
 
-/** A manager to use while the configured manager is unavailable, with the endpoint that just reached it. */
+/**
+ * A manager to use while the configured manager is unavailable. Swarmdeck has just reached it through
+ * `endpoint`.
+ */
 export interface FallbackManager {
   readonly nodeId: string
   readonly name: string
@@ -44,12 +47,14 @@ export class NoFallbackManagerError extends Error {
 
 export interface NodeLinks {
   /**
-   * Returns a node's host. Tries the connection method that worked last time, and then the other methods. The
-   * host is shared, so the caller must not close it.
-   * The node ID is verified with GET /info (Swarm.NodeID). If Docker is not responding, a method that has
-   * worked before is accepted without verification. Only `shell` is available in that case.
-   * Throws `engine.notFound` if the node is unknown, `nodeLink.none` if no connection method is available, and
-   * `nodeLink.otherMachine` if a different server responds. SSH and Docker errors are passed on.
+   * Connects to a node and returns its host. The host is shared, so the caller must not close it.
+   *
+   * Tries the connection method that worked last time, then the other methods. Checks Swarm.NodeID in GET
+   * /info to confirm that the right node responded. If Docker is not responding, a method that has worked
+   * before is accepted without this check, and only the host's `shell` can be used.
+   *
+   * Throws `engine.notFound` if the node is unknown, `nodeLink.none` if no connection method is available,
+   * and `nodeLink.otherMachine` if a different server responds. SSH and Docker errors are passed on.
    */
   host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /**

@@ -58,8 +58,8 @@ export function openProxy(
         `The ProxyCommand for ${address} in your SSH config exited${reason === '' ? '' : `: ${reason.replace(/\.$/, '')}`}.`,
         {
           hint: `Run ssh ${target.name} in a terminal to see the command’s prompts and errors.`,
-          // If the ProxyCommand is itself ssh, it prints this text when sshd drops the connection because too
-          // many logins are pending (MaxStartups). `hungUp` tells the caller to retry.
+          // sshd drops new connections when too many logins are pending (MaxStartups). If the ProxyCommand
+          // runs ssh, that ssh then prints `kex_exchange_identification`. `hungUp` tells the caller to retry.
           details: { hungUp: /kex_exchange_identification/.test(stderr) },
         },
       )

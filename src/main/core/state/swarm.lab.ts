@@ -166,7 +166,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
       if (byTask.size >= 2) controller.abort()
     }
     clearTimeout(timer)
-    // Lines from a third task may arrive in the same batch as those from the second.
+    // Reading stops after two tasks, but the last batch may also contain lines from a third task.
     expect(byTask.size).toBeGreaterThanOrEqual(2)
     expect([...byTask.values()].filter((count) => count !== 1)).toEqual([])
   })

@@ -122,8 +122,8 @@ export async function planAlerts(
 }
 
 /**
- * Copies the alert rules and webhooks. Returns the ids of alert rules that are needed as automation triggers
- * but are disabled on the always-on host.
+ * Copies the alert rules and webhooks to the always-on host. Returns the IDs of the alert rules that are
+ * disabled on that host even though an automation rule uses them as a trigger.
  */
 export async function moveAlerts(
   { rules, webhooks, triggerIds }: AlertPlan,

@@ -203,8 +203,8 @@ export async function previewProxy(
 }
 
 /**
- * True if the request matches Traefik's current settings. The action then only updates Traefik's options to
- * the defaults of this Swarmdeck release.
+ * True if the request would not change any of Traefik's settings. In that case, the action only updates
+ * Traefik's other options to the defaults of this Swarmdeck release.
  */
 const hasSameSettings = (labels: Readonly<Record<string, string>>, request: SetUpProxy): boolean =>
   JSON.stringify(readProxySettings(labels)) === JSON.stringify(proxySettings.parse(request))

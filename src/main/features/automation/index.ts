@@ -174,8 +174,8 @@ function describeFailure({ rule, because, hasRun, isExpiring }: RuleFailure): Fa
   const { id, name, on, actions, problem } = rule
   const common = { about: `rule ${id}`, because, rule: { id, name }, concerns: ruleResources(rule) }
   if (isExpiring) {
-    // Give this warning a different alert key (`about`) than a rule failure. The user then gets a second
-    // notification when the rule is actually disabled.
+    // This advance warning uses a different alert key (`about`) than a rule failure, so that the user is
+    // notified again when the rule is actually disabled.
     const text = `The rule “${name}” will be disabled`
     return { ...common, about: `rule ${id} owner`, what: 'automation', target: name, text }
   }

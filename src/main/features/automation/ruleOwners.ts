@@ -11,9 +11,11 @@ const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
 
 /**
  * Assigns an owner to each rule from an earlier release. Those releases stored only the creator's name, so
- * the access token with that name becomes the owner. Each rule is matched only once, so a token that is
- * created later cannot inherit the rule. A rule without a matching token keeps running, because an upgrade
- * must not stop scheduled backups.
+ * the access token with that name becomes the owner.
+ *
+ * If no token has that name, the rule keeps running without an owner, because an upgrade must not stop
+ * scheduled backups. The rule is not checked again, so a token created later with that name does not become
+ * its owner.
  */
 export function assignLegacyOwners({
   ruleStore,
@@ -36,7 +38,10 @@ export function rulesByToken(ruleStore: RuleStore): Map<string, OwnedRule[]> {
   return owned
 }
 
-/** Returns a warning if the rule's token expires within a week, so that another user can take the rule over. */
+/**
+ * Returns a warning if the token that owns the rule expires within a week. The warning gives users time to
+ * transfer the rule to another token before the rule is disabled.
+ */
 export function expiryWarning({ on, tokenId }: AutomationRule, tokens: readonly TokenState[]): string | null {
   const token = tokens.find(({ id }) => id === tokenId)
   if (!on || !token?.expiresAt || Date.parse(token.expiresAt) - Date.now() > EXPIRY_WARNING_MS) return null

@@ -20,7 +20,7 @@ export interface BackupRule {
   readonly name: string
   /** An empty list means all data that is not excluded. */
   readonly sources: readonly DataSource[]
-  /** Limits a rule without sources to this stack. */
+  /** If `sources` is empty, the rule backs up only this stack's data. */
   readonly stack?: string | undefined
   /** The last two scheduled times, most recent first. Empty if the rule has no schedule. */
   readonly due: readonly Date[]
@@ -32,8 +32,8 @@ type Status = Pick<DataWithBackups, 'state' | 'why'>
 
 /**
  * Lists each volume and database with its backups, followed by backups whose source is no longer in use.
- * @param others the swarms of the other saved connections. Their backups are left out. Backups of a swarm
- * that has no saved connection are included.
+ * @param others the swarms of the other saved connections. Backups that belong to these swarms are left out,
+ * but backups from unknown swarms are included.
  * @param backups the backups of all swarms, newest first
  */
 export function getBackupStatuses(
@@ -216,8 +216,8 @@ function computeStatus(
   if (excluded) return { state: 'backedUp', why: null }
   const newestBackupMs = Date.parse(newest.createdAt)
   const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
-    // The latest scheduled run may still be in progress, so a backup from the previous run is normally recent
-    // enough. That does not apply if the latest run has failed.
+    // The latest scheduled run may still be in progress, so normally only require a backup from the run
+    // before it. If the latest run has failed, require a backup from that run or later.
     const requiredSince = failed === null ? previous : latest
     return requiredSince !== undefined && newestBackupMs < requiredSince.getTime()
   })

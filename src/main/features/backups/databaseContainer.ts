@@ -25,8 +25,9 @@ export interface DatabaseContainer {
 
 export interface InspectedServer extends DataLayout {
   /**
-   * The mount that contains the data folder, or null if no mount contains it. Undefined if Docker's response has
-   * no list of mounts. `volume` is empty if the mount is not a volume.
+   * The mount that contains the data folder. Its `volume` is empty if the mount is not a volume.
+   * - `null`: no mount contains the data folder.
+   * - `undefined`: Docker's response did not list the mounts.
    */
   readonly dataMount: { readonly volume: string; readonly target: string } | null | undefined
   readonly args: readonly string[]

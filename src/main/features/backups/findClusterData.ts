@@ -84,11 +84,9 @@ export const isRunningOn = ({ users }: NodeVolume): boolean =>
 export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
 
 /**
- * Avoids backing up a volume whose data a database dump already covers. For such a volume, the `on` list
- * keeps only the nodes where all of these conditions hold:
- * - The database is not running on the node.
- * - Another running container uses the volume on the node.
- * - The volume is not a network share.
+ * Avoids backing up the same data twice. If a database dump covers this volume, removes the nodes from
+ * `volume.on` that need no separate backup. A node stays in the list only if the volume is local (not a
+ * network share), a running container uses it there, and the database is not running there.
  */
 function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)
@@ -132,7 +130,10 @@ export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjec
 const isStandaloneContainer = (user: NodeVolume['users'][number]): boolean =>
   user.service === null && !isScratch(user)
 
-/** Filter that lists each network share once, because its files are the same on every node. */
+/**
+ * A `filter` callback that keeps only the first volume of each network share, because a share has the same
+ * files on every node. Volumes that are not shares are always kept.
+ */
 function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVolume[]): boolean {
   const share = shareAt(volume)
   return share === null || all.findIndex((each) => shareAt(each) === share) === index

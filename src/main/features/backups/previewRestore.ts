@@ -106,8 +106,8 @@ export async function previewRestore(
       ...getSourceWarnings(plan, tools),
       loadConsequence,
       ...(isInPlace ? replaceConsequences : moveConsequences),
-      // A file backup is written directly to a network share, so it needs no space on the node. A database
-      // dump is always loaded on the node's disk first.
+      // Check the node's disk space, unless a file backup is being restored to a network share. A database
+      // dump always needs the space, because it is loaded on the node's disk first.
       ...(share === null || server !== null ? checkDiskSpace(node, backup.bytes, tools) : []),
     ],
     confirm: !isInPlace

@@ -183,7 +183,10 @@ async function waitUntilUnlocked(engine: Engine, signal: AbortSignal): Promise<v
   }
 }
 
-/** Returns `silent` if Docker does not respond, which usually means that it is unlocked and looking for a leader. */
+/**
+ * Returns `silent` if Docker does not respond. This usually means that the node is unlocked and is looking
+ * for a leader.
+ */
 async function readLockState(engine: Engine, signal: AbortSignal): Promise<'locked' | 'open' | 'silent'> {
   const limit = AbortSignal.timeout(POLL_TIMEOUT_MS)
   try {

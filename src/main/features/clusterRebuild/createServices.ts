@@ -15,9 +15,11 @@ const idsByName = (objects: LiveSwarm['secrets']) =>
   Object.fromEntries(objects.map(({ id, name }) => [name, id]))
 
 /**
- * Returns a function that builds the step to create one service. That function takes `unpinned`, the
- * service's spec before placement constraints were added to keep the service on the nodes with its restored
- * data. If such constraints were added, the step also writes them to the stack file.
+ * Returns a function that builds the step to create one service.
+ *
+ * A service with restored data is pinned to the nodes that hold the data, using placement constraints. The
+ * returned function takes `unpinned`, the spec without those constraints. If the service is pinned, the step
+ * also writes the constraints to the stack file.
  * @param specs the final specs, including the added constraints, by service name
  */
 export function createServiceSteps(
@@ -54,8 +56,9 @@ export function createServiceSteps(
         signal,
       )
       created.add(spec.Name)
-      // Once its services are running, a restored volume no longer matches the backup. Remove the volume from
-      // the journal, so that a later restore treats it as existing data.
+      // Running services change the data in a restored volume. Once all of a volume's services are created,
+      // remove the volume from the journal. A later restore then treats the volume as existing data instead
+      // of as an unchanged copy of the backup.
       for (const { node, volume, services } of restores)
         if (services.includes(spec.Name) && services.every((name) => created.has(name)))
           tools.rebuildJournal().forgetVolume(`${node.id}/${volume}`)

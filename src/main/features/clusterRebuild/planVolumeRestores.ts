@@ -186,8 +186,9 @@ export async function planData(
     shareRestores: shareRestores.toSorted((a, b) => a.share.address.length - b.share.address.length),
     risks,
     /**
-     * Returns the nodes that will hold the service's data. Prefers the replacements of the old nodes on which
-     * the service ran, because other old nodes may have had stale volumes with the same name.
+     * Returns the nodes that will hold the service's data. If a backed-up volume comes from a node on which
+     * the service ran, only the replacements of such nodes are returned. A volume with the same name on any
+     * other old node may be stale.
      */
     findDataNodes: (service: string): SwarmNode[] => {
       const all = locations.filter(({ services }) => services.includes(service))

@@ -17,8 +17,8 @@ type InstallAction = ActionOf<'cluster.installSshKey'>
 const NODE_TIMEOUT_MS = 90_000
 
 /**
- * Skips a key that is already listed. The existing entry may have restrictions, such as `command=`, which a
- * second, unrestricted entry would bypass.
+ * Appends the key to authorized_keys, unless the key is already there. An existing entry may have
+ * restrictions such as `command=`, and adding an unrestricted entry would bypass them.
  */
 const APPEND_KEY_SCRIPT = String.raw`
 set -e
@@ -69,8 +69,8 @@ async function installKey(
     await logIn()
     return false
   } catch (error) {
-    // Install the key only if the server rejected it. Installing would not fix any other error, such as a
-    // missing passphrase, so the test login would still fail.
+    // Install the key only if the login failed because the server does not accept the key yet. Installing the
+    // key cannot fix other errors, such as a missing passphrase.
     if (!(error instanceof AppError) || error.code !== 'ssh.authFailed') throw error
   }
   await shell.runOrThrow(APPEND_KEY_SCRIPT, { signal, input: keyLine })

@@ -135,9 +135,9 @@ export async function readNodeContents(
 const DISK_USAGE_TIMEOUT_MS = 30_000
 
 /**
- * Reads the node's disk usage. Docker 20.10 always measures volumes, even if they are not requested, so the
- * request can time out. In that case, this function falls back to the image list, which has no shared sizes
- * or build cache.
+ * Reads the node's disk usage. The request can time out on Docker 20.10, which measures volumes even if they
+ * are not requested. After a timeout, this function reads the image list instead. That list includes neither
+ * the sizes of shared layers nor the build cache.
  */
 async function readSpaceUsed(
   engine: Engine,

@@ -54,8 +54,8 @@ const printLockState = `if [ ! -e ${LOCK_PATH} ] || flock -n ${LOCK_PATH} true; 
 const jobScript = `cd "$1" || exit; . ./proxy; rm proxy; flock -o ${LOCK_PATH} sh install >log 2>&1; echo $? >exit`
 
 /**
- * Starts Docker after a reboot if its systemd unit is disabled. Docker's RPM packages do not enable the unit,
- * so the daemon would otherwise stay down.
+ * Starts Docker if its systemd unit is disabled, because Docker then stays down after a reboot. Docker's RPM
+ * packages leave the unit disabled.
  */
 const startDockerScript = `if [ -d /run/systemd/system ] && [ "$(systemctl is-enabled docker.service 2>/dev/null)" = disabled ]
 then systemctl start --no-block docker.service; fi`

@@ -1,4 +1,4 @@
-// When nodes are drained together, none of them counts as a destination for the others' tasks.
+// Tests that when several nodes are drained together, Swarmdeck does not plan to move tasks between them.
 import { afterEach, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'

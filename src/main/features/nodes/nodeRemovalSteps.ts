@@ -76,9 +76,10 @@ const DOWN_NODE_LEAVE_TIMEOUT_MS = 30_000
 const RETRY_DELAY_MS = 1000
 
 /**
- * Sends the leave command to Docker on the node. The step is skipped if the node goes offline. If the
- * managers already reported the node as down, the command is forced, because an isolated manager never learns
- * that it was demoted.
+ * Tells Docker on the node to leave the swarm. The step is skipped if the node goes offline.
+ *
+ * If the node was already reported as down, the leave is forced. A manager that is cut off from the swarm
+ * never learns that it was demoted, and Docker lets a manager leave only by force.
  */
 export function leaveStep(
   { id, hostname, state: initialState }: SwarmNode,

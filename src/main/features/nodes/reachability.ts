@@ -23,7 +23,10 @@ export const isDifferentNode = ({ code, details }: AppError): boolean =>
   (details?.['nodeId'] !== '' || !statesWithoutNodeId.has(details['state']))
 
 const CONNECT_TIMEOUT_MS = 8000
-/** A short timeout, because a node reported as down is either offline or responds quickly. */
+/**
+ * The timeout for a node that the managers report as down. It is short because the node is probably offline,
+ * and a node that is online responds quickly.
+ */
 const DOWN_NODE_TIMEOUT_MS = 4000
 const RETRY_DELAY_MS = 500
 
@@ -55,9 +58,9 @@ export async function checkReachability(
 }
 
 /**
- * Like `checkReachability`, but also verifies the node ID if the node is reported as down. Swarmdeck forces a
- * down node to leave the swarm, so it must be sure that a different server has not taken over the node's
- * address.
+ * Like `checkReachability`, but also verifies the node ID if the node is reported as down. Such a node is
+ * sent a forced leave. If another server has taken over the node's address, that server must not receive the
+ * command.
  */
 export async function checkReachabilityForLeave(
   tools: Pick<ActionTools, 'nodeHost'>,

@@ -62,8 +62,8 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   // Removing a manager demotes it first, so an interrupted removal can leave it as a worker.
   const isDemoted = action.kind === 'node.remove' && action.was === 'manager' && node.role === 'worker'
   if (!isDemoted && node.availability === previousAvailability && node.state === 'ready') return 'nothing'
-  // Set no expected availability (`from`), so that the undo works whether the node was left paused or
-  // drained.
+  // Omit `from` (the availability that the action expects the node to have), so that the undo works whether
+  // the node was left paused or drained.
   const restoreAvailability = {
     kind: 'node.availability',
     node: node.id,
@@ -149,10 +149,16 @@ export function reportInterrupted({ unfinished, clusters, operations }: Interrup
   /** The undo action shown to the user, by operation ID. */
   const offeredUndos = new Map<string, Operation['undo']>()
   if (pendingOperations.size === 0) return () => {}
-  /** Undoing a node removal can take two steps. After the node is promoted again, it may still be drained. */
+  /**
+   * Undoing a node removal can take two steps: promote the node, then restore its availability. Returns true
+   * if the first step is done and the second remains.
+   */
   const isPartlyUndone = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
     offeredUndos.get(id)?.kind === 'node.role' && undo?.kind === 'node.availability'
-  /** No undo is offered while the node is down, so the report must be updated when the node comes back. */
+  /**
+   * The report of an interrupted operation offers no undo while its node is down. Returns true if an undo has
+   * become available since then, so that the report can be updated.
+   */
   const hasNodeRecovered = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
     offeredUndos.get(id) === null && undo !== null
   const check = (): void => {

@@ -1,6 +1,5 @@
-// Tests secret rotation during a network outage, a manager crash, a Swarmdeck crash and a service failure.
-// If the rotation stops, it must report which version each service uses. It must also be possible to rerun
-// it.
+// Tests secret rotation during a network outage, a manager crash, a Swarmdeck crash and a service failure. An
+// interrupted rotation must report which version each service uses, and must work when run again.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -73,7 +72,8 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
     await lab.lab(fault, 'node1')
     try {
       await swarmdeck.until(started, ({ state }) => state === 'running')
-      // Another manager may take over so quickly that the rotation never has to wait.
+      // Accept `converged` too. Another manager may take over so quickly that the rotation never shows
+      // "Waiting for the cluster".
       await swarmdeck.until(
         started,
         ({ state, detail }) => state === 'converged' || detail.startsWith('Waiting for the cluster'),

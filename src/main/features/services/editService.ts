@@ -103,8 +103,8 @@ function createUndoAction(
 }
 
 /**
- * Returns the original mounts for an undo. Each mount's `was` is set to its path after the edit, so that the
- * undo can find the edited mount and keep its options.
+ * Returns the mounts to restore in an undo. `was` identifies the existing mount that an entry replaces, so it
+ * is set to the mount's path after the edit. This lets the undo find that mount and keep its options.
  */
 const getOriginalMounts = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>) =>
   (from ?? []).map((mount) => {

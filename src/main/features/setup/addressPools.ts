@@ -13,8 +13,8 @@ export interface PoolOptions {
 export const DEFAULT_POOL = '10.0.0.0/8'
 const ALTERNATIVE_POOLS = ['10.200.0.0/16', '10.96.0.0/16', '172.28.0.0/16', '192.168.0.0/16']
 /**
- * An alternative pool is suggested only if the subnet prefix has at least this many bits. With a shorter
- * prefix, fewer than 16 subnets would fit in the /16 alternative pools.
+ * The alternative pools are /16, so they hold only 16 subnets of size /20. For larger subnets (a shorter
+ * prefix), no alternative pool is suggested.
  */
 const MIN_SUBNET_BITS = 20
 /**

@@ -47,7 +47,10 @@ export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolum
   return [...volumes.values()]
 }
 
-/** Returns null options for an external volume, whose mount has neither a driver config nor a stack label. */
+/**
+ * `asked` is null for an external volume. A volume counts as external if its mount has neither a driver
+ * config nor a stack label.
+ */
 function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwordMark'> {
   const config = getPath(mount, 'VolumeOptions', 'DriverConfig')
   const labels = recordOf(getPath(mount, 'VolumeOptions', 'Labels'))
@@ -61,7 +64,10 @@ function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwo
   }
 }
 
-/** Masks passwords and adds the driver name as an option, so that one comparison covers both. */
+/**
+ * Returns the options with passwords masked and with the driver name added as `driver`. A single comparison
+ * then detects a change to either the driver or its options.
+ */
 export const optionsWithDriver = (driver: string, options: Options): Record<string, string> => ({
   driver: driver === '' ? 'local' : driver,
   ...maskOptions(options),

@@ -1,5 +1,5 @@
-// Predicts the effect of redeploying an unchanged service, as `docker stack deploy` always does. Such an
-// update reruns a job, restarts exited tasks or resumes a paused update.
+// `docker stack deploy` updates every service, even an unchanged one. This module predicts what the update
+// does to an unchanged service: it can rerun a job, restart exited tasks or resume a paused update.
 import { z } from 'zod'
 import { text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 
@@ -30,7 +30,10 @@ export const toRuntimeStatus = ({
   paused: update?.State.endsWith('paused') ?? false,
 })
 
-/** Returns a note and the number of tasks that start, or null if redeploying has no effect. */
+/**
+ * Describes what a redeploy does to an unchanged service: a note for the user, and the number of tasks that
+ * will start. Returns null if a redeploy does nothing.
+ */
 export function getRedeployEffect(
   { runs, running, desired, paused }: RuntimeStatus,
   tasks: number,

@@ -27,8 +27,8 @@ export async function rollBackStack(
     plan === undefined
       ? (await planRestore(engine, action, tools, await tools.clusterState(signal), signal)).pendingPlan
       : tools.stacks.plans.get(plan, tools.connection.id, action.stack)
-  // Record the action without the plan ID. A plan can be deployed only once, so repeating the action must
-  // create a new plan.
+  // Pass the action without its plan ID (`rest`), so that the recorded action can be run again. A plan can be
+  // deployed only once, so a rerun must create a new plan.
   return deployPlan(engine, pending, rest, tools, signal)
 }
 

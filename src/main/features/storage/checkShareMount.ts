@@ -110,8 +110,9 @@ export const describeShareFix = (fix: ShareFix): string =>
     : 'the server exports this path for NFS version 3 only; in version 4, paths are relative to the server’s root export (fsid=0)'
 
 /**
- * The script succeeds if the folder is missing and can be created. It tests write access with `mkdir`,
- * because NFS 4 also lets clients mount the read-only parent folders of an export.
+ * The script succeeds if the folder is missing and can be created. A successful mount does not prove write
+ * access, because NFS 4 also lets clients mount the read-only parent folders of an export. The script
+ * therefore creates and removes a test folder.
  */
 const isMissingScript = (folder: string): string =>
   `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`
@@ -142,7 +143,8 @@ const serverOf = (options: Options): string =>
   mountOption(options, 'addr') ?? /^(?:\/\/)?([^/:]*)/.exec(options['device'] ?? '')?.[1] ?? ''
 
 async function isUnresponsive(run: RunScript, options: Options, port: number): Promise<boolean> {
-  // Always exit with 1, because output is captured only from failed containers.
+  // The script always exits with code 1, because `run` returns a container's output only if the container
+  // fails.
   const result = await run(null, `(\n${portScript(serverOf(options), port)}\n); exit 1`)
   const portResult = parsePortOutput('output' in result ? result.output : '')
   return portResult.kind === 'closed' && portResult.outcome === 'silent'

@@ -109,8 +109,8 @@ export async function planMigration(
     spec: rawService.parse(each).Spec,
   }))
   const isShare = ['nfs', 'cifs'].includes(volumeKind(target.driver, target.options))
-  // Docker creates a share's volume only on the nodes that mount it. Record the nodes that run the copy, so
-  // that backup rules can point to a node that has the volume.
+  // The volume for a network share exists only on nodes that have mounted it. The nodes that run the copy
+  // mount it, so record them. Backup rules can then be updated to use one of these nodes.
   const copiedTo =
     isShare && copySources.length > 0 ? { nodeIds: copySources.map(({ node }) => node.id) } : {}
   const services = currentServices.map(({ id, name: service, image, spec }) => {
@@ -172,8 +172,8 @@ function assertDataReachable(
 }
 
 /**
- * Selects the volumes to copy from. Throws `input.invalid` if the source and target folders are nested, or if
- * different data from several nodes would be merged into one share.
+ * Selects the volumes to copy from. Throws `input.invalid` if the source folder is inside the target folder
+ * or vice versa, or if different data from several nodes would be merged into one share.
  */
 function selectCopySources(
   { copyFrom: from }: MigrateAction,
@@ -201,7 +201,7 @@ function selectCopySources(
     )
   }
   if (!['nfs', 'cifs'].includes(volumeKind(newVolume.driver, newVolume.options))) return chosen
-  // Nodes that mount the same share see the same files, so only one of them needs to copy.
+  // Nodes that mount the same source share see the same files, so copy from only one of those nodes.
   const data = chosen.map(getDataKey)
   const distinct = chosen.filter((_, index) => data.indexOf(data[index] ?? '') === index)
   if (distinct.length <= 1) return distinct

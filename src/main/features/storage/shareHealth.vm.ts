@@ -100,7 +100,8 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
     inVm('iptables', '-I', 'INPUT', '-p', 'tcp', '--dport', '2049', '-j', 'DROP')
     await expectAlert('shareHung', 'Share not responding')
     expect((await metric('share_up')).sort((a, b) => a - b)).toEqual([0, 1])
-    // Docker's volume list starts to hang only after the NFS client's attribute cache has expired, so retry.
+    // Retry until listing volumes hangs. Docker can still list them until the NFS client's attribute cache
+    // expires.
     await eventually(async () => {
       const reading = await readVolumes()
       expect(reading?.volumes.find(({ name }) => name === 'small')?.shareProblem).toContain('2049')

@@ -21,8 +21,8 @@ import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 const POLL_INTERVAL_MS = 500
 const START_TIMEOUT_MS = 180_000
 /**
- * A task counts as started after this long in the `starting` state, because its first health check can
- * take minutes.
+ * A task stays in the `starting` state until its first health check passes, which can take minutes. To avoid
+ * that wait, a task counts as started once it has been `starting` for this long.
  */
 const STARTING_GRACE_MS = 10_000
 
@@ -84,9 +84,8 @@ export function suspendRecovery(
   journal: ReplicaJournal,
 ): () => void {
   for (const { id, name } of stoppedServices) {
-    // These services are still stopped, so the cleanup at shutdown must not count them as restarted. It
-    // counts every deleted journal entry as a restart unless the entry's `from` is 0, so set `from` to 0
-    // first.
+    // Set `from` to 0 before deleting the journal entry. The cleanup at shutdown assumes that a deleted entry
+    // with a nonzero `from` means the service was restarted, but these services are still stopped.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }

@@ -46,9 +46,9 @@ interface StartedCommand extends CommandOptions {
 }
 
 /**
- * Wraps a shell command in a parent shell. To stop the command, Swarmdeck searches for a process with a
- * marker in its environment. The parent shell keeps that marker even if the command changes its user or
- * environment.
+ * Wraps a shell command in a parent shell, so that Swarmdeck can always find the command to stop it.
+ * Swarmdeck finds the process by a marker in its environment. The command could lose that marker by changing
+ * its user or environment, but the parent shell keeps it.
  */
 const argumentsOf = (command: ExecAction['command']): readonly string[] =>
   typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command

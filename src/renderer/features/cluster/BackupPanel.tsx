@@ -131,8 +131,9 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
     choices.length,
     choices.filter((each) => each.reachable).length,
   )
-  // A backup that interrupts quorum needs the user's consent. The preview is requested with `consent` already
-  // set, so that the user can read the consequences first. The button stays disabled until the box is checked.
+  // A backup that interrupts quorum needs the user's consent. The user must be able to read the consequences
+  // before consenting, so the preview request sets `consent` in advance. The button still stays disabled
+  // until the user checks the consent box.
   const previewActions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'swarm.backup', node, consent: !keepsQuorum }],
     [node, keepsQuorum],

@@ -77,7 +77,7 @@ export function MetricsPane(props: MetricsPaneProps) {
       </EmptyState>
     )
   }
-  // The key resets the zoom when the range changes.
+  // Changing `key` remounts the charts, which resets the zoom when the range changes.
   return <Charts key={range} {...props} history={visibleHistory} />
 }
 

@@ -23,9 +23,9 @@ export function ForceCheckbox({ force, onChange, label, consequence }: ForceChec
 }
 
 /**
- * Returns render functions for the two places where the force checkbox can appear. While there is an error,
- * the checkbox is below the error message. If selecting the checkbox clears the error, the checkbox moves up
- * into the form.
+ * Returns render functions for the two places where the force checkbox can appear: below the error message,
+ * and in the form. The checkbox first appears below the error. If checking it clears the error, it moves into
+ * the form.
  */
 export function createForceSlots(props: ForceCheckboxProps): {
   readonly inForm: (error: AppErrorData | null) => ReactNode

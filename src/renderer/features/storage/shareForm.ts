@@ -49,7 +49,10 @@ export function fieldsFromAddress(text: string): Partial<ShareForm> | null {
 export type ParsedShareForm =
   { readonly share: Share; readonly password: string } | { readonly errors: Readonly<Record<string, string>> }
 
-/** Returns the parsed share, or errors by field. A local volume has no share, so it yields empty `errors`. */
+/**
+ * Returns the parsed share, or error messages by field. For a local volume, there is no share to parse, so
+ * the result is `{ errors: {} }`.
+ */
 export function parseShareForm(form: ShareForm): ParsedShareForm {
   const { kind, server, path, share, user, domain, readOnly, retry, extra } = form
   if (kind === 'local') return { errors: {} }

@@ -41,8 +41,9 @@ export function escapeValues(value: unknown): unknown {
 }
 
 /**
- * Uses YAML 1.1, so that values such as `yes`, `08:00` and `0123` are quoted. Otherwise, the Docker CLI
- * might not read them as strings.
+ * Serializes a stack file as YAML 1.1, which quotes strings such as `yes`, `08:00` and `0123`. Without
+ * quotes, the Docker CLI might read them as booleans or numbers.
+ *
  * Ports are quoted, file modes are octal, and short commands stay on one line. Blank lines separate sections
  * and services.
  */

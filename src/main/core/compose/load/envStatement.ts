@@ -28,7 +28,10 @@ type OnStrayDollar = (unsetName: string | null) => void
 
 const assignmentPattern =
   /[^\S\n]*(?:export[^\S\n]+)?(?<name>[\p{L}\p{N}_.\-[\]]+)[^\S\n]*(?:(?<sign>[=:])[^\S\n]*|(?=\n|$))/uy
-/** Patterns for quoted values. A value with another quote after its closing quote does not match. */
+/**
+ * Patterns for quoted values. They do not match if the line has another quote after the closing quote, as in
+ * `"a"b"`, unless that quote is in a comment.
+ */
 const quotedPatterns = {
   '"': /"([^"\\]*(?:\\[^][^"\\]*)*)"(?![^#\n]*["'])/y,
   "'": /'([^'\\]*(?:\\[^][^'\\]*)*)'(?![^#\n]*["'])/y,

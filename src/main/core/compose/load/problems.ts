@@ -15,9 +15,9 @@ export function formatKeyPath(path: Path): string {
 }
 
 /**
- * Problems beyond this limit are dropped, because such a long list almost always has a single cause. An error
- * is dropped only if there are already this many errors. If warnings counted too, they could use up the
- * limit, and an invalid file would report no errors.
+ * Limits the list of problems, because such a long list almost always has a single cause. Warnings never
+ * cause an error to be dropped: errors are kept until there are this many errors. This ensures that an
+ * invalid file with many warnings still reports its errors.
  */
 const MAX_PROBLEMS = 500
 

@@ -27,8 +27,8 @@ export class Variables {
   }
 
   /**
-   * Looks up a variable that is set on the stack, ignoring `.env`. The name is added to `referenced`, unless
-   * only `.env` defines it.
+   * Like `lookup`, but ignores `.env` and returns only variables that are set on the stack. A variable that
+   * is defined only in `.env` is not recorded in `referenced`.
    */
   readonly lookupGiven: Lookup = (name) => {
     const isGiven = Object.hasOwn(this.#explicit, name)

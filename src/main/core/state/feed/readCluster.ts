@@ -101,8 +101,9 @@ export async function readCluster(
 }
 
 /**
- * Loads tasks only for services whose replica counts may be misleading. Returns null if there are too many
- * such services.
+ * Loads the tasks of unstable services only. A service is unstable if its health is not `running`, or if it
+ * has recent task exits or tasks on a down node. Its replica count alone may then be misleading. Returns null
+ * if too many services are unstable or too many nodes are down.
  */
 async function readUnstableServiceTasks(
   engine: Engine,

@@ -25,7 +25,8 @@ export interface PastEvents {
 export async function readPastEvents(engine: Engine, signal: AbortSignal): Promise<PastEvents> {
   const query = {
     since: EPOCH_START,
-    // Use the manager's clock. If `until` is too early, events are missed. If it is in the future, Docker waits.
+    // Take `until` from the manager's clock, because the local clock may differ. An earlier time would miss
+    // the latest events, and a later time would make Docker keep the stream open until then.
     until: toSeconds(await readManagerTime(engine, signal)),
   }
   const found: ScopedEvent[] = []

@@ -200,8 +200,8 @@ function healthCheckMs(check: z.output<typeof healthCheck> | null | undefined): 
 function modeOf(record: ServiceRecord): ServiceMode {
   const mode = record.Spec.Mode
   if (mode?.ReplicatedJob) {
-    // Use Docker's defaults: MaxConcurrent is 1, and TotalCompletions equals MaxConcurrent. A default total
-    // of 0 would mark the job as done before it has run.
+    // If unset, use Docker's defaults: MaxConcurrent is 1, and TotalCompletions equals MaxConcurrent. Do not
+    // default the total to 0, or the job would count as done before it has run.
     const concurrent = mode.ReplicatedJob.MaxConcurrent ?? 1
     return { kind: 'replicated-job', total: mode.ReplicatedJob.TotalCompletions ?? concurrent, concurrent }
   }

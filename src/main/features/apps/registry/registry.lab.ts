@@ -106,7 +106,8 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
     await lab.close()
 
     labScript('add', 'node4')
-    // The test swarm normally runs without docker-proxy. Enable it on this node to cover Docker's default too.
+    // Docker enables docker-proxy by default, but the test swarm disables it. Enable it on this node so that
+    // the test covers both configurations.
     const restoreDefaults = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
       until docker info; do sleep 1; done`
     labInput(restoreDefaults, 'exec', 'node4', 'timeout', '120', 'sh')
@@ -134,7 +135,7 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
       images.push(imageOfShop())
       sizes.push(storedMiB())
     }
-    // Five versions are retained, plus one that a service rollback would bring back.
+    // The registry keeps five versions, plus the version that a service rollback would need.
     expect(versions()).toBeLessThanOrEqual(6)
     expect((sizes.at(-1) ?? 0) - (sizes.at(-3) ?? 0)).toBeLessThan(2)
     const image = images.at(-5) ?? ''

@@ -72,7 +72,9 @@ export class SiteMonitor {
     this.#savedAddresses = deps.workingAddresses.read() ?? {}
   }
 
-  /** Stores the working addresses if they have changed. Call after `poll`. */
+  /**
+   * Saves the address at which each site was last reachable, if any address has changed. Call after `poll`.
+   */
   save(): void {
     const addresses: Record<string, string> = {}
     for (const [key, { workingAddress }] of this.#records)

@@ -127,7 +127,8 @@ test.each([
     onTestFinished(() => void vi.restoreAllMocks())
     let isCreated = false
     let name = ''
-    // The stack's own containers cannot read the secret, so the backup needs the temporary service.
+    // Make `cat` fail in the stack's own containers, so that the backup must create a temporary service to
+    // read the secret.
     vi.spyOn(containerExec, 'execStream').mockImplementation((engine, id, command, options) => {
       if (command[0] === 'cat' && !isCreated) throw new Error('cat was not found')
       return execStream(engine, id, command, options)

@@ -200,8 +200,8 @@ function lastResortSteps(context: RecoveryContext): RecoveryStep[] {
       : canRegainQuorum
         ? 'Do this only if you cannot recover enough managers.'
         : 'Too few managers can be recovered to restore quorum.'
-  // Warn if the other managers are unknown, because they may still have quorum. They are unknown if the node's
-  // certificate had already expired when Swarmdeck first connected.
+  // If the node's certificate had already expired when Swarmdeck first connected, Swarmdeck cannot identify
+  // the other managers. Warn the user, because those managers may still have quorum.
   const condition =
     expired && connectedManager.nodeId === ''
       ? `Swarmdeck cannot identify the other managers. Do this only if the swarm has no leader. Otherwise, force ${name} to leave the swarm and rejoin.`
@@ -287,7 +287,7 @@ function downNodesStep({ downNodes, address, name }: RecoveryContext): RecoveryS
     commands: downNodes.flatMap(({ id, hostname }) => [
       ...rejoinCommands(hostname, address),
       `# on ${name}`,
-      // Use the ID, because two nodes have this hostname after the rejoin.
+      // Remove the node by ID, because its old and new entries have the same hostname after it rejoins.
       shellLine(['docker', 'node', 'rm', '--force', id]),
     ]),
   }

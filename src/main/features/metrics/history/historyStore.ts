@@ -29,8 +29,8 @@ export interface BlockFile {
   /** Returns the blocks of a node, service or stack that end after `from`. `grain` is an index into `resolutions`. */
   read(connectionId: string, subject: Subject, grain: number, from: number): StoredBlock[]
   /**
-   * Missing values in a block do not overwrite stored values. Another process or an earlier run may have
-   * written those values.
+   * If a block has gaps, the values already stored for those gaps are kept, because another process or an
+   * earlier run may have written them.
    */
   write(connectionId: string, blocks: readonly StoredBlock[]): void
 }
@@ -80,9 +80,10 @@ export class HistoryStore {
       const series = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, series)
       for (const [grain, { slotMs, keptMs, lasting }] of resolutions.entries()) {
-        // Skip a resolution if the sample is older than that resolution's retention period. Also skip the
-        // 10-second resolution if the cluster is polled much less often than every 10 seconds. Its slots
-        // would only repeat the same values, which takes 100 MB of memory an hour for 10,000 services.
+        // Skip this resolution in two cases:
+        // - The sample is older than the resolution's retention period.
+        // - The resolution is 10 seconds, but the cluster is polled every 20 seconds or less often. The slots
+        //   would only repeat values, and would use 100 MB of memory per hour for 10,000 services.
         if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
@@ -143,8 +144,8 @@ export class HistoryStore {
   }
 
   /**
-   * Writes changed blocks if this process is the writer, and evicts old blocks from memory.
-   * File errors are passed on. Blocks that could not be written stay in memory until they expire.
+   * Writes changed blocks to the file if `writes` is true, then evicts old blocks from memory. Throws if the
+   * write fails. Unwritten blocks stay in memory until they expire.
    */
   flush(now: number, writes: boolean): void {
     const file = writes ? this.#file : null
@@ -195,8 +196,8 @@ export class HistoryStore {
   }
 
   #evictOld(now: number): void {
-    // If a block has been saved to disk, evict it when its time range ends. Otherwise, keep it in memory for
-    // another hour.
+    // A block that is saved on disk is evicted when its time range ends. An unsaved block stays in memory for
+    // one more hour.
     const isOld = ({ grain, start, isDirty }: OpenBlock): boolean => {
       const resolution: Resolution | undefined = resolutions[grain]
       if (resolution === undefined) return true
@@ -245,7 +246,10 @@ function addToSlot(series: Series, grain: number, slot: number, ms: number, valu
   block.isDirty = true
 }
 
-/** Adds a block's values to the chart points that they overlap. Skips points that already have finer-grained data. */
+/**
+ * Adds a block's values to the chart points that cover the same time. Skips points that already have data at
+ * a higher resolution.
+ */
 function accumulate(
   { start, values, grain }: Block,
   first: number,

@@ -149,8 +149,9 @@ export function toBatches<R extends NetworkRoute>(routes: readonly R[]): R[][] {
 }
 
 /**
- * Tests TCP routes in parallel. A refused connection can mean a closed port or a firewall. To find out
- * which, the connection is retried while reading the receiver's kernel counters.
+ * Tests TCP routes in parallel. A refused connection can mean that the port is closed or that a firewall
+ * rejected the connection. To tell these apart, this function connects again and checks whether the target
+ * kernel's count of refused connections goes up.
  */
 async function probeTcpRoutes<R extends NetworkRoute>(
   probers: Probers,
@@ -171,7 +172,9 @@ async function probeTcpRoutes<R extends NetworkRoute>(
     )
   await connectAll(routes)
   if (isRetry) return results
-  /** Connects again and returns how many connections each target's kernel refused. */
+  /**
+   * Probes the routes again. Returns the number of connections that the kernel refused on each target node.
+   */
   const countKernelRefusals = async (all: readonly R[]): Promise<ReadonlyMap<string, number>> => {
     const targets = [...new Set(all.map(({ to }) => to))]
     const count = () =>
@@ -196,9 +199,11 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   const refused = routes.filter((route) => results.get(route)?.state === 'refused')
   for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
     const counted = await countKernelRefusals(entries)
-    // The receiver's kernel has one counter of refused connections for all senders. A connection that a
-    // firewall rejects is not counted. If the count is more than one below the number of connections made,
-    // retest the senders one at a time to find out which were rejected.
+    // The target's kernel counts connections to a closed port, but not connections that a firewall rejects.
+    // The count covers all senders together:
+    // - All connections were counted (one may be missing): the port is closed for every sender.
+    // - At most one was counted: a firewall rejected every sender.
+    // - Anything in between: retest one sender at a time to find out which were rejected.
     const ambiguousRoutes = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
       const count = counted.get(to) ?? 0
       if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []

@@ -40,9 +40,10 @@ export const preflight: StepHandler = {
 }
 
 /**
- * Returns the server's swarm membership, or throws if the server is in another swarm.
- * An unreachable server normally throws too. In a resumed setup, the result is null instead, so that the
- * other servers can continue. The unreachable server fails in a later step, where the user can skip it.
+ * Returns the server's swarm membership. Throws if the server is in another swarm or is unreachable.
+ *
+ * If the setup is being resumed, returns null for an unreachable server, so that the other servers can
+ * continue. That server then fails in a later step, where the user can skip it.
  */
 async function checkMachine(context: RunContext, machine: MachineSpec): Promise<SwarmMembership | null> {
   const { spec, wasStarted } = context

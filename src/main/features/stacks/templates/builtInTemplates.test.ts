@@ -204,7 +204,8 @@ it('keeps a generated password in an update, and refuses the update if the passw
     .poll(async () => (await handlers.stacks.newestFiles(target, context)).source.env, { timeout: 50_000 })
     .toEqual({})
 
-  // Simulate lost variables, which happens when Swarmdeck restarts on a computer without a keychain.
+  // Simulate losing the saved variables. This happens when Swarmdeck restarts on a computer without a
+  // keychain.
   const { withInheritedVariables } = inheritedVariables
   const spy = vi
     .spyOn(inheritedVariables, 'withInheritedVariables')

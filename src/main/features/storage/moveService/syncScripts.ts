@@ -17,7 +17,10 @@ export const hasContent = ({ kind, linkTo }: FileEntry): boolean =>
 export const listBlocks = (file: FileEntry): number[] =>
   Array.from({ length: isLarge(file) ? Math.ceil(file.size / BLOCK_BYTES) : 1 }, (_, block) => block)
 
-/** Plain single quotes pass every byte through unchanged. */
+/**
+ * Quotes a path for the shell. It uses plain single quotes, because the shell leaves every byte inside them
+ * unchanged.
+ */
 const quote = (path: string): string => `'${path.replaceAll("'", `'\\''`)}'`
 
 /** Splits the files across several commands, so that no command exceeds the argument size limit. */

@@ -35,9 +35,9 @@ const expandEndpoint = (body: Json): Json =>
   'endpoint' in body ? { ...body, endpoint: splitAddresses(body['endpoint']) } : body
 
 /**
- * Checks the host key before the connection is saved, because a script cannot confirm a fingerprint later.
- * If the host is unreachable, the connection is still saved. This is safe because every connection attempt
- * checks the key.
+ * Checks the host key before the connection is saved, because a REST client cannot be prompted to confirm the
+ * fingerprint later. If the host is unreachable, the check is skipped. This is safe because the key is
+ * checked again on every connection attempt.
  */
 async function verifyHostKey(request: RestRequest, draft: ConnectionDraft): Promise<void> {
   if (draft.endpoint.kind !== 'ssh') return

@@ -179,9 +179,10 @@ export function toDraft(
   const errors: Record<string, string> = {}
   const read = createFieldParser(errors)
   /**
-   * Parses all fields with a common prefix, such as `limits` or `restart`. An empty field gets Docker's
-   * default. If Docker has no default, an empty limit or reservation becomes null, and any other empty field
-   * becomes 0.
+   * Parses all fields whose names start with `name`, such as `limits` or `restart`. An empty field gets:
+   * - Docker's default, if there is one
+   * - null, if the field is a limit or reservation
+   * - 0 in all other cases
    */
   const readGroup = (name: string): Record<string, unknown> =>
     Object.fromEntries(

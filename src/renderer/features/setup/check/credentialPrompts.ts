@@ -151,8 +151,8 @@ export function toSubmission(
 ): SecretSubmission {
   const ids = new Set(prompts.map((each) => each.machineId))
   const sharedLoginMachines = choices.machines.filter(({ way }) => way.kind === 'shared')
-  // Replace the shared password only if `prompts` covers every server that uses the shared credentials. A
-  // server that is not covered may still need the old password.
+  // Replace the shared password only if every server that uses it is in `prompts`. Any other server may still
+  // need the old password.
   const isShared = sharedLoginMachines.length > 1 && sharedLoginMachines.every(({ id }) => ids.has(id))
   const loginChanges = prompts.filter((each) => each.changesLogin)
   const secrets = prompts.flatMap((prompt) => {

@@ -91,8 +91,9 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
             const key = draftKey(connectionId, stack)
-            // Link the draft to the deploy, so that the draft is deleted if the deploy succeeds. Skip this if the user
-            // has edited the files since submitting them, because those edits would be lost.
+            // Link the draft to the deploy, so that the draft is deleted if the deploy succeeds. Do not link
+            // it if the user has edited the files since submitting them, because deleting the draft would
+            // lose those edits.
             if ((readDraft(key) ?? draft).source === draft.source)
               onDraft({ ...draft, operation: accepted.id })
             moveDraft(key, draftKey(connectionId, name))

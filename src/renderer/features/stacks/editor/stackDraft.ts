@@ -9,7 +9,9 @@ const stackDraft = z.object({
   /** The stack name that the user entered, which may not be valid yet. */
   name: z.string(),
   source: stackSource,
-  /** A hash of the source from when editing started. If the current hash differs, the draft has edits. */
+  /**
+   * A hash of `source` at the time editing started. The draft has edits if `source` now has a different hash.
+   */
   begun: z.string(),
   /** The ID of the operation that deploys this version of the draft. */
   operation: z.string().optional(),
@@ -79,8 +81,8 @@ export function deleteDraft(key: string): void {
 }
 
 /**
- * Moves a draft to another storage key. A new stack's draft is stored without a stack name, so it must move
- * to the key for that name when the first deploy starts.
+ * Moves a draft to another storage key. The draft of a new stack starts under a key with no stack name. When
+ * the first deploy starts, the draft moves to the key that includes the stack's name.
  */
 export function moveDraft(from: string, to: string): void {
   const draft = readDraft(from)
@@ -138,13 +140,14 @@ const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name,
  * Returns a copy of the source that is safe to save in session storage. Files and variables that may contain
  * secrets are removed. After a reload, validation reports them as missing.
  *
- * `.env` is normally kept, with only its secret values removed. But if a service loads `.env` with
- * `env_file`, validation would not notice that values are missing, so the whole file is removed.
+ * `.env` is normally kept without its secret values. If a service loads `.env` through `env_file`, the whole
+ * file is removed, because validation detects a missing env file but not missing values in it.
  */
 export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => toStorableFile(source, file) ?? [])
   const safeVariables = Object.entries(source.env).filter(([name, value]) => !isSensitive(name, value))
-  // Record the removed variables, so that they do not silently fall back to their values from the last deploy.
+  // List the removed variables in `withoutVariables`. Otherwise, they would silently get their values from
+  // the last deploy.
   const removedVariables = Object.keys(source.env).filter(
     (name) => !safeVariables.some(([each]) => each === name),
   )

@@ -1,6 +1,7 @@
-// Swarm cannot build images, so `build` is replaced with the name of an image to build and push first.
-// The original build settings are returned with the adaptation. Their variables are expanded, because these
-// settings are sent to the Docker API. The adapted file keeps its variables as written.
+// Swarm cannot build images, so this replaces `build` with an image name. The image must be built and pushed
+// before the deploy. The adaptation also returns the original build settings for that build. Variables in
+// those settings are expanded, because the settings go to the Docker API. Variables in the adapted file are
+// not.
 import type { Adaptation } from '../../../../../shared/model/stack.ts'
 import { substitute } from '../../load/substituteVariables.ts'
 import type { Lookup } from '../../load/variables.ts'

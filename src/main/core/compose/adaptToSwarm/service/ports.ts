@@ -85,8 +85,8 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
 }
 
 /**
- * Splits a port mapping at its colons. Variables are expanded only if that reveals a host address, as in
- * `${WEB:-127.0.0.1:8080}:80`.
+ * Splits a port mapping at its colons. Variables normally stay unexpanded. They are expanded only if a
+ * variable contains the host address, as in `${WEB:-127.0.0.1:8080}:80`.
  */
 function splitPort(context: RuleContext, text: string): readonly string[] {
   const [raw, expanded] = [text.split(colon), expandVariables(context, text).split(colon)]
@@ -103,7 +103,7 @@ function isDatabaseTarget(context: RuleContext, target: string): boolean {
   return isDatabasePort({ image: expandVariables(context, image), labels: {} }, port)
 }
 
-/** Offers not to publish a database port. Returns true if the port is removed. */
+/** If the port is a database port, proposes to stop publishing it. Returns true if the port is removed. */
 function proposePrivatePort(context: RuleContext, item: unknown, index: number, target: string): boolean {
   if (!isDatabaseTarget(context, target)) return false
   return context.propose({
