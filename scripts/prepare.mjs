@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { root } from './nodeVersion.mjs'
 
-// npm sets npm_package_resolved only when it makes a package. A package must contain the built app. In a
-// clone, the app is built on first start instead.
+// npm sets npm_package_resolved only when it makes a package. Build the app in that case, because a package
+// must contain it. A clone builds the app on first start.
 if (process.env.npm_package_resolved === undefined) dropNeedlessWarnings(`${root}package-lock.json`)
 else {
   const { setUp } = await import('./setUp.mjs')

@@ -69,8 +69,8 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   }
   try {
     await once(createInterface(engine.stdout!), 'line')
-    // Wait until the demo engine responds to a ping. Before it responds, the simulation must catch up with
-    // the time that passed during startup.
+    // The simulation first has to catch up with the time that passed during startup. The demo engine responds
+    // to a ping only after that, so wait for the response.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
     // A real manager runs on another machine, so the demo engine should not take CPU time from the browser.
     if (pages !== undefined && engine.pid !== undefined) lowerPriority(engine.pid)

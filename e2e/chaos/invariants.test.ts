@@ -23,8 +23,9 @@ const outcome = (status: Outcome['status']): Outcome => ({ status, detail: '' })
 const violated = (violations: readonly Violation[]): string[] => violations.map(({ invariant }) => invariant)
 
 /**
- * Builds the history of a service that starts with the writes `a` and `b`, stores `c`, restarts, and stores
- * `d`. `after` and `anywhere` are write IDs, one per letter.
+ * Builds the history of a service that restarts once. The service already has the writes `a` and `b`. Its old
+ * task stores `c`, and its new task stores `d`. The arguments list write IDs, one per letter, such as
+ * `'abcd'`.
  */
 const history = (after: string, anywhere?: string): History => ({
   workload: 'floating',

@@ -23,8 +23,8 @@ export interface Action {
    */
   readonly withoutFailure?: boolean
   /**
-   * The failure to inject instead of a random one. Set it if random failures would rarely affect the action.
-   * It is used only in steps that include a failure.
+   * If the step injects a failure, it uses this one instead of a random one. Set this for actions that a
+   * random failure would rarely affect.
    */
   readonly failure?: Omit<ScheduledFailure, 'durationMs'>
   /** An action that has to run first, as a separate step. */

@@ -111,9 +111,9 @@ async function waitForDeploy(
 }
 
 /**
- * Returns a message for each unhealthy service that the deploy did not change. The deploy skips monitoring an
- * unchanged service if its tasks are running. A crash-looping service can pass that test, because its tasks
- * run briefly between crashes.
+ * Returns a message for each unhealthy service that the deploy did not change. The deploy itself does not
+ * monitor an unchanged service whose tasks are running. It can therefore miss a crash-looping service, whose
+ * tasks run briefly between crashes.
  */
 async function checkUnchangedServices(
   { client, connectionId, options }: Session,

@@ -43,8 +43,8 @@ export function openDialog(title: string, content: (control: DialogControl) => R
 }
 
 /**
- * Moves focus from a menu item to the button that opened the menu. When a dialog closes, it restores the
- * previous focus. That would fail for a menu item, which is removed as soon as its menu closes.
+ * If a menu item has focus, moves focus to the button that opened the menu. A closing dialog returns focus to
+ * the element that had it before. A menu item no longer exists by then, but the button does.
  */
 function focusMenuButton(): void {
   const button = document.activeElement?.closest('[role="menu"]')?.getAttribute('aria-labelledby')

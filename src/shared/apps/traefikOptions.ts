@@ -4,8 +4,8 @@ import { parse as parseToml } from 'smol-toml'
 import { parse as parseYaml } from 'yaml'
 
 /**
- * Keys look like `providers.swarm.network`. Keys from a configuration file are not lowercased, because
- * service labels must use the exact entry point names.
+ * Keys look like `providers.swarm.network`. Keys from a configuration file keep their case, because they
+ * contain entry point names, which service labels must match exactly.
  */
 export type TraefikOptions = ReadonlyMap<string, string>
 

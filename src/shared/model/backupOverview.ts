@@ -67,8 +67,8 @@ export const dataWithBackups = clusterData.extend({
   /** Explains the problem in one or two sentences. Null if there is none. */
   why: z.string().nullable(),
   /**
-   * The name of the swarm that made the backups, or null if this swarm made them. Another swarm can have the
-   * same name as this one.
+   * If another swarm made the backups, its name. Null if this swarm made them. The name may be the same as
+   * this swarm's name.
    */
   cluster: z.string().nullable(),
   /**

@@ -159,9 +159,9 @@ function validate(
 }
 
 /**
- * If the user typed a username, port or key path into `host`, moves each value to its proper field. This also
- * applies to jump hosts.
- * Invalid or conflicting input is left unchanged, so that the schema rejects it.
+ * Splits a `host` such as `root@example.com:2222` into separate host, user, port and key path fields. Jump
+ * hosts are split in the same way. If `host` is invalid or conflicts with another field, the input is left
+ * unchanged, so that the schema rejects it.
  */
 export function splitAddresses(input: unknown): unknown {
   if (!isRecord(input)) return input

@@ -1,7 +1,7 @@
-// Helpers for paths on the computer that runs Swarmdeck. They are not needed for paths in containers, on
-// nodes, in repositories or in archives, which are always POSIX paths.
-// `platform` is a value of `process.platform`. The UI omits it, because the UI may be running in a browser on
-// a different operating system.
+// Helpers for paths on the computer that runs Swarmdeck. Paths in containers, on nodes, in repositories and
+// in archives are always POSIX paths, so they do not need these helpers.
+// `platform` is a value of `process.platform`. The UI does not pass `platform`, because the browser may run
+// on a different operating system than Swarmdeck does.
 
 const WINDOWS_ABSOLUTE_PATH = /^(?:[A-Za-z]:[\\/]|[\\/]{2}[^\\/])/
 

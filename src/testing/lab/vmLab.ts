@@ -124,8 +124,8 @@ const CLEAN_NODE_SCRIPT = [
 ].join('; ')
 
 /**
- * Removes everything that a test created. The firewall rules are removed first, because Docker hangs while a
- * mounted share is unreachable.
+ * Removes everything that a test created. It removes the firewall rules first, because they may be blocking a
+ * mounted share, and Docker hangs while a share is unreachable.
  */
 export async function cleanVm(): Promise<void> {
   inVm('iptables', '-F', 'INPUT')

@@ -51,7 +51,10 @@ export interface ActionTools {
     signal: AbortSignal,
   ): Promise<VolumesByNode>
   readonly imageUses: ImageUses
-  /** Returns a registry that runs inside Swarmdeck. Nodes pull images from it over Swarmdeck's connections to them. */
+  /**
+   * Returns a registry that runs inside Swarmdeck. Nodes pull images from it through the connections that
+   * Swarmdeck has opened to those nodes.
+   */
   imageRegistry(): Promise<ImageRegistry>
   /**
    * Finds the newest patch or minor version of an image. Throws `registry.refused` or `registry.unreachable`
@@ -69,8 +72,9 @@ export interface ActionTools {
    */
   readonly replicaJournal: ReplicaJournal
   /**
-   * Throws `data.atRisk` if the changes put data at risk. Most actions are checked before they run. An action
-   * must call this itself if it works out its changes only while running.
+   * Throws `data.atRisk` if the changes put data at risk. For most actions, this check runs automatically
+   * before the action starts. An action that determines its changes only while it runs must call this
+   * function itself.
    */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
   /**

@@ -118,8 +118,8 @@ export interface Branches {
 
 /**
  * Lists the branches with their latest commits. Throws the same errors as `getLatestCommit`.
- * @param only limits the query to this branch. Use it to look up a specific branch, because very long Git
- * output is truncated and the full list might omit that branch.
+ * @param only limits the query to this branch. Always pass it when looking for one branch: very long Git
+ * output is truncated, so the full list might not include that branch.
  */
 export async function listBranches(
   inputUrl: string,

@@ -93,9 +93,11 @@ export class ReorderBuffer {
 }
 
 /**
- * Splits the buffer into lines that are ready to send (sorted) and lines that must wait. A line is ready if
- * it arrived no later than `arrivalCutoff`. A line that arrived later is also ready if its log timestamp is
- * not after that of a ready line. Otherwise, it would be sent out of order.
+ * Splits the buffer into lines that are ready to send (sorted) and lines that must wait. A line is ready in
+ * either of these cases:
+ * - It arrived at or before `arrivalCutoff`.
+ * - It arrived later, but was logged no later than one of those lines. Holding it back would send it out of
+ * order.
  */
 export function splitReady(
   lines: readonly BufferedLine[],

@@ -86,9 +86,8 @@ function toRouteHop(hop: SshHop, index: number, settings: SshSettings): RouteHop
 }
 
 /**
- * Returns the jump hosts through which the SSH config reaches `hop`. The recursion stops at a host that was
- * already visited. Without this check, a ProxyJump under `Host *` would recurse forever, because it also
- * applies to the jump host itself.
+ * Returns the jump hosts that the SSH config specifies for `hop`. A ProxyJump under `Host *` also applies to
+ * the jump host itself, so the recursion stops at any host that was already visited.
  */
 async function resolveConfiguredJumps(
   hop: RouteHop,

@@ -64,8 +64,8 @@ export interface FeedOptions {
   readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']
 }
 /**
- * If syncing fails after running for at least this long, the retry delay is reset. If it fails sooner, the
- * delay doubles.
+ * A sync that has run for this long counts as stable: if it then fails, the retry delay is reset. An earlier
+ * failure doubles the delay.
  */
 const STABLE_SYNC_MS = 10_000
 const MAX_BACKOFF_MS = 10_000
@@ -330,8 +330,8 @@ export class ClusterFeed {
   }
 
   /**
-   * Records that the state is in use. A cluster that nobody was watching has been polled slowly, so it is
-   * refreshed now.
+   * Records that the state is in use. An unwatched cluster is polled slowly, so if nobody was watching until
+   * now, the state is refreshed immediately.
    */
   #markWatched(): void {
     const wasWatched = this.#isWatched
@@ -441,8 +441,8 @@ export class ClusterFeed {
       this.#wasManager = false
       return false
     }
-    // The restart error warns that the displayed state is stale, so report it only if a state has been
-    // loaded.
+    // The "Docker is restarting" error warns that the displayed state is stale. Before the first sync there
+    // is no state to warn about, so skip the error.
     if (this.state.synced) this.#publishProblem(restartingError(this.state.info?.nodeName))
     // Docker should be back soon, so callers of `synced` keep waiting instead of receiving this error.
     this.#isProblemCurrent = false
@@ -515,7 +515,8 @@ export class ClusterFeed {
     const wasProblemOutdated = !this.#isProblemCurrent
     this.#isProblemCurrent = true
     if (isReported) {
-      // The problem is unchanged, but callers that began waiting after a reconnect still need to receive it.
+      // The same problem is already in the state, so there is nothing to publish. But if a reconnect marked
+      // it as outdated, callers are still waiting. Notify them now that the problem is confirmed.
       if (wasProblemOutdated) for (const listener of this.#listeners) listener()
     } else if (gone) {
       const empty = { ...emptyClusterState(state.link), problem: problem.toData() }

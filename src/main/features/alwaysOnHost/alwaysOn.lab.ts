@@ -114,8 +114,8 @@ secrets: { key: { file: key.txt } }
     await client.apps.saveLogin({ url: server.url, username: 'mia', token: 'git-token-4711' })
     await client.apps.saveLogin({ url: `http://${labNet}.1:9`, username: 'mia', token: 'not used' })
     await client.registries.logIn({ connectionId, server: registry, username: 'mia', password: 'pull-4711' })
-    // Two of these sources are unreadable for the always-on host: the local folder, and the SSH repository,
-    // which has not authorized the host's key.
+    // The always-on host cannot read two of the three sources. `blog` is in a local folder, and `wiki` is on
+    // an SSH server that has not authorized the host's key.
     const bySsh = `ops@${addressOfNode(3)}:wiki.git`
     for (const [stack, url] of Object.entries({ shop: server.url, blog: server.folder, wiki: bySsh })) {
       const { git, ...read } = await client.stacks.readGit({ url: server.url, ref: '', path: '' })

@@ -182,8 +182,8 @@ it('removes local items only after the host confirms that it has them', async ()
 })
 
 describe('an interruption', () => {
-  // A crash and a lost connection use the same recovery code. Most requests are therefore tested with only
-  // one of the two failures.
+  // A crash and a lost connection use the same recovery code, so most interruption points below are tested
+  // with only one of the two.
   it.each([
     ['a lost connection', 'connections.test before 1', NOT_MOVED],
     ['a lost connection', 'alerts.saveRule after 1', NOT_MOVED],
@@ -278,8 +278,8 @@ describe.each([
       how === 'quitting'
         ? desktop.app.close()
         : desktop.client.actions.detach({ operationId: id }).then(() => waitForEnd(desktop.client, id))
-    // Unlike the other steps, the rule transfer cannot be canceled. Let the host respond so that it can
-    // finish.
+    // Unlike the other steps, the rule transfer cannot be canceled. Release the host's response so that the
+    // transfer can finish.
     if (expected === MOVED) released.resolve()
     await ended
     const current = how === 'quitting' ? await openInstance({ homeDir: desktop.app.home }) : desktop

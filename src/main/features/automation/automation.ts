@@ -183,8 +183,8 @@ export class Automation {
   failures(connectionId: string): RuleFailure[] {
     const tokens = this.#deps.tokens()
     return this.#deps.ruleStore.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
-      // Use the last run that succeeded or failed. Otherwise a retry in progress or a missed run would clear
-      // the alert.
+      // Look only at runs that succeeded or failed. If skipped or unfinished runs counted, a missed run or a
+      // retry in progress would clear the alert for the earlier failure.
       const run = rule.on ? this.#deps.ruleStore.lastResult(rule.id) : null
       if (run?.outcome === 'failed') return [{ rule, because: run.detail, hasRun: true }]
       const { problem } = rule
@@ -249,8 +249,8 @@ export class Automation {
   }
 
   /**
-   * Stores an exception as the rule's `problem`, so that the other rules can still be checked. The next
-   * successful check clears the problem.
+   * Records an error from checking a rule as that rule's `problem`. The error is not rethrown, so the other
+   * rules are still checked. The next successful check clears the problem.
    */
   #reportError(rule: AutomationRule, error: unknown): void {
     if (rule.problem?.code !== 'internal')

@@ -5,7 +5,10 @@ import { randomBytes } from 'node:crypto'
 import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseTools {
-  /** A script that writes the dump to stdout. It does not compress, because a pipe would hide the exit code. */
+  /**
+   * A script that writes the uncompressed dump to stdout. Piping the dump through a compressor would hide the
+   * dump tool's exit code.
+   */
   readonly dump: string
   /** A script that stops the dump identified by the `SWARMDECK_DUMP` variable, which releases its locks. */
   readonly stop: string
@@ -105,8 +108,8 @@ export const REDIS_FILES_SCRIPT = buildScript(
 )
 
 /**
- * The superuser password of the temporary server. It must be unguessable, because the restored database
- * keeps it if the dump sets no password.
+ * The superuser password of the temporary server. If the dump sets no password, the restored database keeps
+ * this one, so it must be random.
  */
 const password = randomBytes(18).toString('hex')
 
@@ -126,9 +129,9 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'export PGAPPNAME="$SWARMDECK_DUMP"',
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
     ),
-    // Stop the dump through SQL instead of killing it. PostgreSQL runs as PID 1, so it adopts orphaned
-    // processes. If an adopted process is killed, PostgreSQL assumes that a server process crashed and drops
-    // all sessions.
+    // Stop the dump through SQL instead of killing its processes. PostgreSQL runs as PID 1, so an orphaned
+    // dump process becomes its child. If that child is killed, PostgreSQL assumes that one of its own
+    // processes crashed and drops all sessions.
     stop: buildScript(
       ...postgresLogin,
       `end() { psql -U "$user" -d template1 -qXc "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '$SWARMDECK_DUMP'"; }`,
@@ -173,8 +176,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       '"$dump" --help 2>/dev/null | grep -q set-gtid-purged && set -- "$@" --set-gtid-purged=OFF',
       'MYSQL_PWD=$(first MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD)',
       '"$client" -uroot -e "DO 1" 2>/dev/null && exec "$dump" -uroot "$@" --all-databases',
-      // The root password may be random and unknown. The dump then runs as the application user and covers only
-      // that user's database and account.
+      // Logging in as root fails if the image generated a random root password. In that case, dump as the
+      // application user. Such a dump covers only that user's database and account.
       'user=$(first MARIADB_USER MYSQL_USER) || exec "$dump" -uroot "$@" --all-databases',
       'MYSQL_PWD=$(first MARIADB_PASSWORD MYSQL_PASSWORD)',
       'name=$(first MARIADB_DATABASE MYSQL_DATABASE) || { echo "root cannot log in, and MYSQL_DATABASE names no database" >&2; exit 1; }',
@@ -192,7 +195,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     env: [`MARIADB_ROOT_PASSWORD=${password}`, `MYSQL_ROOT_PASSWORD=${password}`],
     inheritedEnv: [],
     inheritsArgs: true,
-    // Inherit --port, because the MariaDB image saves the port in the data folder for its health check.
+    // The temporary server must use the service's --port. The MariaDB image saves the port in the data
+    // folder, and its health check later connects to the saved port.
     inheritedOptions: ['--port', '--lower-case-table-names', '--innodb-page-size'],
     folderOption: '--datadir',
     ready: [
@@ -204,8 +208,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     load: [
       ...mysqlPrograms,
       exportTemporaryPassword,
-      // Read the password that the health check of the MariaDB image uses. Loading the dump overwrites this
-      // password, so it must be set again afterward.
+      // The MariaDB image has a `healthcheck` user. Loading the dump overwrites that user's password, so read
+      // the password now and set it again afterward.
       `check=$(sed -n 's/^password=//p' "$SWARMDECK_FOLDER/.my-healthcheck.cnf" 2>/dev/null)`,
       `"$client" -uroot -e "SET GLOBAL max_allowed_packet = ${MAX_PACKET_BYTES}" || exit`,
       '{',
@@ -259,8 +263,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ready: 'redis-cli ping | grep -q PONG',
     loadsFile: true,
     load: [
-      // Also write an append-only file. A service with `appendonly yes` loads only that file, and would otherwise
-      // start empty.
+      // Also write an append-only file. Redis with `appendonly yes` ignores the dump file, so without an
+      // append-only file it would start empty.
       'redis-cli config set appendonly yes >/dev/null || exit',
       'while redis-cli info persistence | grep -Eq "aof_rewrite_(in_progress|scheduled):1"; do sleep 0.2; done',
       'redis-cli info persistence | grep -q aof_last_bgrewrite_status:ok || { echo "the append-only file could not be written" >&2; exit 1; }',

@@ -128,7 +128,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)
       const engine = await clusters.engine(connectionId, signal)
-      // Evaluate retention at the time of the next run, when more backups may have expired.
+      // Evaluate retention as of the rule's next run, because more backups may have expired by then.
       const runsAt = new Date(Math.max(Date.now(), nextAt === null ? 0 : Date.parse(nextAt)))
       const ruleBackups = createScopedBackups(
         {

@@ -288,8 +288,8 @@ export class Restore {
   }
 
   /**
-   * Creates the staging volume. Returns null if the target is a new local volume and the node cannot run the
-   * script that swaps volumes. The backup is then loaded directly into the new volume.
+   * Creates the staging volume. Staging is optional for a new local volume: if the node cannot run the script
+   * that swaps volumes, this method returns null, and the backup is loaded directly into the new volume.
    */
   async #prepare(host: Host, signal: AbortSignal): Promise<Staging | null> {
     const { volume, share, isInPlace } = this.#plan
@@ -380,7 +380,10 @@ export class Restore {
     return { state: 'done', detail: `The previous data is in ${before}` }
   }
 
-  /** Moves the staged data into the target volume. Cannot be canceled, because that would leave it half done. */
+  /**
+   * Moves the staged data into the target volume. This cannot be canceled, because the data would be left
+   * partly replaced.
+   */
   async #swap(host: Host, staging: Staging): Promise<void> {
     const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
     this.#assertSucceeded(

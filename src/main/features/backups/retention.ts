@@ -57,8 +57,9 @@ export function findSizeDrops(series: Series): SizeDrop[] {
 }
 
 /**
- * Returns the backups that retention must not delete: the last backup before each size drop. If that backup
- * is damaged or failed a test, the last usable backup before it is protected too.
+ * Returns the backups that retention must not delete. For each drop in size, the last backup before the drop
+ * is protected. If that backup is damaged or failed a test, the nearest older usable backup is also
+ * protected.
  */
 export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
   new Set(
@@ -74,7 +75,8 @@ export function findExpiredBackups(
   keep: RetentionPolicy,
   now: Date,
 ): StoredBackup[] {
-  // Also keep the first undersized backup, so that the size drop can still be detected.
+  // Also keep the first small backup after each drop in size. The drop could no longer be detected without
+  // it.
   const protectedBackups = new Set([
     ...findProtectedBackups(series),
     ...findSizeDrops(series).map(({ small }) => small),

@@ -29,7 +29,8 @@ export async function setAutolock(
     signal,
   )
   const wasOn = isAutolocked(before)
-  // Turning autolock on generates a new key. If Swarmdeck still has an older key saved, save the new key too.
+  // Turning autolock on generates a new unlock key. If Swarmdeck has an older key saved for this swarm, save
+  // the new key even if the user did not ask for that.
   const replacesSavedKey = !wasOn && unlockKeys.current(before.ID) !== null
   const message = action.on
     ? action.keepKey || replacesSavedKey
@@ -44,7 +45,8 @@ export async function setAutolock(
       detail: wasOn === action.on ? `Autolock was already ${state}` : `Autolock is ${state}`,
     },
     warnings: message === null ? [] : [message],
-    // Offer no undo for turning autolock off: turning it back on would generate a key that is not shown or saved.
+    // Only turning autolock on can be undone. Undoing "off" would generate a new unlock key without showing
+    // or saving it.
     undo: action.on && !wasOn ? { kind: 'swarm.autolock', on: false, keepKey: false } : null,
     action,
   }

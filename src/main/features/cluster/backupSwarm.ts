@@ -20,7 +20,8 @@ export async function backUp(
   tools: ClusterTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  // Wait for the cluster state too, because the steps need it to connect to the node.
+  // The cluster state is not used here, but it must be loaded before the backup steps can connect to the
+  // node.
   const [, node, nodes, swarm] = await Promise.all([
     tools.clusterState(signal),
     getNode(engine, action.node, signal),

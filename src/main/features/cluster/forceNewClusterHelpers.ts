@@ -51,7 +51,8 @@ export async function* startNewCluster(
     try {
       const docker = await engine(deadline)
       const { manager, state } = await readMembership(docker, deadline)
-      // Docker 20.10 hangs completely if it receives this request on a node that is not a manager.
+      // Check the node's state first, because Docker 20.10 hangs completely if a node that is not a manager
+      // is asked to force a new cluster.
       const isReady = manager ? state !== 'locked' : outside && state === 'inactive'
       if (!isReady) {
         throw new AppError(
@@ -85,8 +86,8 @@ export async function* startNewCluster(
       detail: `${reason}; checking the result`,
       log: [`${reason} before Docker responded`],
     }
-    // Docker may still be processing the init request, so wait for it. Failing now would roll back the swarm
-    // state while Docker is using it.
+    // Docker may still be processing the init request, so wait for the result. If this step failed now,
+    // Swarmdeck would roll back the swarm state while Docker is still using that state.
     const isSoleManager = yield* retryTransient(
       async (attemptSignal) => isOnlyManager(name, await engine(attemptSignal), attemptSignal),
       {
@@ -196,11 +197,12 @@ export const describeTestRestore = (name: string, reportedBy: string): string[] 
 ]
 
 /**
- * Returns instructions for updating the address of a manager that was restored on another server. Returns an
- * empty list if the address is unchanged.
- * The Raft state still contains the old address (`known`). Any manager that joins would try to reach that
- * address, and the swarm would lose quorum. Docker updates the address only if the restored manager is
- * demoted and promoted again.
+ * Returns instructions for updating the address of a manager that was restored on another server, or an empty
+ * list if its address is unchanged.
+ *
+ * After such a restore, the Raft state still contains the old address (`known`). A manager that joins would
+ * try to reach the old address, and the swarm would lose quorum. To make Docker store the new address, the
+ * restored manager must be demoted and promoted again.
  */
 export function describeOldAddressFix(name: string, known: string, advertise: string): string[] {
   const oldHost = hostOf(known)

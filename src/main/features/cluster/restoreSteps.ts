@@ -42,8 +42,8 @@ interface CheckResult {
   readonly service: EngineService
   readonly advertise: string
   /**
-   * The name of a connection through which the backed-up swarm was found to be still running, or null. If the
-   * swarm is still running, the restore only creates a test copy of it.
+   * The name of a connection that reports that the backed-up swarm is still running, or null if none does. If
+   * that swarm is still running, the restore only creates a test copy of it.
    */
   readonly runningSwarmSource: string | null
 }
@@ -151,8 +151,8 @@ export function restoreSteps(
   const force: Step = {
     title: onlyManagerTitle(name),
     async *run(_, signal) {
-      // Commit the job first, which disables its automatic rollback. The next call can make the node the leader,
-      // and a leader must not roll back, even if Swarmdeck exits.
+      // Commit the job first, which disables its automatic rollback. `startNewCluster` can make the node the
+      // leader. After that, the node must not roll back, even if Swarmdeck exits.
       const committed = yield* job.commit(signal)
       if (committed.kind === 'running') {
         replaced = false
@@ -263,8 +263,8 @@ export async function* saveRestoredKey(
 ): AsyncGenerator<StepProgress> {
   if (backupKeys.get(backup) === null) return
   try {
-    // First store the key as this backup's own key, because the restore has proven that it unlocks the
-    // backup.
+    // The restore has proven that this key unlocks the backup, so save it with the backup first. Then save it
+    // for the swarm.
     await backupKeys.save(backup, key)
     const { swarmId } = backup
     if (unlockKeys.current(swarmId) !== null && otherConnections(swarmId).length > 0) {

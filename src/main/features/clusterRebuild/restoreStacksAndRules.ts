@@ -34,8 +34,8 @@ export function mapStackFiles(
         nodeVariables.has(name) ? prefix + mapReference(value, mapping) : line,
     )
   return {
-    // Change only Compose files and .env files. Any other file may be the source of a Docker config, so its
-    // content must still match the restored config.
+    // Update node references only in Compose files and .env files. Any other file may be the source of a
+    // Docker config. Changing it would make it differ from the restored config.
     files: files.map((file) => {
       if (compose.includes(file.path)) return { ...file, text: mapConstraints(file.text, mapping) }
       return /(?:^|\/)\.env$/.test(file.path) ? { ...file, text: mapEnvFile(file.text) } : file
@@ -132,8 +132,9 @@ export function planRules(
   const rules: AutomationRule[] = []
   const unreadable: string[] = []
   for (const { answered: _, changedBy: __, ...saved } of definition.rules) {
-    // Derive a stable ID, so that a resumed restore does not add the rule twice. The ID differs from the saved
-    // ID, so the original cluster's rule is not overwritten.
+    // Derive the rule's ID from the connection ID and the saved ID. A resumed restore gets the same ID, so it
+    // does not add the rule twice. The ID is not the saved ID, so the original cluster's rule is not
+    // overwritten.
     const id = deriveUuid(`${connectionId} ${saved.id}`)
     if (
       saved['fromLabels'] === true ||

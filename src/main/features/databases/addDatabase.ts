@@ -138,7 +138,8 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
     } catch (error) {
       if (signal.aborted || !(error instanceof AppError)) throw error
       connectionError = error.message
-      // The volumes of an unreachable node cannot be listed, so add a suffix to avoid reusing an existing volume.
+      // The node's volumes could not be listed, so the name may be taken. Add a suffix to avoid reusing an
+      // existing volume.
       volume = `${volume}-${app.Version.Index}`
     }
   else if (node.hostname !== retained.data.node)
@@ -287,8 +288,8 @@ export const add = defineAction<'database.add'>({
         yield { detail: `Pulling ${withoutDigest(image)}`, log: warnings }
         const outcome = yield* waitUntilRunning(database, stepTools, signal)
         isRunning = outcome.state === 'done'
-        // When the earlier database was removed, the location of its data was recorded in labels on the secret.
-        // The new service now records that location, so clear the labels.
+        // This database reuses the data of a removed database. Labels on the password secret recorded where
+        // that data was. The new service now records the location, so clear the labels.
         if (isRunning && retained !== null)
           await labelSecretOrConfig(
             engine,

@@ -156,7 +156,8 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
         writes,
       )
       await waitFor(() => expect(sql('SELECT count(*) > 0 FROM writes')).toBe('t'))
-      // PostgreSQL 17 no longer has this column, so the view makes loading the dump fail.
+      // PostgreSQL 17 no longer has the `checkpoints_timed` column, so a dump that contains this view fails
+      // to load.
       sql('CREATE VIEW old AS SELECT checkpoints_timed FROM pg_stat_bgwriter')
       const failed = await lab.runToEnd(upgrade, 400_000)
       expect(failed.error?.message, formatOperation(failed)).toMatch(/checkpoints_timed.*PostgreSQL 15/)

@@ -33,7 +33,8 @@ export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
         ? { folder: '/var/lib/postgresql/data', env: { PGDATA: '/var/lib/postgresql/data' } }
         : { folder: '/var/lib/postgresql', env: { PGDATA: `/var/lib/postgresql/${major}/docker` } },
     check: () => `pg_isready -q -h 127.0.0.1 -U ${databaseUser}`,
-    // Connect by hostname, because PostgreSQL skips the password check on 127.0.0.1. Then rebuild planner statistics.
+    // Test the login, then rebuild the planner statistics. The test connects by hostname, because PostgreSQL
+    // skips the password check on 127.0.0.1.
     afterLoad: (passwordPath) =>
       `PGPASSWORD=$(cat ${passwordPath}) psql -h "$(hostname)" -U ${databaseUser} -d postgres -qc 'SELECT 1' && ` +
       `vacuumdb -U ${databaseUser} --all --analyze-only --quiet`,

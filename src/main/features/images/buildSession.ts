@@ -20,8 +20,8 @@ export interface BuildSession {
 }
 
 /**
- * BuildKit needs a session to pull from any registry with token authentication, even anonymously.
- * Returns null if Docker does not support the deprecated POST /session.
+ * Opens a BuildKit session. BuildKit needs one to pull from any registry that uses token authentication, even
+ * for an anonymous pull. Returns null if Docker does not support the deprecated POST /session.
  */
 export async function openBuildSession(
   engine: Engine,

@@ -117,7 +117,7 @@ async function remove(engine: Engine, item: SpaceItem, signal: AbortSignal): Pro
     case 'image': {
       // Remove each tag without force. Removing the last tag deletes the image, unless a container uses it.
       let wasRemoved = false
-      // Finally remove by ID, which covers untagged images.
+      // The ID comes last in the list, so that an image without tags is also removed.
       for (const reference of [...references, id])
         wasRemoved = (await deletePath(`/images/${reference}`)) || wasRemoved
       return wasRemoved ? bytes : 0

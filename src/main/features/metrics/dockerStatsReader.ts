@@ -10,8 +10,8 @@ import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 /** Stats are slow: some Docker versions take a second per container. */
 const MAX_PARALLEL_REQUESTS = 5
 /**
- * Stats requests are expensive for Docker, so each reading is followed by a pause. The pause is this many
- * times as long as the reading took.
+ * Stats requests are expensive for Docker, so each reading is followed by a pause of the reading's duration
+ * multiplied by this factor.
  */
 const COOLDOWN_FACTOR = 4
 
@@ -140,7 +140,7 @@ function countersOf(stats: Stats, memoryTotal: number): Omit<TaskCounters, 'task
     throttled:
       typeof periods === 'number' && typeof throttled === 'number' ? { used: throttled, of: periods } : null,
     memoryUsed: typeof usage === 'number' ? usage - (cache < usage ? cache : 0) : null,
-    // Without a limit, Docker reports the host's total memory.
+    // If a container has no memory limit, Docker reports the host's total memory as its limit.
     memoryLimit: typeof limit === 'number' && limit > 0 && limit < memoryTotal ? limit : null,
     oomKills: null,
     diskRead: bytes('read'),

@@ -57,7 +57,9 @@ const MAX_AGE_POLLS = 2
  * gap. For a cluster that is polled slowly, the limit grows to 1.5 poll intervals.
  */
 const MAX_SAMPLE_SPAN_MS = 90_000
-/** The time span assigned to the first sample, or to the first sample after a gap. */
+/**
+ * How much time a sample covers if it has no recent predecessor: the first sample, or the first after a gap.
+ */
 const FIRST_SAMPLE_SPAN_MS = 5_000
 /** The maximum page size of the audit log and the event list. */
 const MAX_ENTRIES = 1000
@@ -111,7 +113,10 @@ export class Metrics {
     return this.#collectors.get(connectionId)?.latest ?? null
   }
 
-  /** Uses the last measurement, even if collection has stopped. Null if no disk was ever measured. */
+  /**
+   * Returns the cluster's fullest disk. If metrics are no longer being collected, returns the last known
+   * result. Returns null if no disk was ever measured.
+   */
   fullestDisk(connectionId: string): FullestDisk | null {
     const metrics = this.latest(connectionId)
     const state = metrics === null ? null : this.#deps.currentState(connectionId)

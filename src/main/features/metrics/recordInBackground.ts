@@ -16,14 +16,14 @@ export interface BackgroundRecordingDeps {
 }
 
 /**
- * How often to select the clusters whose metrics are recorded. The first selection also waits this long, to
- * keep startup fast.
+ * How often to choose which clusters to record. To keep startup fast, the first choice is also delayed by
+ * this interval.
  */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
- * The maximum number of nodes to record in the background. Each node needs an open connection, often through
- * a shared jump host. Recently viewed clusters have priority. The remaining clusters are recorded only while
- * a client watches their metrics.
+ * The maximum number of nodes to record in the background. The number is limited because each node needs an
+ * open connection, often through a shared jump host. Recently viewed clusters are chosen first. A cluster
+ * that does not fit within the limit is recorded only while a client watches its metrics.
  */
 export const MAX_BACKGROUND_NODES = 60
 

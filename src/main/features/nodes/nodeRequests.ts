@@ -87,8 +87,9 @@ export async function changeNode(
       )
       return before
     } catch (error) {
-      // While the managers reconnect, Docker can time out on an update that it may still have applied. If the
-      // next read shows the requested spec, treat that as success instead of as someone else's change.
+      // While the managers reconnect, an update can time out and still be applied. Remember the spec that was
+      // sent. If the next read shows that spec, the update succeeded, and it must not be mistaken for someone
+      // else's change.
       if (isManagerTimeout(error) && Date.now() < deadline) {
         sent = { before, spec }
         attempt -= 1

@@ -64,7 +64,8 @@ describe('an interrupted restore', () => {
       execFileSync('sh', ['-c', moving])
       expect(readFileSync(join(root, 'swarm', 'wal'), 'utf8')).toBe('present')
       expect(readdirSync(root).sort()).toEqual(['swarm', 'swarm.restored-20260131T100000Z'])
-      // If the restore was already rolled back, the command fails and leaves the swarm directory unchanged.
+      // Run the command again, as if the restore had already been rolled back. It must fail and leave the
+      // swarm directory unchanged.
       expect(() => execFileSync('sh', ['-c', moving])).toThrow('Command failed')
       expect(readFileSync(join(root, 'swarm', 'wal'), 'utf8')).toBe('present')
     } finally {

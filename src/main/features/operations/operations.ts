@@ -44,9 +44,9 @@ interface OperationsDeps {
 }
 
 /**
- * How long to wait for Docker to accept or reject an action. Docker may need to contact a registry, and the
- * swarm leader can stall for a minute after a manager joins. A stalled change can still be applied, even if
- * the leader steps down (seen with Docker 20.10 on a busy host).
+ * How long to wait for Docker to accept or reject an action. The timeout is long because Docker may need to
+ * contact a registry, and because the swarm leader can stall for a minute after a manager joins. Docker can
+ * still apply a stalled change, even if the leader steps down (seen with Docker 20.10 on a busy host).
  */
 const ACCEPT_TIMEOUT_MS = 100_000
 /** How long shutdown waits for Docker to respond to a request that was already sent. */
@@ -332,8 +332,8 @@ export class Operations {
   }
 
   /**
-   * Logs a failed database write instead of throwing, so that Swarmdeck keeps tracking a change that Docker
-   * has accepted.
+   * Runs a database write. A failure is logged instead of thrown, because Docker has already accepted the
+   * change and Swarmdeck must keep tracking it.
    */
   #tryWrite<T>(write: () => T): T | null {
     try {

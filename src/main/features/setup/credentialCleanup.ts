@@ -1,5 +1,6 @@
-// Deletes a setup's passwords and passphrases when the setup finishes, because the saved connections store
-// the same credentials. Rerunning or undoing the setup copies the credentials back from those connections.
+// When a setup finishes, its passwords and passphrases are deleted, because the saved connections now hold
+// the same credentials. If the user reruns or undoes the setup, the credentials are copied back from those
+// connections.
 import { machineEndpoint, type SetupMachine } from '../../../shared/model/setup.ts'
 import { hopsOf, canReuseSecret } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'

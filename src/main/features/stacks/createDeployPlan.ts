@@ -375,8 +375,8 @@ export function findOlderObjects(
           return each.kind === kind && previous.base === base && previous.version > version
         })
         if (newer === undefined) return []
-        // Do not suggest `external: true` for an object that the stack created, because removing the stack
-        // would still remove that object.
+        // Do not suggest `external: true` for an object that the stack created. That setting would be
+        // misleading, because the object would still be removed with the stack.
         const belongsToStack = (kind === 'secret' ? live.secrets : live.configs).some(
           (each) => each.name === newer.object && each.stack === stack,
         )

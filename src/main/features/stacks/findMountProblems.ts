@@ -9,8 +9,9 @@ const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
 const OPTIONS = ['VolumeOptions', 'DriverConfig', 'Options']
 
 /**
- * Finds databases that mount a volume on a parent of their data folder. Docker then stores the data in an
- * anonymous volume instead.
+ * Finds databases that mount a volume on a parent of their data folder. The image declares the data folder
+ * itself as a volume, so Docker mounts an anonymous volume there, and the data never reaches the intended
+ * volume.
  */
 export function findHiddenDatabaseMounts(
   services: ReadonlyArray<{ readonly name: string; readonly spec: Json; readonly live: unknown }>,
@@ -30,9 +31,9 @@ export function findHiddenDatabaseMounts(
 }
 
 /**
- * Finds CIFS passwords with an unescaped comma, which the kernel treats as the end of the password.
- * Password masking also stops at such a comma and would reveal the rest. This function therefore escapes the
- * commas in passwords that come from variables.
+ * Finds CIFS passwords that contain an unescaped comma. The kernel treats such a comma as the end of the
+ * password. Swarmdeck's password masking does the same, so it would reveal the text after the comma. To
+ * prevent that, this function also escapes the commas in passwords that come from variables.
  * @returns the problems found, and a copy of the requests with those commas escaped
  */
 export function checkSharePasswords(

@@ -52,8 +52,8 @@ export function planServices(
     const existing = live.services.find((each) => each.name === name) ?? null
     const image = imageOf(requested)
     const resolveImage = resolveModeFor(name)
-    // The lookup may have been made for another service with the same image. Use its result only if this
-    // service also needs its image resolved to a digest.
+    // Registry lookups are stored per image, so one may exist only because another service uses the same
+    // image. Use the result only if this service also needs its image resolved to a digest.
     const imageLookup = shouldResolveImage(toDockerService(existing), requested, resolveImage)
       ? (imageLookups.get(image) ?? null)
       : null
@@ -83,8 +83,8 @@ export function planServices(
       live: existing,
       changes,
       image,
-      // Use the image from the final spec, not from the stack file. If the registry lookup is skipped, the spec
-      // may keep an image that was set manually.
+      // Use the image from the final spec, because it can differ from the image in the stack file. If the
+      // registry lookup is skipped, the spec may keep an image that a user set manually.
       keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
       ...(imageLookup?.failure !== undefined && { lookupError: imageLookup.failure.reason }),
     }

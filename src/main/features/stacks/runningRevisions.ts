@@ -16,7 +16,10 @@ export interface LiveRevisions {
   readonly services: ReadonlyMap<string, ServiceRevision>
   /** The newest revision that any service is running. */
   readonly newest: StoredRevision | null
-  /** The newest revision that was deployed to all of its services. Undoing a deploy rolls back to it. */
+  /**
+   * The newest revision whose deploy reached all of its services. Undoing a deploy rolls back to this
+   * revision.
+   */
   readonly lastComplete: StoredRevision | null
 }
 

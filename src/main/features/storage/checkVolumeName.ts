@@ -13,13 +13,16 @@ export interface NodeRef {
 const TIMEOUT_MS = 12_000
 
 /**
- * Returns the spec of the volume to migrate to. If the request copies no data and sets no options, an
- * existing volume with that name is reused. This lets the user undo a migration by migrating back to the old
- * volume.
- * `copiedOn` lists the nodes on which data will be copied. Connection errors from other nodes are ignored.
+ * Returns the spec of the volume to migrate to. If the migration copies no data and sets no options, an
+ * existing volume with the requested name is reused. The user can therefore undo a migration by migrating
+ * back to the old volume.
+ *
  * Throws `input.invalid` for the `name` field in these cases:
- * - Any node has the volume with different options.
+ * - Any node already has the volume, with different options.
  * - A node in `copiedOn` already has the volume.
+ *
+ * `copiedOn` lists the nodes on which data will be copied. Connection errors from all other nodes are
+ * ignored.
  */
 export async function checkVolumeName(
   requested: VolumeSpec,
@@ -40,7 +43,8 @@ export async function checkVolumeName(
         return existing === null ? [] : [{ hostname, isCopied, there: existing }]
       } catch (error) {
         signal.throwIfAborted()
-        // Ignore a node that has just become unreachable, unless data must be copied on it.
+        // Skip a node that has just become unreachable. If the volume's data has to be copied on that node,
+        // fail instead.
         if (isCopied || !(error instanceof AppError || deadline.aborted)) throw error
         return []
       }

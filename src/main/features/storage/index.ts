@@ -71,8 +71,8 @@ export function createStorageFeature(
     publish: (id, shares) => clusters.setShares(id, shares),
     log: deps.log,
   })
-  // The results of network share checks are not stored. Each Swarmdeck process that shows cluster health
-  // therefore runs its own checks.
+  // Share check results are kept only in memory, so Swarmdeck processes cannot share them. Each process that
+  // shows cluster health runs its own checks.
   if (deps.worksInBackground === true) void watch.run(work.signal, deps.shareCheckIntervalMs)
   return {
     profiles,

@@ -18,7 +18,7 @@ export interface ShareHealthMonitorDeps {
 
 interface NodeRecord {
   /**
-   * The IDs of the tasks that had volumes at the last check. If a node has no shares, it is checked again
+   * The IDs of this node's tasks that had volumes at the last check. A node without shares is checked again
    * only when these IDs change.
    */
   readonly tasks: string

@@ -20,8 +20,8 @@ import {
 } from '../../api/clusterHooks.ts'
 
 /**
- * The access that a change requires. Besides the roles, there is `cluster`: the user must be at least an
- * operator, and their token must not be limited to certain stacks.
+ * The access that a change requires: a role, or `cluster`. `cluster` requires at least the operator role and
+ * a token that is not limited to certain stacks.
  */
 export type RequiredAccess = Role | 'cluster'
 

@@ -107,8 +107,8 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
 const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
 /**
- * Shown after Swarmdeck has failed over to another manager. It reports that the original manager responds
- * but cannot be used, for example because it is locked or was demoted.
+ * A banner that says why the original manager cannot be used even though it responds, for example because it
+ * is locked or was demoted. It appears after Swarmdeck has failed over to another manager.
  */
 function OriginalManagerBanner({
   connectionId,

@@ -179,8 +179,9 @@ function PortMismatchNotice({ app, build }: { readonly app: App; readonly build:
   const deploy = useDeployCommit(port === null ? app : { ...app, port })
   const blocked = useDisabledReason()
   if (port === null || port === app.port) return null
-  // If this build is running, it is enough to change the port setting. If it was rolled back, the running
-  // version still needs the old port, so the build must be deployed again with the new port.
+  // If this build is running, changing the port setting is enough. If the build was rolled back, the app now
+  // runs another version, which still needs the old port. In that case, offer to deploy this build again with
+  // the new port.
   const isLive = currentVersion(app)?.commit === build.commit
   return (
     <div className={classes.notice}>

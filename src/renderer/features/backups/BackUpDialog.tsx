@@ -108,8 +108,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       stack: initial?.stack,
       meanwhile: initial?.meanwhile ?? 'run',
       secretValues: initial?.secretValues ?? false,
-      // Images are included by default, except when the user edits an existing rule. `initial.destination`
-      // identifies that case, because only an existing rule sets it.
+      // Images are included by default, except in an existing rule. Only an existing rule has
+      // `initial.destination`.
       images: initial?.images ?? !initial?.destination,
       deletesOlder: false,
       copies: initial?.keep?.copies ?? 7,
@@ -127,8 +127,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     if (selection.kind === 'sources') return selection.sources
     return (reading?.data ?? []).filter((each) => isSelected(selection, each)).map(({ source }) => source)
   }, [initial, sources, selection, reading])
-  // Selected services without a volume or database add nothing to `sources`. They are passed separately, so
-  // that the preview and the result can report that they have no data to back up.
+  // The selected services that have no volume or database. They are not in `sources`, so they are passed
+  // separately. The preview and the result can then report that these services have no data to back up.
   const reportedServices = useMemo(() => {
     if (selection.kind !== 'services') return []
     const servicesWithData = new Set(
@@ -144,9 +144,9 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? defaultDestination?.name ?? ''
-  // If the destination could not be read, its encryption is unknown. Treat it as encrypted if the rule being
-  // edited includes secret values or images. Those options require encryption, so saving the rule would
-  // otherwise turn them off.
+  // Saving a rule with an unencrypted destination turns off its secret values and images options. If the
+  // destination could not be read, its encryption is unknown. To avoid losing those options, assume that it
+  // is encrypted if the rule being edited already uses either option.
   const isEncrypted =
     destinations.find(({ name }) => name === destination)?.encrypted ??
     Boolean(initial?.secretValues || initial?.images)

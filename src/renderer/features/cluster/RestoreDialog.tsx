@@ -20,7 +20,10 @@ export interface RestoreDialogProps {
   readonly control: DialogControl
 }
 
-/** Lists the backups of all swarms, because the target node may never have been in the swarm being restored. */
+/**
+ * The dialog lists the backups of all swarms, not just this node's swarm, because a backup can be restored on
+ * a node that never belonged to that swarm.
+ */
 export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   const client = useClient()
   const backups = useQuery(backupsQuery(client, null))

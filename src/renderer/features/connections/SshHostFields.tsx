@@ -55,9 +55,9 @@ export function SshHostFields({
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
   /**
-   * When the Host field loses focus, splits its address into separate fields. The split is skipped if it
-   * would change the username or the jump hosts. Those changes can add or remove fields, which would shift
-   * the form just as the user clicks another control.
+   * Splits the address into separate fields when the Host field loses focus, unless that would change the
+   * username or the jump hosts. Such a change can add or remove fields, so the form would shift just as the
+   * user clicks another control.
    */
   const onHostBlur = () => {
     const parsed = expandHop(hop)

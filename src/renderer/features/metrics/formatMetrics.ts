@@ -8,7 +8,7 @@ export const defaultWarnAt = { cpu: 90, memory: 90, disk: 85 } as const
 
 export const formatPercent = (percent: number): string => `${Math.round(percent)}%`
 
-/** Converts a `docker stats` percentage to cores: `0.61`, `12.3`. */
+/** Formats a `docker stats` CPU percentage as a number of cores. For example, 61 becomes `0.61`. */
 export const formatLoad = (cpuPercent: number): string => {
   const cores = cpuPercent / 100
   return cores < 10 ? cores.toFixed(2) : cores.toFixed(1)

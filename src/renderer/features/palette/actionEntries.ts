@@ -63,8 +63,8 @@ export function addActionEntries(
   const { id: connectionId, name: note } = connection
   const isReadOnly = connection.readOnly || problem !== null
   const add = (label: string, effect: PaletteEffect, { rest, distance }: VerbMatch, key?: string): void => {
-    // If the query is only an incomplete verb, such as `re`, the user may be typing a name such as `redis`
-    // instead. Rank the action lower in that case.
+    // A query such as `re` could be the start of a verb (`restart`) or of a name (`redis`). Rank the action
+    // lower unless the query clearly contains the verb.
     const isClearlyVerb = rest.length > 0 || label.toLowerCase().startsWith(`${words[0] ?? ''} `)
     const entry = {
       id: `${label} ${connectionId}`,

@@ -1,6 +1,6 @@
-// Estimates the current CPU usage of each process. `ps` reports only total CPU time in whole seconds, so the
-// estimate uses the difference between two readings.
-// Until two readings are far enough apart, the estimate is the average over the lifetime of the process.
+// Estimates the current CPU usage of each process. `ps` reports only the total CPU time that a process has
+// used, in whole seconds, so the estimate compares two readings. Until there are two readings that are far
+// enough apart, the average over the process's lifetime is used.
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 
 export interface ProcessReading {

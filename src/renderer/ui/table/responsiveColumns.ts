@@ -32,8 +32,8 @@ const widthOf = (columns: readonly ColumnSize[]): number =>
   columns.reduce((sum, column) => sum + column.width, 0)
 
 /**
- * Returns the column with the highest priority number. In a tie, the last column is chosen. Returns undefined
- * if no column can be hidden.
+ * Returns the next column to hide: the one with the largest `priority` value, or the last of them if several
+ * tie. Returns undefined if no column can be hidden.
  */
 function findColumnToDrop(columns: readonly ColumnSize[]): ColumnSize | undefined {
   const highest = Math.max(0, ...columns.map((column) => column.priority ?? 0))

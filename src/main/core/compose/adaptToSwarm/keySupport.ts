@@ -2,8 +2,10 @@
 // reported to the user.
 
 /**
- * `kept` means that `docker stack deploy` accepts the key as is. `rule` means that a dedicated rule handles
- * the key. An `UnsupportedKey` is removed, and the user sees its reason and hint.
+ * How a Compose key is handled:
+ * - `kept`: `docker stack deploy` accepts the key as is.
+ * - `rule`: a dedicated conversion rule handles the key.
+ * - `UnsupportedKey`: the key is removed, and the user sees the reason and a hint.
  */
 export type KeySupport = 'kept' | 'rule' | UnsupportedKey
 

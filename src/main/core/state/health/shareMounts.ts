@@ -139,8 +139,8 @@ type Stat =
 function parseStat(output: string, index: number): Stat {
   const text = new RegExp(`^stat ${index} (.*)$`, 'm').exec(output)?.[1]
   if (text === undefined) return { state: 'unknown' }
-  // The pattern matches only network file systems. Any other type means that the share was unmounted after
-  // the mounts were listed.
+  // The pattern matches only network file system types. If `stat` reports another type, the share was
+  // unmounted between listing the mounts and running `stat`.
   const [, size, total, free] = /^(?:nfs|cifs|smb|UNKNOWN)\S* (\d+) (\d+) (\d+)$/.exec(text) ?? []
   if (size !== undefined)
     return { state: 'ok', totalBytes: Number(size) * Number(total), freeBytes: Number(size) * Number(free) }

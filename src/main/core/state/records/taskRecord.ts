@@ -70,7 +70,8 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   return {
     id: record.ID,
     version: record.Version,
-    // Saves memory: V8 stores the result of `join` as one string, but a template literal as three.
+    // Use `join` to save memory. V8 stores its result as one flat string, but would keep the three parts of a
+    // template literal as separate strings.
     name: suffix === null ? serviceName : [serviceName, suffix].join('.'),
     serviceId: shared(record.ServiceID),
     slot,

@@ -29,8 +29,8 @@ interface Project {
 export const dotnet: Detect = async (folder, overrides) => {
   const { paths } = folder
   const hasRootProject = [...paths].some((path) => /^[^/]+\.(?:slnx?|[cf]sproj|vbproj)$/.test(path))
-  // If the app is written in another language, a .NET project in a subfolder is probably a client library or
-  // a sample.
+  // If the root folder has a Node.js or Python project but no .NET project, a .NET project in a subfolder is
+  // probably a client library or a sample.
   const hasOtherLanguage = ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) =>
     paths.has(file),
   )
@@ -221,7 +221,8 @@ async function chooseSdkImage(
   if (sdk === undefined || exact === undefined || release === undefined) return { tag: runtime }
   if (!/patch|disable/i.test(sdk.rollForward))
     return { tag: Number(release) > Number(runtime) ? release : runtime }
-  // Only SDK versions ending in 00 are guaranteed to have an image tag. Otherwise use the major.minor tag.
+  // Only SDK versions that end in 00, such as 8.0.100, are guaranteed to have an image tag. For other
+  // versions, use the major.minor tag, unless global.json disables roll-forward.
   return patch === '00' || /disable/i.test(sdk.rollForward)
     ? { tag: exact }
     : { tag: release, replaces: exact }

@@ -42,8 +42,8 @@ export async function planDefinition(
     )
   }
   const { info, services } = await tools.clusterState(signal)
-  // Do not save a definition without services. If a stack was removed by mistake, retention would eventually
-  // replace its good definitions with empty ones.
+  // Do not save a definition that has no services. If a stack were removed by mistake, each later backup
+  // would save an empty definition, and retention would eventually delete the stack's good definitions.
   if (!info?.swarmId || ![...services.values()].some((each) => stack === null || each.stack === stack))
     return null
   return { swarmId: info.swarmId, stack, ruleId: tools.caller.ruleId }
@@ -92,7 +92,8 @@ export function createDefinitionSteps(capture: Capture, tools: BackupTools) {
       summary = `the cluster definition was saved${outcome}`
       const detail = `Saved${outcome}${await prune(added, action, context)}`
       yield { detail, log: definition.gaps.map(({ message, hint }) => `${message} ${hint}`) }
-      // Fail if the backup lacks something that the user selected. An automation rule then raises an alert.
+      // Fail if the backup lacks a secret or image that the user chose to include. If an automation rule
+      // started the backup, the failure raises an alert.
       const failed = gaps.find(
         ({ kind }) => kind === 'secret' || (kind === 'image' && action.images === true),
       )

@@ -22,8 +22,8 @@ interface LinkInput {
 }
 
 /**
- * Chooses the backup that a cluster definition references for each volume and database. If the new backup
- * failed, the most recent earlier backup is referenced instead, but the data is still reported as missing.
+ * For each volume and database, chooses the backup that the cluster definition will reference. If this run
+ * failed to back up an item, its latest earlier backup is chosen, and the item is still reported as missing.
  */
 export function findDataBackupsForDefinition({
   plan,

@@ -181,8 +181,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
 
   it('is refused for a worker, and for a manager that the quorum needs', async () => {
     await docker('node1', 'node', 'demote', 'node3')
-    // Use the preview instead of the action. If the demotion has not taken effect yet, the action would start a
-    // backup.
+    // Poll with the preview until the demotion has taken effect. Running the action while node3 is still a
+    // manager would start a real backup.
     await eventually(async () => {
       await expect(
         swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node3' }),

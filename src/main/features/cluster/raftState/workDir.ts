@@ -48,7 +48,10 @@ export interface WorkDir {
   receive(name: string, bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<string>
 }
 
-/** Prints the job's status. Cleans up first if the job and its supervisor script both died, as in a power loss. */
+/**
+ * Prints the job's status. If the job and its supervisor script have both died, for example in a power loss,
+ * this script first cleans up after them.
+ */
 export const statusScript = String.raw`
 [ -d "$dir" ] || { echo gone; exit 0; }
 : >"$dir/hold"

@@ -30,8 +30,8 @@ interface ServerRoute extends NetworkRoute {
 }
 
 /**
- * Sends fewer packets to the gossip port of a server that is in a swarm, because Docker logs every invalid
- * packet.
+ * Returns how many test packets to send. The gossip port of a swarm member gets fewer, because Docker treats
+ * each test packet as invalid and logs it.
  */
 const packetCountOf = (route: ServerRoute): number =>
   route.target.member && route.name === 'gossipUdp' ? 6 : 20
@@ -98,9 +98,9 @@ export async function probeServers(
 }
 
 /**
- * Lists a route for every pair of servers and every port. Port 2377 is tested only on managers. Each server
- * sends to the next server first, then to the one after that, and so on. This order lets the servers test in
- * parallel.
+ * Lists a route for every pair of servers and every port. Port 2377 is tested only on managers. The routes
+ * are ordered in rounds, so that the servers can test in parallel. With three servers, the first round is A
+ * to B, B to C and C to A, and the second is A to C, B to A and C to B.
  */
 function planRoutes(servers: readonly ProbeServer[], dataPathPort: number): ServerRoute[] {
   return servers.slice(1).flatMap((_, index) =>
@@ -148,8 +148,9 @@ function toProbeOutcome(
   cause: PacketLossCause | undefined,
 ): Partial<ReachProbe> {
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = result ?? {}
-  // Count the route as open if Swarmdeck's own firewall rules dropped the packets. The packets did reach the
-  // server, and setup adds the sender to the allow list before the sender joins the swarm.
+  // Count the route as open if the packets were dropped by Swarmdeck's own firewall rules. In that case the
+  // packets did reach the server, and the setup will allow the sender through those rules before it joins the
+  // swarm.
   const isAllowedBySetup =
     target.facts.hasPortRules === true && cause?.place.includes(restrictionChain) === true
   if (state === 'open' || state === 'closed' || isAllowedBySetup)

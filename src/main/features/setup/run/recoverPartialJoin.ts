@@ -14,8 +14,8 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 const POLL_INTERVAL_MS = 1000
 
 /**
- * Forces a new cluster (POST /swarm/init with ForceNewCluster), which keeps all data. This applies only
- * while the second manager joins a new swarm. Recovery is needed in either of these cases:
+ * Recovers a new swarm after its second manager joined only partially. It forces a new cluster (POST
+ * /swarm/init with ForceNewCluster), which keeps all data. It does so in either of these cases:
  * - The first manager still lists the second manager.
  * - The swarm elects no leader within the election timeout.
  * @returns text to append to the step's result message, or an empty string if no recovery was needed

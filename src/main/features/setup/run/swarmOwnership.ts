@@ -10,9 +10,9 @@ import type { RunSpec } from '../setupDocument.ts'
 import { listNodesWithRetry } from './nodeOperations.ts'
 
 /**
- * Returns true if the server is in the setup's swarm. A manager is identified by its swarm ID or swarm
- * labels. A worker reports neither, so the setup must recognize the node ID of the worker or of one of its
- * managers.
+ * Returns true if the server is in the setup's swarm. A manager reports its swarm ID and swarm labels, which
+ * identify the swarm. A worker reports neither. It counts as a member if the setup knows the worker's node ID
+ * or the node ID of one of its managers.
  */
 export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boolean {
   if (membership.state === 'inactive') return false

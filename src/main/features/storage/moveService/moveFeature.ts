@@ -27,8 +27,8 @@ export const moveActions = {
 
 interface MoveFeatureDeps {
   /**
-   * Provides the action dependencies for recovery. Recovery runs repeatedly, so these dependencies must not
-   * retry a login that a node has rejected.
+   * Provides the dependencies that are used to finish an interrupted move. That recovery is attempted
+   * repeatedly, so the dependencies must not retry a login that a node has rejected.
    */
   readonly tools: GetTools
   /** Stores the progress of each operation, so that the operation can be finished after a crash. */
@@ -95,8 +95,8 @@ export function createMoveFeature(
     move.operationId = operationId
     for (const service of record.services)
       if (leftStopped.get(operationId)?.includes(service.id) === true) move.stopped.add(service)
-    // Restart the services here if the move reached the `switching` phase. If it crashed earlier, during
-    // `copying`, the general crash recovery restores their replica counts.
+    // If the move got as far as `switching`, this recovery must restart the services. If Swarmdeck crashed
+    // earlier, during `copying`, the general crash recovery restores their replica counts instead.
     if (record.phase === 'switching' || record.phase === 'committed') {
       for (const service of record.services) if (service.replicas > 0) move.stopped.add(service)
       move.save({ keepsCopies: true })

@@ -115,8 +115,8 @@ export function prestartScripts(shell: VolumeShell, names: readonly string[]): V
     }
     const output = shell.exec(command, input(), stop.signal)
     const started = { command, stdin, stop, output, first: output.next(), isAvailable: true }
-    // The process is waiting for its script, so it should stay silent. If it produces output or ends before
-    // then, its connection was lost, so do not use it.
+    // A process produces no output until it receives its script. If it writes output or exits before that,
+    // its connection was lost, so do not use the process.
     const discard = (): void => void (started.isAvailable = false)
     started.first.then(discard, discard)
     return started

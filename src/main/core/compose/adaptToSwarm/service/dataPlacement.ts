@@ -95,8 +95,8 @@ function proposeNodeConstraint({ context, volumes }: VolumeUser, group: Group, i
           ways: nodes.map((name) => ({ id: name, label: `On ${name}` })),
           way: group.hostname ?? preferred[index % preferred.length] ?? '',
           // By default, pin the service only if it has a single replica or shares a volume with another
-          // service. With several replicas, the author may want a separate volume on each node, for example
-          // as a cache.
+          // service. A service with several replicas may be meant to have a separate volume on each node,
+          // such as a cache.
           on: others.length > 0 || hasSingleReplica(context),
         }),
     at: valueOf(node, 'volumes'),
