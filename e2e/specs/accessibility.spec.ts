@@ -224,7 +224,9 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.region('Runs of Clear expired sessions')).toContainText('exit code 1')
     await scan('automation, runs')
     await screen.button('Edit…').click()
-    await expect(screen.dialog.getByRole('list', { name: 'Next times' }).getByRole('listitem')).toHaveCount(3)
+    await expect(
+      screen.dialog.getByRole('list', { name: 'Next run times' }).getByRole('listitem'),
+    ).toHaveCount(3)
     await scan('edit a rule')
     await screen.dialog.getByRole('button', { name: 'Add action…' }).click()
     await scan('add an action to a rule')

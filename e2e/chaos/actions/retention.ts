@@ -1,5 +1,5 @@
 // Backs up a workload, deletes most of its files, and then backs it up several more times. The retention
-// policy must not delete the last full backup in favor of the nearly empty backups.
+// policy must not delete the last full-size backup in favor of the nearly empty backups.
 import type { Random } from '../random.ts'
 import type { Action } from '../step.ts'
 import { BULK_PREFIX } from '../workloads.ts'
@@ -26,7 +26,7 @@ export function retention(random: Random): Action {
         verify: ({ backups }) =>
           backups.some((backup) => bulk.every((id) => backup.writes?.has(id)))
             ? []
-            : [`nearly empty backups replaced the last full backup of ${workload}`],
+            : [`nearly empty backups replaced the last full-size backup of ${workload}`],
       }
     },
   }

@@ -56,7 +56,7 @@ async function confirmPlan({ options, terminal }: Session, plan: StackPlan): Pro
   if (options.yes) return true
   if (plan.dataRisks?.length)
     throw new AppError('data.atRisk', 'This deploy would put data at risk, so nothing was changed.', {
-      hint: 'Change the files, or pass --yes to continue without the current data.',
+      hint: 'Change the files, or pass --yes to deploy anyway and accept the risk.',
     })
   if (terminal.confirm === null || options.files.includes('-') || !hasChanges(plan)) return true
   return terminal.confirm(`Deploy ${plan.stack}?`)

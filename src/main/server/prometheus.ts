@@ -178,7 +178,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'health',
-      'Overall health: 1 for the current state.',
+      'Overall health: 1 for the current state, 0 for the other states.',
       health(({ overall }) =>
         ['healthy', 'degraded', 'critical'].map((state): Sample => [{ state }, state === overall ? 1 : 0]),
       ),
@@ -276,22 +276,22 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'node_state',
-      'Node state: 1 for the current value.',
+      'Node state: 1 for the state the node is in, 0 for the other states.',
       nodeEnum('state', nodeState.options, ({ state }) => state),
     ),
     gauge(
       'node_availability',
-      'Node availability: 1 for the current value.',
+      'Node availability: 1 for the availability the node has, 0 for the others.',
       nodeEnum('availability', availability.options, (node) => node.availability),
     ),
     gauge(
       'node_role',
-      'Node role: 1 for the current value.',
+      'Node role: 1 for the role the node has, 0 for the other role.',
       nodeEnum('role', ['manager', 'worker'], ({ role }) => role),
     ),
     gauge(
       'network_directions',
-      'One-way paths between nodes in the latest network test, by state.',
+      'Node-to-node paths in the latest network test, by state. Each direction counts separately.',
       network((test) => {
         const { tried, broken } = countDirections(test)
         return byLabel('state', { open: tried - broken, broken })

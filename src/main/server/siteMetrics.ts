@@ -15,8 +15,10 @@ const siteGauge = (name: string, help: string, read: (site: MonitoredSite) => Sa
 
 export const SITE_GAUGES = [
   siteGauge('site_up', 'Whether a site works.', ({ state }) => [{}, Number(state === 'up')]),
-  siteGauge('site_problem', 'Cause of a site’s failure or warning: 1 for the current cause.', ({ cause }) =>
-    cause === undefined ? null : [{ cause }, 1],
+  siteGauge(
+    'site_problem',
+    'Why a site is failing or has a warning. The series for the current cause has the value 1.',
+    ({ cause }) => (cause === undefined ? null : [{ cause }, 1]),
   ),
   siteGauge(
     'site_response_seconds',

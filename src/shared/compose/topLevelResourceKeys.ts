@@ -53,7 +53,9 @@ export const networkKeys: readonly ComposeKey[] = [
 ]
 
 const segments = list(
-  map([key('segments', listOrMap, 'Topology segments, such as zone.')], { allowsUnknownSince: 0 }),
+  map([key('segments', listOrMap, 'Labels that identify a location, such as a zone.')], {
+    allowsUnknownSince: 0,
+  }),
 )
 
 const clusterSpec = map(

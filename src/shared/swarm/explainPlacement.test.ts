@@ -108,7 +108,7 @@ it('names the services that reserve the missing resource', () => {
     running,
     new Map([wide, db, cache].map((each) => [each.id, each])),
   )
-  const less = remedies.find(({ title }) => title === 'Reserve less')
+  const less = remedies.find(({ title }) => title === 'Lower the reservation')
   expect(less?.detail).toContain('On this node, db reserves 2 GiB and cache 1 GiB.')
   expect(less?.button).toMatchObject({
     label: 'Reserve 1 GiB…',

@@ -201,7 +201,7 @@ function suggestRemedies(
     const { node } = unlabeled
     remedies.push({
       title: `Label ${node.hostname} with ${key}=${wanted}`,
-      detail: `Other services may rely on this label, so add it only if it describes the node correctly.${startsEmpty}`,
+      detail: `Add the label only if it is true for this node. Other services may use the same label in their placement constraints.${startsEmpty}`,
       button: {
         label: 'Add label…',
         does: {
@@ -253,7 +253,8 @@ function suggestRemedies(
     const holders = shortage.heldBy(services)
     const left = Math.floor(Math.max(0, free) / step) * step
     remedies.push({
-      title: field === null ? `Free up resources on ${nodeWithShortage.node.hostname}` : 'Reserve less',
+      title:
+        field === null ? `Free up resources on ${nodeWithShortage.node.hostname}` : 'Lower the reservation',
       detail: `${onlyFailedRule(nodeWithShortage)?.fails(nodeWithShortage.node, nodeWithShortage.load)?.why ?? ''}. ${describeReservations(holders, format)}Reserved resources count even if they are not in use.`,
       button:
         field === null

@@ -151,7 +151,7 @@ export class TransportAgent extends http.Agent {
         const index = waiting?.indexOf(request) ?? -1
         if (index >= 0) waiting?.splice(index, 1)
       }
-      const busyMessage = `This connection has been at its channel limit (${this.maxSockets}) for ${MAX_QUEUE_WAIT_MS / 1000} s.`
+      const busyMessage = `All SSH channels of this connection (limit: ${this.maxSockets}) have been busy for ${MAX_QUEUE_WAIT_MS / 1000} s.`
       failRequest(
         request,
         isAborted

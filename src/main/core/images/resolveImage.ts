@@ -96,7 +96,7 @@ export const unresolvedImage = (
   image,
   failure: { kind, reason },
   platforms: null,
-  warning: `${image} could not be looked up in its registry, so no digest is recorded. Each node pulls it independently, so nodes may run different versions. ${reason}`,
+  warning: `${image} could not be looked up in its registry, so no digest is recorded. Each node pulls the image independently, so nodes may run different versions. ${reason}`,
 })
 
 async function lookUp(

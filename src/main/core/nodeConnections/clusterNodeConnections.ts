@@ -134,7 +134,7 @@ export class ClusterNodeLinks {
   async link(node: string): Promise<NodeLink> {
     const row = this.#knownNodes.get(node)
     const [link] = await this.#describe([row])
-    if (!link) throw new AppError('internal', `The connection to ${row.hostname} has no description.`)
+    if (!link) throw new AppError('internal', `No connection details are available for ${row.hostname}.`)
     return link
   }
 

@@ -177,7 +177,7 @@ export function getHostKeyError(
         ...(gate === null
           ? {}
           : {
-              hint: `Find out why the key changed before you remove the old line from known_hosts. Two servers behind different jump hosts can have the same private address. In that case, keep the line and change its host name to ${name},${toJumpScopedName(name, 'ITS-JUMP-HOST')}, where ITS-JUMP-HOST is the other server’s jump host.`,
+              hint: `Find out why the key changed before you remove the old line from known_hosts. The line may belong to another server that has the same private address behind a different jump host. In that case, keep the line and change its host name to ${name},${toJumpScopedName(name, 'ITS-JUMP-HOST')}, where ITS-JUMP-HOST is the other server’s jump host.`,
             }),
       },
     )

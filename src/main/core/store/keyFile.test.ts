@@ -27,7 +27,7 @@ it('decrypts with the same key, and distinguishes a wrong key from damaged data'
   const sealed = await keyFileSecrets(key).seal('hunter2 ü')
   expect(Buffer.from(sealed).includes('hunter2')).toBe(false)
   expect(await keyFileSecrets(key).open(sealed)).toBe('hunter2 ü')
-  await expect(keyFileSecrets(generateKey()).open(sealed)).rejects.toThrow('another key file')
+  await expect(keyFileSecrets(generateKey()).open(sealed)).rejects.toThrow('a different key file')
   for (const at of [12, 30, sealed.length - 1]) {
     const damaged = Buffer.from(sealed)
     damaged[at] = (damaged[at] ?? 0) ^ 1

@@ -39,7 +39,7 @@ export function keyFileSecrets(text: string): SecretStore {
       if (!bytes.subarray(0, MAGIC.length).equals(MAGIC))
         throw new Error('The secret was not encrypted with a key file.')
       if (!bytes.subarray(MAGIC.length, HEADER_BYTES).equals(id))
-        throw new Error('The secret was encrypted with another key file.')
+        throw new Error('The secret was encrypted with a different key file.')
       const tagOffset = HEADER_BYTES + NONCE_BYTES
       const ciphertextOffset = tagOffset + TAG_BYTES
       try {

@@ -261,7 +261,11 @@ export class Secrets {
       return
     }
     if (!canBeReentered(owner)) {
-      this.#log('warn', 'A secret remains saved without a keyring because it may be the only copy', { owner })
+      this.#log(
+        'warn',
+        'No keyring is available, but a weakly encrypted secret was not deleted because it may be the only copy',
+        { owner },
+      )
       return
     }
     this.#deleteRow(owner, hop)

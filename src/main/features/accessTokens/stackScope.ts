@@ -159,9 +159,13 @@ export function createStackScope(
       })
       if (found === null || !canUseResource(scope, found.owners, 'see')) throw missing
       if (!canUseResource(scope, found.owners, intent))
-        throw new AppError('access.denied', `The ${kind} ${found.name} is shared outside your stacks.`, {
-          hint: `Only someone with access to all stacks can change this ${kind}.`,
-        })
+        throw new AppError(
+          'access.denied',
+          `The ${kind} ${found.name} is also used outside the stacks you can access.`,
+          {
+            hint: `Only someone with access to all stacks can change this ${kind}.`,
+          },
+        )
       if (intent === 'change')
         changed.add(`${connectionId} ${kind} ${found.name}`).add(`${connectionId} ${kind} ${id}`)
     }

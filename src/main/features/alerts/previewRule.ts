@@ -83,7 +83,7 @@ async function previewFromMetrics(
   return {
     day: results.reduce((sum, node) => sum + node.day, 0),
     week: results.reduce((sum, node) => sum + node.week, 0),
-    basis: `averages (1 min for the last 2 days, 15 min before that)${all.length > subjects.length ? ` of the ${MAX_SERVICES} services with the highest current usage` : ''}`,
+    basis: `averages (per minute for the last 2 days, per 15 minutes for earlier days)${all.length > subjects.length ? ` of the ${MAX_SERVICES} services with the highest current usage` : ''}`,
     highest:
       highest === undefined || highest.percents.every((percent) => percent === null)
         ? null

@@ -166,7 +166,7 @@ export async function trustNodes(
     )
     if (trusted.includes(true)) await test()
   } catch (error) {
-    deps.transportDeps.log('info', 'The node connections could not be tested on the always-on host', {
+    deps.transportDeps.log('info', 'The always-on host’s connections to the nodes could not be tested', {
       error: String(error),
     })
   }

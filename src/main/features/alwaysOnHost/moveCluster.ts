@@ -97,7 +97,7 @@ export async function prepareMove(
       if (testResult.swarmId !== swarmId)
         throw new AppError(
           'engine.conflict',
-          `${remote.name} reaches a different swarm at this cluster’s address.`,
+          `${remote.name} connected to this cluster’s address but found a different swarm.`,
           {
             hint: 'Use an address that reaches the same manager from both this computer and the always-on host.',
           },

@@ -84,7 +84,7 @@ export async function planMove(
     if (rule.problem?.code === 'tokenRevoked' || rule.problem?.code === 'tokenExpired')
       return 'This rule belongs to an access token that is no longer valid. Edit the rule to become its owner, then retry the move.'
     if (rule.when.kind === 'alert' && hostAlerts.includes(rule.when.rule))
-      return 'This rule runs when the host is unreachable, so it cannot run on the host itself.'
+      return 'This rule is triggered when the always-on host is unreachable, so it must stay on this computer.'
     const local = destinationsUsedBy(rule, destinations).find(({ state }) => state === 'local')
     if (local !== undefined)
       return `${local.destination.name} is on this computer. Back up to an SSH host or to S3 instead.`

@@ -142,7 +142,7 @@ export function describeNetworkChanges(
           consequence(
             'warn',
             `${app} will be detached from ${formatList(removedNetworks.map(({ name }) => name))}.`,
-            'The app will lose its connection to any service that is not on one of the app’s remaining networks.',
+            'The app will only be able to reach services on its remaining networks.',
           ),
         ]),
   ]

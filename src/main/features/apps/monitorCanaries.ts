@@ -84,7 +84,7 @@ export function monitorCanaries(
       // The promotion needs a user's confirmation, so it cannot run automatically. Set the canary's traffic
       // to 0%. This stops further promotion attempts and shows the reason on the app's page.
       const why =
-        'Replacing the old version needs your confirmation, because the app’s data could be left behind.'
+        'The new version might not use the app’s current data, so you must confirm before it replaces the old version.'
       await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })
     }
   }

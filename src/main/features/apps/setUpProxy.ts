@@ -183,7 +183,7 @@ export async function previewProxy(
             consequence(
               'hold',
               'The Docker socket will be mounted read-only in Traefik’s container.',
-              'A read-only mount does not restrict the API, so anyone who compromises Traefik controls the swarm.',
+              'A read-only mount still gives full access to the Docker API, so anyone who compromises Traefik controls the swarm.',
             ),
           ]
         : []),

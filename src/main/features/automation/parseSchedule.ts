@@ -113,7 +113,7 @@ function parseRepetition(text: string, startDate?: string, startTime?: string): 
   if (!fitsClock || startDate !== undefined) {
     if (window !== null || days.field !== '*' || offset !== undefined)
       throw invalidSchedule(
-        'A schedule with specific days or a time window cannot have a start date. The interval must also divide evenly into an hour or a day.',
+        'If a schedule has specific days or a time window, its interval must divide evenly into an hour or a day, and it cannot have a start date.',
       )
     const { hour, minute } = parseTime(startTime ?? '00:00')
     return {
@@ -149,7 +149,7 @@ function parseWindow(texts: readonly string[], stepHours: number, hasDays: boole
     throw invalidSchedule('Add am or pm to the start of the time window.')
   if (passesMidnight && hasDays)
     throw invalidSchedule(
-      'A time window cannot cross midnight if the schedule is limited to certain days. Create two rules.',
+      'A time window cannot cross midnight if the schedule is limited to certain days. Split it into two rules, one before midnight and one after.',
     )
   const length = Math.ceil(((to.hour - from.hour + 24) % 24) / stepHours)
   const hours = Array.from({ length }, (_, index) => (from.hour + index * stepHours) % 24)
@@ -194,7 +194,7 @@ function parseTimesOfDay(text: string, startDate?: string): ParsedSchedule | nul
     const [minute = 0, ...otherMinutes] = sortedUnique(times.map((time) => time.minute))
     if (otherMinutes.length > 0)
       throw invalidSchedule(
-        'All times in a schedule must have the same minute, such as 6:30 and 18:30. For different minutes, create separate rules.',
+        'All times in a schedule must be the same number of minutes past the hour, such as 6:30 and 18:30. For other times, create separate rules.',
       )
     const hours = sortedUnique(times.map(({ hour }) => hour))
     if (defaultTimes === TWICE_A_DAY && hours.length !== 2)

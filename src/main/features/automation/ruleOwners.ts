@@ -45,7 +45,7 @@ export function rulesByToken(ruleStore: RuleStore): Map<string, OwnedRule[]> {
 export function expiryWarning({ on, tokenId }: AutomationRule, tokens: readonly TokenState[]): string | null {
   const token = tokens.find(({ id }) => id === tokenId)
   if (!on || !token?.expiresAt || Date.parse(token.expiresAt) - Date.now() > EXPIRY_WARNING_MS) return null
-  return `${token.name}’s token expires on ${token.expiresAt.slice(0, 10)}. To keep the rule running, sign in with another token, then disable and re-enable the rule.`
+  return `${token.name}’s token expires on ${token.expiresAt.slice(0, 10)}. To keep the rule running, sign in with another token, then disable and re-enable the rule to take ownership of it.`
 }
 
 export function disableOrphanedRules({ ruleStore, tokens, audit }: AutomationDeps, caller: Caller): void {

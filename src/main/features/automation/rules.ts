@@ -92,7 +92,9 @@ export class Rules {
     if (match !== undefined && other === undefined) return { ...when, rule: match.id }
     const ids = all.map(({ id }) => id)
     const message =
-      match === undefined ? `There is no alert “${when.rule}”.` : `Several alerts are named “${when.rule}”.`
+      match === undefined
+        ? `There is no alert rule named “${when.rule}”.`
+        : `Several alert rules are named “${when.rule}”.`
     throw new AppError('input.invalid', message, {
       field: 'when.rule',
       hint: `Use one of these ids: ${ids.join(', ')}. GET /api/alerts/rules lists them with their names.`,

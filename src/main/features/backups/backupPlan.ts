@@ -201,7 +201,7 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
       )
     : failed(
         'engine.conflict',
-        `${service.name} cannot be dumped, and no volume with its files was found. ${database.whyNotDumped}`,
+        `The database of ${service.name} cannot be dumped, and no volume with the database files was found. ${database.whyNotDumped}`,
         `Mount a named volume at ${database.mountAt}, and check that its node is reachable.`,
       )
 }

@@ -179,7 +179,7 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
     const why =
       full === null
         ? 'The newest backup is empty. If that is expected, click “Accept size”.'
-        : `One backup ${size}, down from ${formatPreciseBytes(full.bytes)}. The last full backup will be kept until you remove it or accept the smaller size.`
+        : `One backup ${size}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or accept the smaller size.`
     problems.push({ state: 'undersized', why })
   }
   return problems
@@ -201,7 +201,7 @@ function computeStatus(
     if (typeof share === 'string')
       return {
         state: 'none',
-        why: `The only copy is on the share ${share}. If its server fails, the data is lost.`,
+        why: `The only copy is on the share ${share}. If the file server fails, the data is lost.`,
       }
     return {
       state: 'none',

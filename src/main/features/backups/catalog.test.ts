@@ -85,7 +85,7 @@ test("previews only the rule's own backups that its next run deletes", async () 
   expect(await preview('hourly', 1, 1, '2099-01-01T00:00:00.000Z')).toContain('will delete 2 older backups')
 })
 
-test('keeps the last full backup until the user accepts the size of a much smaller backup', async () => {
+test('keeps the last full-size backup until the user accepts the size of a much smaller backup', async () => {
   const options = { keep: { copies: 1 }, testEveryDays: 0 }
   await backUp('auth_db', 'nightly', options)
   const [name = ''] = readdirSync(join(folder, 'lab/auth_db')).filter((each) => each.endsWith('.json'))

@@ -99,10 +99,14 @@ export class Destinations {
     const passphrase = draft.passphrase ?? null
     const stored = previous === null ? null : this.passphrase(draft.name)
     if (passphrase !== null && stored !== null && passphrase !== stored)
-      throw new AppError('input.invalid', 'The passphrase cannot be changed: older backups need it.', {
-        field: 'passphrase',
-        hint: 'To use another passphrase, add a destination with another folder.',
-      })
+      throw new AppError(
+        'input.invalid',
+        'The passphrase cannot be changed, because existing backups are encrypted with it.',
+        {
+          field: 'passphrase',
+          hint: 'To use another passphrase, add a destination with another folder.',
+        },
+      )
     await this.#testAccess(
       place,
       credentials,

@@ -36,7 +36,7 @@ async function getRemovalWarnings(
       ...[...new Set(lastFull.map(({ name }) => name))].map((name) =>
         consequence(
           'bad',
-          `You are deleting the last full backup of ${name}.`,
+          `You are deleting the last full-size backup of ${name}.`,
           'A later backup was empty or much smaller.',
         ),
       ),
@@ -79,7 +79,7 @@ export async function previewRemoval(
         ? [
             consequence(
               'warn',
-              'Services cannot be rebuilt from a deleted cluster definition.',
+              'After a cluster definition is deleted, you can no longer use it to rebuild services.',
               'The secret values and images saved with the cluster definition will also be deleted. Volume and database backups will be kept.',
             ),
           ]

@@ -108,7 +108,7 @@ export async function restoreBackup(
   return {
     target: { kind: 'volume', id: volume, name: volume },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
-    warnings: risks.map(({ text }) => `Data loss was accepted: ${text}`),
+    warnings: risks.map(({ text }) => `Risk of data loss accepted: ${text}`),
     undo: null,
     // Do not store the user's consent to data loss, so that repeating the operation asks again.
     action: { ...action, acceptDataLoss: undefined },
@@ -440,7 +440,10 @@ export class Restore {
     if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
     try {
       if (this.#mayBeMixed)
-        return { state: 'skipped', detail: 'Temporary data was kept because the share may be incomplete' }
+        return {
+          state: 'skipped',
+          detail: 'Temporary data was kept because the data on the share may be incomplete',
+        }
       yield { detail: 'Removing temporary data' }
       const host = await this.#tools.nodeHost(node.id, signal)
       const options = { logins: this.#tools.logins, needsRepair: this.#phase === 'swapping' }
@@ -501,7 +504,8 @@ async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal):
     isDone: (names) => names.length === 0,
     intervalMs: 500,
     timeoutMs: STOP_TIMEOUT_MS,
-    timeoutError: (names) => new AppError('volume.inUse', `${formatList(names)} still uses ${volume}.`),
+    timeoutError: (names) =>
+      new AppError('volume.inUse', `${volume} is still in use by ${formatList(names)}.`),
     signal,
   })
 }

@@ -132,7 +132,7 @@ async function findDumpVolume(
     return volume
   return new AppError('input.invalid', `${service.name} keeps its data in a subpath of a volume.`, {
     field: 'into',
-    hint: `Restore into a new volume without switching services to it, then mount that volume at ${service.database.mountAt}.`,
+    hint: `Restore into a new volume, but do not switch services to it. Then manually mount the new volume at ${service.database.mountAt}.`,
   })
 }
 
@@ -354,7 +354,7 @@ function assertNoDataLoss(
       `${name} stores another database in the same volume. That database would be empty after the restore.`,
       {
         field: 'into',
-        hint: 'Restore into a new volume without switching services to it, then mount that volume only in the service that you are restoring.',
+        hint: 'Restore into a new volume, and do not switch any services to it yet. Then mount the new volume only in the service that you are restoring.',
       },
     )
 }

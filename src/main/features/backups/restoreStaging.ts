@@ -93,7 +93,7 @@ const mixedShareError = ({ staging, target, before }: Staging): AppError =>
   new AppError(
     'host.commandFailed',
     `The restore of ${target} was interrupted while files were being moved. Nothing was deleted. ${before === null ? '' : `The remaining original files are in the folder ${before} on the share. `}The remaining backup files are in ${shareStagingFolder(staging)}.`,
-    { hint: 'Restore in place again, or stop the services and move the files manually.' },
+    { hint: 'Run the in-place restore again, or stop the services and move the files manually.' },
   )
 
 const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels: labelMap })) })

@@ -81,13 +81,13 @@ describe('retention', () => {
 })
 
 describe('size drops', () => {
-  test('keeps the last full backup, regardless of how many backups follow', () => {
+  test('keeps the last full-size backup, regardless of how many backups follow', () => {
     const history = new History().run(3, 'a', 2).run(20, 'a', 2, SMALL)
     expect(days(history.series)).toEqual([23, 22, 4, 3])
     expect(days(findProtectedBackups(history.run(5, 'a', 2).series))).toEqual([3])
   })
 
-  test('prevents other rules from deleting the last full backup', () => {
+  test('prevents other rules from deleting the last full-size backup', () => {
     const history = new History().run(1, 'a', 1).run(1, 'b', 1, SMALL).run(3, 'a', 1, SMALL)
     expect(days(history.series)).toEqual([5, 2, 1])
   })
@@ -99,7 +99,7 @@ describe('size drops', () => {
     expect(days(findProtectedBackups(history.run(1, 'a', 1, SMALL).series))).toEqual([6])
   })
 
-  test('keeps a full backup that failed its test, and the usable one before it', () => {
+  test('keeps a full-size backup that failed its test, and the usable one before it', () => {
     const history = new History().run(1, 'a', 1).run(1, 'a', 1, result(2, false)).run(3, 'a', 1, SMALL)
     expect(days(findProtectedBackups(history.series))).toEqual([2, 1])
   })

@@ -59,7 +59,7 @@ export function createScopedBackups(
     add: async (destination, backup, data, signal) => {
       const { swarmId, name } = swarm()
       if (swarmId === undefined)
-        throw new AppError('connection.notConnected', `The swarm id of ${name} is not known yet.`)
+        throw new AppError('connection.notConnected', `The swarm ID of ${name} is not known yet.`)
       const ids = { swarmId, dataId: dataIdOfBackup(backup), ...(ruleId === undefined ? {} : { ruleId }) }
       return store.add(destination, { ...backup, ...ids }, data, signal)
     },

@@ -43,7 +43,7 @@ export function assertCanBackUp(node: SwarmNode, remaining: RemainingQuorum, con
       ? `${name} is the only manager, so the swarm cannot be changed while Docker is stopped.`
       : `Without ${name}, ${remaining.answering} of ${remaining.managers} managers would be reachable, but quorum requires ${remaining.needed}.`,
     {
-      hint: 'Add managers or bring offline managers back first. To back up anyway, set “consent” to true. You will not be able to change the swarm for a few seconds.',
+      hint: 'Add managers or bring offline managers back first. To back up anyway, set “consent” to true. The swarm will then reject changes for a few seconds.',
       details: { ...remaining },
     },
   )

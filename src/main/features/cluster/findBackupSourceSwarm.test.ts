@@ -67,7 +67,7 @@ it.each([
 ] as const)('rejects a restore on a current manager, as reported by %s', async (name, scenario) => {
   await expect(seenBy(scenario)).rejects.toMatchObject({
     code: 'engine.conflict',
-    message: expect.stringContaining(`still running: ${name} reports a leader`),
+    message: expect.stringContaining(`still running: ${name} reports`),
     hint: expect.stringContaining('stop Docker on the other managers first'),
   })
 })

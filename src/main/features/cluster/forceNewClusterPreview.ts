@@ -37,17 +37,17 @@ export async function forceNewClusterPreview(
         ? consequence(
             'warn',
             'Other nodes with expired certificates must rejoin.',
-            'Nodes whose certificates have also expired must leave with --force and join again. All other nodes will reconnect automatically as workers.',
+            'Nodes whose certificates have also expired must run “docker swarm leave --force” and join again. All other nodes will reconnect automatically as workers.',
           )
         : consequence(
             'warn',
             'Some nodes may need to rejoin manually.',
-            `Nodes that can reach ${name} at ${advertise} will reconnect within two minutes, in their previous roles. The rest must leave with --force and join again.`,
+            `Nodes that can reach ${name} at ${advertise} will reconnect within two minutes, in their previous roles. The other nodes must run “docker swarm leave --force” and join again.`,
           ),
       consequence(
         'warn',
         'Recent changes may be lost.',
-        `This affects changes that had not been replicated to ${name} before it lost contact with the other managers.`,
+        `A change will be lost if it did not reach ${name} before that node lost contact with the other managers.`,
       ),
       consequence(
         'ok',
@@ -59,7 +59,7 @@ export async function forceNewClusterPreview(
             consequence(
               'warn',
               `Docker on ${name} will restart without rejoining the swarm.`,
-              'The node’s certificate has expired, and Docker replaces it only when a new cluster is created. If the node does not become the leader, the change will be rolled back.',
+              'The node’s certificate has expired, and Docker issues a new certificate only when the node creates a new cluster. If the node does not become the leader, the change will be rolled back.',
             ),
           ]
         : []),

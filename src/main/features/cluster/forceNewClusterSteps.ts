@@ -55,7 +55,7 @@ export function forceNewClusterSteps(
   const prepare: Step = {
     title:
       key === null
-        ? `Restart Docker on ${name} outside the swarm (expired certificate)`
+        ? `Restart Docker on ${name} without rejoining the swarm (expired certificate)`
         : `Decrypt the node key on ${name}`,
     async *run(tools, signal) {
       const { rootDir, service } = getJobTarget(machine, name)

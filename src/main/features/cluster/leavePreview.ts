@@ -112,7 +112,7 @@ async function impactConsequences(
           `Any swarm state that exists only on ${name} will be lost.`,
           state === 'locked'
             ? 'The node is locked, so the other managers cannot be checked. If it is the last manager, the swarm will be deleted.'
-            : 'The swarm has no leader, so the other managers cannot be checked. If too few remain, the swarm will be lost.',
+            : 'The swarm has no leader, so the other managers cannot be checked. If too few managers remain, the swarm will be lost.',
         ),
       ]
     default:

@@ -82,13 +82,13 @@ const dataLossConsequence = consequence(
 const testRestoreConsequences = (name: string, reportedBy: string): Consequence[] => [
   consequence(
     'bad',
-    `The backed-up swarm is still running: ${reportedBy} reports a leader. ${name} will get a test copy of that swarm.`,
+    `The original swarm is still running: ${reportedBy} reports that the swarm has a leader. ${name} will get a test copy of that swarm.`,
     `The copied services will start on ${name} and use the same shares, databases and registries as the originals. Isolate ${name} from those systems first.`,
   ),
   consequence(
     'warn',
     'The existing nodes will stay in the original swarm.',
-    `Do not join them to ${name}. To delete the copy, run docker swarm leave --force on ${name}.`,
+    `Do not join them to ${name}. To delete the restored copy of the swarm, run docker swarm leave --force on ${name}.`,
   ),
 ]
 
@@ -136,7 +136,7 @@ function otherNodeConsequences(advertise: string, backup: Backup): Consequence[]
     consequence(
       'bad',
       `Docker will still direct other managers to the old address${backup.nodeAddress === '' ? '' : `, ${oldAddress}`}.`,
-      `A new manager would be sent to that address, and the swarm would lose quorum. Add nodes as workers first, then update the address on the Cluster page. Alternatively, restore the backup on a server that has the old address.`,
+      `A new manager would try to connect to that address, and the swarm would lose quorum. Add nodes as workers first, then update the address on the Cluster page. Alternatively, restore the backup on a server that has the old address.`,
     ),
   ]
 }
@@ -160,7 +160,7 @@ async function expiryConsequences(
     consequence(
       'warn',
       'The certificate in this backup has expired.',
-      'The node will get a new certificate during the restore. Other nodes with expired certificates must leave with --force and rejoin.',
+      'The node will get a new certificate during the restore. Other nodes with expired certificates must run “docker swarm leave --force” and then rejoin.',
     ),
   ]
 }

@@ -67,7 +67,7 @@ export async function readSurvivor(
       'engine.conflict',
       `${managerWithLeader} reports that the swarm has a leader, although ${name} cannot reach the leader.`,
       {
-        hint: `Forcing a new cluster on ${name} would split the swarm in two. Unlock the node, fix its connection to the other managers, or have it leave and rejoin.`,
+        hint: `Forcing a new cluster on ${name} would split the swarm in two. Instead, unlock ${name}, fix its connection to the other managers, or have it leave and rejoin.`,
       },
     )
   }

@@ -240,7 +240,7 @@ async function planReplacement(
       ),
       ...describeList(
         'warn',
-        'Services with data on other nodes will not change',
+        'Services that have data on other nodes will be skipped',
         impact.skipped,
         `Their backups from ${lost.hostname} are on the Backups page.`,
       ),

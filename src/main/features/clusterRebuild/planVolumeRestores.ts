@@ -126,7 +126,7 @@ export async function planData(
     else if (restores.some((each) => each.node.id === node.id && each.volume === volume))
       addRisk(
         `${volume} from ${from.hostname} will not be restored, because another volume with that name will be restored on ${node.hostname}.`,
-        'Choose a different replacement for each node that had this volume.',
+        'Give each node that had this volume its own replacement node.',
       )
     else {
       if (existingVolumeUser !== undefined && state === 'absent')
@@ -207,7 +207,7 @@ export async function planData(
         'warn',
         'Network shares will be mounted with their current contents',
         skippedShares,
-        'If a share was lost too, restore its backup in place afterward.',
+        'If the data on a share was also lost, restore its backup to that share after the rebuild.',
       ),
       ...describeList(
         'warn',
@@ -217,9 +217,9 @@ export async function planData(
       ),
       ...describeList(
         'warn',
-        'Data with a newer backup',
+        'Volumes and databases that have a newer backup',
         outdated,
-        'This restore will use the older backups, which were made when the cluster definition was backed up.',
+        'The newer backups will not be used. The restore uses the backups made together with the cluster definition.',
       ),
     ],
   }

@@ -47,7 +47,7 @@ export function clientsToStop(
   if (service.ports.length > 0)
     throw new AppError(
       'engine.conflict',
-      `${name} publishes a port, so Swarmdeck cannot stop all its clients.`,
+      `${name} publishes a port, so it may have external clients that Swarmdeck cannot stop.`,
       {
         hint: `${warning} Remove the published port, and add it again after the upgrade.`,
       },

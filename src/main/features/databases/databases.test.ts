@@ -37,7 +37,7 @@ test.each<[string, ActionInput, string, RegExp]>([
     'an unrelated volume',
     { kind: 'database.prune', service, volume: 'auth_db-data' },
     'volume',
-    /not one of the volumes/,
+    /not a volume saved/,
   ],
   [
     'another major version',
@@ -45,7 +45,12 @@ test.each<[string, ActionInput, string, RegExp]>([
     'image',
     /cannot migrate the data to 18/,
   ],
-  ['a tag without a version', { kind: 'service.image', service, image: 'postgres' }, 'image', /any version/],
+  [
+    'a tag without a version',
+    { kind: 'service.image', service, image: 'postgres' },
+    'image',
+    /does not specify a major version/,
+  ],
   [
     'another major version through a service edit',
     { kind: 'service.edit', service, changes: [{ field: 'image', to: 'postgres:16' }] },
@@ -110,7 +115,7 @@ test('PostgreSQL 18 mounts its volume at the parent folder, and a rollback to th
     },
     Placement: { Constraints: [`node.hostname==${node.hostname}`] },
   })
-  expect(() => assertSafeRollback(upgraded, spec)).toThrow(/data from a different database version/)
+  expect(() => assertSafeRollback(upgraded, spec)).toThrow(/a different database version/)
 })
 
 test('an automatic image update rule stays within the major version', () => {

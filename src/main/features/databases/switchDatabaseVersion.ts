@@ -22,13 +22,9 @@ import {
 export function findOtherVersionData({ name, record }: FoundDatabase, volume: string): StoredData {
   const found = record.others.find((each) => each.volume === volume)
   if (found !== undefined) return found
-  throw new AppError(
-    'input.invalid',
-    `${volume} is not one of the volumes kept from other versions of ${name}.`,
-    {
-      field: 'volume',
-    },
-  )
+  throw new AppError('input.invalid', `${volume} is not a volume saved from another version of ${name}.`, {
+    field: 'volume',
+  })
 }
 
 async function planSwitch({ service, volume }: ActionOf<'database.switch'>, context: ActionContext) {

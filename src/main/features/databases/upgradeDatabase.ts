@@ -111,7 +111,10 @@ export const upgrade = defineAction<'database.raise'>({
       consequences: [
         ...(await nodeWarnings(record.engine, action.image, node, context)),
         servicesToStop.length === 0
-          ? consequence('ok', 'No running service can write to the database.')
+          ? consequence(
+              'ok',
+              'No services need to be stopped, because no running service can write to the database.',
+            )
           : consequence(
               'bad',
               `${clients} will be stopped until the new version is running.`,

@@ -69,7 +69,7 @@ const NODE_RULES: readonly NodeRule[] = [
     serious: false,
     find: ({ access }) => (access?.acceptsPasswords === true ? ['password'] : []),
     title: (nodes) => `SSH accepts passwords on ${nodes}`,
-    reason: 'Passwords can be guessed, and a user with access to Docker has root access.',
+    reason: 'An attacker who guesses the password of a user with Docker access gets root access to the node.',
     fix: 'Install your key and edit Swarmdeck’s connections to use that key. Once every user can log in with a key, add “PasswordAuthentication no” as the first line of /etc/ssh/sshd_config and reload SSH.',
     action: (nodes) => ({
       label: 'Install SSH key…',

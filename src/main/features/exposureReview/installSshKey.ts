@@ -116,7 +116,7 @@ export const createSshKeyActions = (homeDir: string) => ({
         consequence(
           'ok',
           'Passwords and existing keys will keep working.',
-          'Swarmdeck’s connections will not change. Switch each connection to the new key before you turn off password login.',
+          'Swarmdeck will keep using its current credentials. Switch each connection to the new key before you turn off password login.',
         ),
       ],
       confirm: 'Install key',

@@ -73,7 +73,7 @@ export async function runBuild(
           'build.failed',
           `Docker on ${node} cannot receive build secrets from Swarmdeck: ${secret}.`,
           {
-            hint: 'Build on a node with another Docker version, or run docker build --secret on this node.',
+            hint: 'Build on a node with a different Docker version, or run docker build --secret directly on the build node.',
           },
         )
       await build.pullBases()

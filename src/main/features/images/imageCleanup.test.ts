@@ -94,7 +94,7 @@ test('pulls an image on selected nodes, and removes selected images unless they 
   }))
   const preview = await demo.preview({ kind: 'image.remove', images: chosen })
   expect(preview.consequences.map(({ text }) => text).join()).toMatch(
-    /will be freed on demo-node1 and demo-node4\..*shop\/web:4\.12\.0 stays on demo-node1/,
+    /will be freed on demo-node1 and demo-node4\..*shop\/web:4\.12\.0 will not be removed from demo-node1/,
   )
   expect(await demo.runToEnd({ kind: 'image.remove', images: chosen })).toMatchObject({ state: 'converged' })
   expect(await nodesWithImage()).toEqual([])

@@ -129,7 +129,7 @@ function keptImages(plans: readonly SpacePlan[]): Consequence[] {
     const [first] = group
     if (first === undefined) return []
     const hostnameList = formatList(group.map(({ hostname }) => hostname))
-    return [consequence('hold', `${first.name} stays on ${hostnameList}.`, `${first.why}.`)]
+    return [consequence('hold', `${first.name} will not be removed from ${hostnameList}.`, `${first.why}.`)]
   })
 }
 

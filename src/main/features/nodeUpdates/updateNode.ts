@@ -68,7 +68,7 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
 
   const workload = yield* pauseNode(context)
   try {
-    run.nodeState = `${hostname} is paused or drained, and this update has not changed its packages`
+    run.nodeState = `${hostname} is paused or drained, and its packages have not been updated`
     yield logProgress(`Draining ${hostname}`)
     yield* emptyNode(context, workload)
     const localDataServices = workload.moves.filter(hasLocalData).map(({ service }) => service.name)
@@ -135,7 +135,7 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
     try {
       for await (const progress of server.install(before, heldPackages, signal))
         yield stopSignal.aborted
-          ? { ...progress, detail: `Stopping after the installation. ${progress.detail}` }
+          ? { ...progress, detail: `Will stop when the installation finishes. ${progress.detail}` }
           : progress
     } catch (error) {
       if (key !== '' && !signal.aborted) yield* tryRejoin(context, key)

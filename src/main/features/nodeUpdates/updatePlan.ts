@@ -65,7 +65,7 @@ export function assertNoOtherUpdate(all: readonly SwarmNode[], current: SwarmNod
   const other = all.find((node) => node.id !== current?.id && isUnfinished(node))
   if (other === undefined) return
   throw new AppError('engine.conflict', `An earlier update of ${other.hostname} has not finished.`, {
-    hint: `If that update is no longer running, update ${other.hostname} manually first, or set the node to ${getPreviousAvailability(other)}.`,
+    hint: `If that update is no longer running, update ${other.hostname} manually first, or set its availability back to ${getPreviousAvailability(other)}.`,
   })
 }
 

@@ -160,7 +160,7 @@ function toRoleError(error: unknown, operation: string): unknown {
       'engine.conflict',
       `${operation} is not possible because the node has not joined the other managers yet.`,
       {
-        hint: 'Make sure that the managers can reach the node on 2377/tcp, and try again once the node list shows it as reachable. If the node is permanently gone, remove it instead.',
+        hint: 'Make sure that the managers can reach the node on 2377/tcp, and try again once the node is listed as reachable. If the node is permanently gone, remove it from the swarm.',
         cause: error,
       },
     )

@@ -55,7 +55,7 @@ test('lists the tasks that move and the downtime, and notes that the node accept
   })
   expect(previewLines(context)).toEqual([
     '2 tasks will move. api and web',
-    'web will be down briefly. All its tasks are on this node and will stop before their replacements start. Starting a second task first avoids the downtime.',
+    'web will be down briefly. All its tasks are on this node and will stop before their replacements start. To avoid the downtime, start a second task before the drain.',
     'The node will not accept new tasks until you activate it.',
   ])
 })
@@ -258,7 +258,7 @@ test('stops tasks with restart condition none, with or without scaling up first'
   const context = createContext({ services: byId([serviceOf('web', { restart: 'none' })]) })
   for (const scaleUpFirst of [false, true]) {
     expect(previewLines(context, { scaleUpFirst })).toEqual([
-      '1 task will stop and will not be restarted. web: the restart condition is “none”.',
+      '1 task will stop and will not be restarted. The restart condition is “none” for web.',
       'The node will not accept new tasks until you activate it.',
     ])
   }

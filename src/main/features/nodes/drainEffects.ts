@@ -94,7 +94,7 @@ function describeNotRestarted(moves: readonly ServiceMove[]): Consequence[] {
     consequence(
       'warn',
       `${pluralize(all, 'task')} will stop and will not be restarted.`,
-      `${formatNames(moves)}: the restart condition is “none”.`,
+      `The restart condition is “none” for ${formatNames(moves)}.`,
     ),
   ]
 }
@@ -124,7 +124,7 @@ function describeDowntime(
     const advice =
       scaleUps.length === 0 || scaleUpFirst === null
         ? ''
-        : ' Starting a second task first avoids the downtime.'
+        : ' To avoid the downtime, start a second task before the drain.'
     return [
       consequence(
         'warn',

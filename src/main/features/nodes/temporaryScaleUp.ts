@@ -93,7 +93,7 @@ export function createTemporaryScaleUp(
     if (result === null) return { state: 'stopped' }
     if (result.state === 'converged') return { state: 'done', detail: result.detail }
     throw new AppError('engine.failed', `The extra task did not start on another node. ${result.detail}.`, {
-      hint: 'Fix the problem, or drain without starting a second task first.',
+      hint: 'Fix the problem, or turn off “Start a second task first” and drain again.',
     })
   }
 

@@ -106,7 +106,7 @@ export function findNodeMoveRisk(
   const [first] = unusableNodes
   if (first !== undefined && targets.some((id) => !unusableNodes.some((each) => each.id === id))) {
     return risk(
-      `${name} would start on another node, without ${describeData(unusableNodes.map(({ id }) => id))}.`,
+      `${name} would start on another node and lose access to ${describeData(unusableNodes.map(({ id }) => id))}.`,
       `${first.reason}. A local volume does not move with a task, so the service will start with empty or old data. To move the data, restore a backup on another node or migrate the volume to a network share.`,
     )
   }
@@ -118,7 +118,7 @@ export function findNodeMoveRisk(
     )
   }
   if (change.isPinned === true || eligible.every((id) => location.nodes.includes(id))) return null
-  const text = `${name} may move to another node, without ${describeData(location.nodes)}.`
+  const text = `${name} may move to another node and lose access to ${describeData(location.nodes)}.`
   const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined
   if (node === undefined)
     return risk(text, 'Add constraints that keep the service on the nodes that have its data.')

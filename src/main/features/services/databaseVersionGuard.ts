@@ -28,10 +28,14 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
   if ([null, majorOf(engine, to)].includes(majorOf(engine, from))) return after
   const prefix = `${before.Name} has data from ${formatMajorVersion(engine, from)}`
   if (majorOf(engine, to) === null)
-    throw new AppError('input.invalid', `${prefix}, and this tag could point to any version.`, {
-      field: 'image',
-      hint: missingVersionMessage(engine),
-    })
+    throw new AppError(
+      'input.invalid',
+      `${prefix}, but the new image tag does not specify a major version.`,
+      {
+        field: 'image',
+        hint: missingVersionMessage(engine),
+      },
+    )
   throw new AppError(
     'input.invalid',
     `${prefix}. Changing the image alone cannot migrate the data to ${majorOf(engine, to)}.`,
@@ -53,7 +57,7 @@ export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
   if (engineOf(current) !== undefined && switchesVolume)
     throw new AppError(
       'input.invalid',
-      `A rollback would switch ${current.Name} to the data from a different database version.`,
+      `A rollback would switch ${current.Name} to a different database version, which uses a different data volume.`,
       {
         field: 'service',
         hint: 'On the service’s Database tab, choose “Switch…” next to the version you want.',

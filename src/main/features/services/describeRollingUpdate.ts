@@ -85,7 +85,7 @@ function describeFailureAction({ onFailure: action }: ChangePolicy): Consequence
       return consequence(
         'warn',
         'If new tasks fail, the update will continue anyway.',
-        'The service’s failure action is set to continue.',
+        'The service’s failure action is set to “continue”.',
       )
     default:
       throw new AppError('internal', 'Unknown failure action.')

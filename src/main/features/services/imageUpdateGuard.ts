@@ -120,7 +120,7 @@ export async function findReasonToSkip(
       'image.unresolved',
       `${name} was not updated: it was deployed without a digest, so Swarmdeck cannot tell whether ${tagOf(image)} has changed.`,
       {
-        hint: 'Run “Change image” manually once to record the digest. To keep the digest when you redeploy the service’s stack, send registry credentials.',
+        hint: 'Run “Change image” manually once to record the digest. To keep the digest when you redeploy the service’s stack, deploy it with registry credentials.',
       },
     )
   }

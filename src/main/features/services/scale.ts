@@ -29,7 +29,7 @@ function applyScale(spec: RawSpec, { replicas, from }: ScaleAction): RawSpec {
     const reason = spec.Mode.Global ? 'is global (one task on each eligible node)' : 'is a job'
     throw new AppError('input.invalid', `${spec.Name} ${reason}, so it cannot be scaled.`, {
       field: 'replicas',
-      hint: 'Change the service’s constraints instead, or scale a replicated service.',
+      hint: 'Only replicated services can be scaled. To control where this service runs, change its constraints.',
     })
   }
   if (from !== undefined && from !== current)

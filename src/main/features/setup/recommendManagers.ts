@@ -71,7 +71,7 @@ function forExisting(machines: number, existing: number): ManagerCount {
   if (shortfall > machines) {
     return {
       count: 0,
-      text: `Add this server as a worker. The swarm has ${managers}. With 2 managers, losing either one would block all changes. To get 3 managers, add two servers.`,
+      text: `Add this server as a worker. The swarm has ${managers}. A second manager would not help: losing either manager would block all changes. To get 3 managers, add two servers.`,
     }
   }
   const total = existing + shortfall

@@ -65,7 +65,7 @@ describe('managers for a new swarm', () => {
 
 describe('managers added to a swarm', () => {
   it.each([
-    [1, 1, 0, 'With 2 managers, losing either one would block all changes'],
+    [1, 1, 0, 'A second manager would not help'],
     [1, 2, 2, 'With 3 managers, it will tolerate 1 manager failure.'],
     [2, 1, 1, 'With 3 managers, it will tolerate 1 manager failure.'],
     [3, 9, 0, 'The swarm has 3 managers and tolerates 1 manager failure.'],

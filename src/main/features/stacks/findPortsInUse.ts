@@ -79,7 +79,7 @@ function createPortWarning(
     message: `Port ${port} on ${formatList(hostnames)} is taken by ${owner}: ${effect}.`,
     hint: host
       ? `Publish a different port, free up this port, or add a constraint that keeps ${name} off these nodes.`
-      : 'Publish another port, or change the container’s port.',
+      : 'Publish a different port, or change the port that the existing container publishes.',
     item: name,
     place: null,
   }

@@ -40,7 +40,7 @@ export function findVirtualIpProblems(
       severity: 'warning',
       code: 'plan.noVirtualIp',
       message: `Containers on ${formatList(hostnames)} cannot reach ${formatList(unreachable.map(toKey))} by name, because the ip_vs kernel module is missing.`,
-      hint: `Install the module, or set deploy.endpoint_mode: dnsrr, which resolves a name directly to its containers.${portNote}`,
+      hint: `Install the module, or set “deploy.endpoint_mode: dnsrr” so that the service name resolves directly to the service’s containers.${portNote}`,
       item: null,
       place: null,
       dnsrrServices: unreachable.filter((service) => !usesIngress(service)).map(toKey),

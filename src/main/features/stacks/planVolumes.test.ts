@@ -96,7 +96,7 @@ describe('a volume declared in the files', () => {
       },
     ])
     expect(items[0]?.note).toMatch(
-      /^Will be created on each of node1, node2 and node10 .*Each node keeps its own/,
+      /^Will be created on each node \(node1, node2 and node10\) .*Each node keeps its own/,
     )
     expect(findings).toMatchObject([
       {

@@ -214,7 +214,7 @@ function describeLocations(
       ? 'No node can run the tasks that use this volume yet'
       : candidates.length === 1
         ? `Will be created on ${formatList(candidates)} when a task first mounts it`
-        : `Will be created on each of ${formatList(candidates)} when a task first runs there`
+        : `Will be created on each node (${formatList(candidates)}) when a task first runs on that node`
     : existing.length === 0
       ? absentNodes.length === 0 && uncheckedNodes.length > 0
         ? `Unchanged; ${formatList(uncheckedNodes)} could not be checked`

@@ -37,7 +37,7 @@ export async function importRevisions(
         'input.invalid',
         `Revision ${revision.number} of ${revision.stack} cannot be read.`,
         {
-          hint: 'Both machines need the same version of Swarmdeck.',
+          hint: 'The source and the destination must run the same version of Swarmdeck.',
         },
       )
     if (revisions.get(revision.id) !== null) continue

@@ -401,7 +401,9 @@ function assertExactChange(
       .map((each) => each.name),
   )
   if (missing.length > 0)
-    throw fileUnchangedError(`${formatList(missing)} cannot be changed in the file automatically.`)
+    throw fileUnchangedError(
+      `Swarmdeck cannot update ${formatList(missing)} in the stack file automatically.`,
+    )
   if (unintendedFields.length > 0)
     throw fileUnchangedError(`The change would also alter ${formatList(unintendedFields)}.`)
 }

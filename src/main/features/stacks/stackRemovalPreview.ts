@@ -102,7 +102,7 @@ export async function stackRemovalPreview(
         : [
             consequence(
               'warn',
-              `${formatNames(registryUsers)} will not be able to start on a node that does not have the image yet.`,
+              `${formatNames(registryUsers)} will no longer be able to pull images from this stack’s registry, so tasks can start only on nodes that already have the image.`,
               'Running tasks are not affected. Deploy these apps again to copy their images to the nodes.',
             ),
           ]),

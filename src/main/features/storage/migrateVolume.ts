@@ -244,7 +244,7 @@ function copySteps(
         detail:
           mode === 'verify'
             ? 'Copied and verified'
-            : `Copied, but not verified: ${formatList(keepRunning)} kept running`,
+            : `Copied, but not verified because ${formatList(keepRunning)} kept running during the copy`,
       }
     },
   }))

@@ -81,7 +81,7 @@ export async function planMigration(
       'A tmpfs volume loses its files when it is unmounted, so the copy would be lost.',
       {
         field: 'copy',
-        hint: 'Migrate without copying, or choose a disk or a share.',
+        hint: 'Migrate without copying, or choose a disk or a network share as the target.',
       },
     )
   const usage = await readVolumeUsage(engine, state, action.volume, tools, signal)

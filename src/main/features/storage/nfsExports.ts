@@ -39,7 +39,7 @@ export async function listNfsExports(
         'volume.mountFailed',
         `${hostname} could not list the exports of ${server}: ${output}.`,
         {
-          hint: 'A server that supports only NFS 4 does not list its exports, so enter the path manually. Otherwise, check the address and the firewall.',
+          hint: 'Check the address and the firewall. If the server supports only NFS 4, it cannot list its exports, so enter the path manually.',
           details: { said: output },
         },
       )

@@ -165,7 +165,7 @@ export async function checkPin(
 }
 
 function describeObstacle(node: SwarmNode | undefined): string | null {
-  if (node === undefined) return 'the node with its data was removed'
+  if (node === undefined) return 'the node that held its data was removed'
   if (node.state === 'down') return `${node.hostname} is down`
   return node.availability === 'active' ? null : `${node.hostname} is set to ${node.availability}`
 }

@@ -215,7 +215,7 @@ function inUseError(name: string, containers: readonly VolumeContainer[]): AppEr
   const reason = isBeingCopied
     ? 'it is being copied'
     : areAllStoppedTasks
-      ? 'stopped task containers still use it'
+      ? 'containers of stopped tasks still use it'
       : 'containers use it'
   return new AppError(
     'volume.inUse',

@@ -101,7 +101,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
         'hold',
         `${task.name} will be stopped on ${node}.`,
         graceSeconds === null
-          ? `The container will be killed immediately, because ${service.name} is set to restart tasks only on failure.`
+          ? `The container will be killed immediately, because ${service.name} restarts tasks only on failure. After a clean exit, Swarm would not replace the task.`
           : `The container has ${graceSeconds} s to stop gracefully before it is killed.`,
       ),
       consequence(
@@ -118,7 +118,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
             'warn',
             `${service.name} will be down until the new task starts.`,
             startsFirst
-              ? 'To avoid downtime, restart the service instead. The new task then starts before this one stops.'
+              ? 'To avoid downtime, restart the service instead. A restart starts the new task before it stops the old task.'
               : '',
           )
         : consequence(

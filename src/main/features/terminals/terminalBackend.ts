@@ -214,6 +214,7 @@ export function createNodeBackend(getHost: HostProvider): TerminalBackend {
     program: async (shell, signal) => (await run(programScript(shell), signal)).trim() || null,
     isBusy: async (shell, signal) => (await run(busyScript(shell), signal)) !== '',
     hangUp: async (shell, signal) => void (await run(hangUpScript(shell), signal)),
-    disconnectHint: 'The SSH server stops your commands unless they were started with nohup, tmux or screen.',
+    disconnectHint:
+      'When the connection drops, the SSH server stops your commands unless they were started with nohup, tmux or screen.',
   }
 }

@@ -174,7 +174,7 @@ function RevokeForm({ person, onClose }: { readonly person: Person; readonly onC
         {
           tone: 'bad',
           text: `${name} will lose access immediately.`,
-          detail: 'Their open pages and requests will be disconnected.',
+          detail: 'Their open sessions will be disconnected, including any requests in progress.',
         },
         ...(rules.length === 0
           ? []

@@ -76,8 +76,8 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
                 label={formatShortImageName(each.image)}
                 description={
                   <>
-                    Changes only the image. This image ran until <RelativeTime at={each.until} suffix="ago" />
-                    .
+                    Changes only the image. This image was last used{' '}
+                    <RelativeTime at={each.until} suffix="ago" />.
                   </>
                 }
               />

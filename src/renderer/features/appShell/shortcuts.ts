@@ -32,7 +32,7 @@ export const shortcuts: readonly Shortcut[] = [
   { keys: ['F6'], description: 'Switch between the terminal and the page' },
   {
     keys: isMac ? ['⌘', 'C'] : ['Ctrl', 'Shift', 'C'],
-    description: 'Copy from a terminal (replace C with V to paste, or with F to search)',
+    description: 'Copy from a terminal (use V instead of C to paste, or F to search)',
   },
   {
     keys: [commandKey, '+'],

@@ -136,8 +136,8 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
       <div className={classes.settle}>
         <p className={classes.faint}>
           {percent === 100
-            ? `Changing the split does not restart any tasks. ${oldName} will be replaced after 30 min.`
-            : 'Changing the split does not restart any tasks.'}
+            ? `Changing the traffic split does not restart any tasks. ${oldName} will be replaced after 30 min.`
+            : 'Changing the traffic split does not restart any tasks.'}
         </p>
         <ActionButton size="xs" action={{ kind: 'app.settle', app: app.name, keep: 'present' }}>
           Remove {newName}…

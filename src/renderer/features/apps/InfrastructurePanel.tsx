@@ -211,7 +211,7 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
       detail={
         node === undefined
           ? 'not running: new versions are copied over SSH'
-          : `on ${node.hostname}; ${unmigratedAppCount === 0 ? 'new nodes pull from it' : `${formatPlural(unmigratedAppCount, 'app')} will move to this registry on the next deploy`}`
+          : `on ${node.hostname}; ${unmigratedAppCount === 0 ? 'new nodes pull images from this registry' : `${formatPlural(unmigratedAppCount, 'app')} will move to this registry on the next deploy`}`
       }
     />
   )

@@ -77,7 +77,7 @@ export function TriggerFields({ trigger, scaleTarget = null, isSubmitted = false
         <TimeZoneSelect value={values.timeZone} onChange={(timeZone) => change({ timeZone })} />
       </div>
       {error === null && (
-        <ol className={classes.next} aria-label="Next times" aria-live="polite">
+        <ol className={classes.next} aria-label="Next run times" aria-live="polite">
           {next.map((at) => (
             <li key={at}>
               <time dateTime={at}>{formatRunTime(at, values.timeZone)}</time>

@@ -34,7 +34,7 @@ function AcceptSize({ connectionId, data: { dataId, copies }, onAccepted, onClos
     .filter((copy) => copy.protected === true && copy.origin !== 'legacy')
     .map(({ createdAt, bytes, destination }): Consequence => ({
       tone: 'warn',
-      text: `The full backup from ${formatExact(createdAt)} (${formatBytes(bytes)}) will no longer be protected from automatic deletion.`,
+      text: `The full-size backup from ${formatExact(createdAt)} (${formatBytes(bytes)}) will no longer be protected from automatic deletion.`,
       detail: `It may be deleted from ${destination} after the next backup.`,
     }))
   return (

@@ -320,7 +320,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
         </div>
       )}
       {isRule && hasSource('database') && (
-        <Checkbox label="Test a restore of databases" {...form.checkbox('testsRestore')} />
+        <Checkbox label="Test database restores" {...form.checkbox('testsRestore')} />
       )}
       {isRule && testsRestore && (hasSource('database') || testInterval === undefined) && (
         <div className={classes.pair}>

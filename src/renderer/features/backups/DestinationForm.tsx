@@ -198,7 +198,7 @@ export function DestinationForm({
           label="Repeat the passphrase"
           {...form.text('repeatedPassphrase')}
           autoComplete="new-password"
-          visibilityToggleButtonProps={{ 'aria-label': 'Show the repeated passphrase' }}
+          visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase confirmation' }}
         />
       )}
       {failure !== null && hostKey === null && (

@@ -141,7 +141,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
             <StatusLabel status="warn">
               {lastFullBackup === undefined
                 ? 'This backup is unusually small'
-                : `Unusually small. The last full backup is from ${formatExact(lastFullBackup.createdAt)}`}
+                : `Unusually small. The last full-size backup is from ${formatExact(lastFullBackup.createdAt)}`}
             </StatusLabel>
           )}
           {newest !== undefined && newest.createdAt > backup.createdAt && (

@@ -34,8 +34,8 @@ export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {
     return { status: 'bad', word: backup.fileProblem === 'missing' ? 'File missing' : 'Wrong size' }
   if (backup.tested?.passed === false) return { status: 'bad', word: 'Test failed' }
   if (backup.empty === true) return { status: 'warn', word: 'Empty' }
-  if (backup.undersized === true) return { status: 'warn', word: 'Much smaller' }
-  if (backup.protected === true) return { status: 'ok', word: 'Last full backup' }
+  if (backup.undersized === true) return { status: 'warn', word: 'Unusually small' }
+  if (backup.protected === true) return { status: 'ok', word: 'Last full-size backup' }
   return backup.tested === undefined ? null : { status: 'ok', word: 'Tested' }
 }
 

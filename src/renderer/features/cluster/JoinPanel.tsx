@@ -41,8 +41,8 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
         <LoadingRows label="Loading join tokens" rows={2} />
       ) : details.goneAddress ? (
         <p className={classes.blocked}>
-          Nodes cannot join at {details.goneAddress.old}. Update the address of {details.goneAddress.name}{' '}
-          first.
+          Nodes cannot join through the old address {details.goneAddress.old}. Update the address of{' '}
+          {details.goneAddress.name} first.
         </p>
       ) : (
         <>

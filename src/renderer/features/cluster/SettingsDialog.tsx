@@ -102,7 +102,7 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
       <div className={classes.lifetime}>
         <NumberInput
           label="Node certificate lifetime"
-          description="At least one hour. Nodes renew their certificates automatically after half of the lifetime."
+          description="At least one hour. Nodes renew their certificates automatically halfway through this lifetime."
           {...form.field('certificateLife')}
           error={errors['certificateSeconds']}
           thousandSeparator=","
@@ -157,7 +157,7 @@ function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
           </ActionIcon>
           <Textarea
             label={`Certificate of CA ${index + 1}`}
-            description="The root certificate that this CA signs for, in PEM format. Leave empty to use the swarm's root."
+            description="The root certificate under which this CA issues node certificates, in PEM format. Leave empty to use the swarm's root."
             placeholder="-----BEGIN CERTIFICATE-----"
             value={ca.caCert}
             onChange={(event) => replace(index, { caCert: event.currentTarget.value })}

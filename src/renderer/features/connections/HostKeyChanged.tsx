@@ -46,7 +46,7 @@ export function HostKeyChanged({ connection, error, hostKey, onRetry }: HostKeyC
           />
           <p>
             Swarmdeck will not connect until this is resolved. Ask the server’s administrator whether the
-            server was reinstalled, and check the key on its console:
+            server was reinstalled, and check the key on the server’s console:
           </p>
           <CommandLine commands={`ssh-keygen -lf ${getHostKeyPath(keyType)}`} label="Fingerprint command" />
           <p>{error.hint}</p>

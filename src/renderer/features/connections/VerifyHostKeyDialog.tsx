@@ -140,7 +140,7 @@ function ComparisonResult({ comparison }: { readonly comparison: Comparison }) {
     case 'otherKind':
       return (
         <StatusLabel status="warn">
-          That is the server&apos;s {comparison.kind} key. Paste the fingerprint for the key type shown above.
+          You pasted the server’s {comparison.kind} fingerprint. Paste the one for the key type shown above.
         </StatusLabel>
       )
     case 'unreadable':

@@ -306,9 +306,9 @@ function NodePlan({ plan }: { readonly plan: SpacePlan }) {
   const { hostname, goes, stays, bytes } = plan
   return (
     <div className={classes.plan} tabIndex={0} role="region" aria-label={`Plan for ${hostname}`}>
-      <Items title={`Removed from ${hostname}`} note={formatBytes(bytes)} items={goes} sign="–" />
+      <Items title={`Will be removed from ${hostname}`} note={formatBytes(bytes)} items={goes} sign="–" />
       <Items
-        title={`Stays on ${hostname}`}
+        title={`Will stay on ${hostname}`}
         note={formatPlural(stays.filter(({ kind }) => kind === 'image').length, 'image')}
         items={stays}
         sign="="

@@ -8,7 +8,7 @@ import classes from './FreeSpace.module.css'
 const KINDS = [
   ['images', 'Unused images'],
   ['uncertain', 'Images of unknown use or origin'],
-  ['buildCache', 'Build cache over a day old'],
+  ['buildCache', 'Build cache older than 1 day'],
   ['containers', 'Stopped task containers'],
   ['stopped', 'Other stopped containers'],
   ['networks', 'Unused networks'],

@@ -364,7 +364,7 @@ function Line({ row, hits, isCurrent, stamps, withDate, isExpanded, onExpand, ..
         <button
           type="button"
           className={classes.repeats}
-          title="Show each of these lines"
+          title="Show all repeated lines"
           aria-label={`Show all ${formatCount(row.repeats + 1)} repeated lines`}
           onClick={() => onOpenTrace(row)}
         >

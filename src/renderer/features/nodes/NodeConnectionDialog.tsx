@@ -65,7 +65,7 @@ export function NodeConnectionDialog({ connectionId, node, link, onClose }: Node
         onSubmit={save}
         onCancel={onClose}
         submitLabel="Test and save"
-        intro="Swarmdeck tests these settings and saves them only if they connect to this node. Nothing is changed on the node."
+        intro="Swarmdeck tests these settings and saves them only if it can connect to this node. Nothing is changed on the node."
         errorTitle="The route was not saved."
         note={form.hasSecret && describeSecretStorage(app.data?.secrets ?? null)}
       >

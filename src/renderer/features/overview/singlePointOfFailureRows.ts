@@ -31,7 +31,7 @@ export function toSinglePointRows(
       tone: 'idle',
       text: `${singleReplica.length} services have only one replica each`,
       link: null,
-      detail: `${formatList(names, MAX_NAMES)}. If a node fails, its services will be down until they restart.`,
+      detail: `${formatList(names, MAX_NAMES)}. If a node fails, the single-replica services on that node will be down until they restart.`,
       remedies: ['Scale to 2 replicas if the service supports it.'],
       action: null,
     },

@@ -55,7 +55,8 @@ export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
       />
       {hiddenCount > 0 && (
         <p className={classes.more}>
-          {formatPlural(hiddenCount, 'more node')} not shown (same number of failed rules or more)
+          {formatPlural(hiddenCount, 'more node')} not shown. Only the nodes that fail the fewest rules are
+          listed.
         </p>
       )}
     </div>

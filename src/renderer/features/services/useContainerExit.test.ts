@@ -24,6 +24,6 @@ it('suggests double the limit if there is no usage history', () => {
   const { title, detail } = suggestMemoryLimit('pdf', 64 * MIB, [], [])
   expect([title, detail]).toEqual([
     'Raise the memory limit to 128 MiB',
-    'The service’s actual memory requirement is unknown, because it has not run with a higher limit.',
+    'The service has not run with a higher limit, so Swarmdeck cannot tell how much memory it needs.',
   ])
 })

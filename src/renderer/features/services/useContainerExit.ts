@@ -115,7 +115,7 @@ export function suggestMemoryLimit(
   const nodesWithCapacity = nodes.filter(({ free }) => free > suggestedLimit).slice(0, 2)
   const usageText = isPeakKnown
     ? `Peak memory usage per task was ${formatBytes(peak)} in the last 30 days.`
-    : 'The service’s actual memory requirement is unknown, because it has not run with a higher limit.'
+    : 'The service has not run with a higher limit, so Swarmdeck cannot tell how much memory it needs.'
   const free =
     nodes.length === 0
       ? ''

@@ -115,7 +115,7 @@ export function BuildDialog(props: BuildDialogProps) {
       )}
       <TextInput
         label="Image"
-        description="Include a registry that every node can reach."
+        description="The image name must include a registry that every node can reach."
         placeholder="registry.example.com/shop/web:1.0"
         {...form.text('image')}
         {...monoText}

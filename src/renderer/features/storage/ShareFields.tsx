@@ -152,7 +152,7 @@ function Exports({ connectionId, server, onChoose, children }: ExportsProps) {
       </div>
       {browse.isError && <ErrorNotice error={errorData(browse.error)} />}
       {exportList !== undefined && (
-        <div className={classes.exports} role="group" aria-label="Exports of the server">
+        <div className={classes.exports} role="group" aria-label="Exports on the server">
           <span className={classes.description}>
             {exportList.exports.length === 0 ? 'No exports are' : 'Exports'} visible from{' '}
             {exportList.hostname}:

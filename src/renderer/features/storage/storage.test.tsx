@@ -131,7 +131,7 @@ describe('volume labels', () => {
       'The password differs between nodes',
     )
     expect(describeVolumeProblem(volume({ differs: [], drifted: ['password'] }))).toBe(
-      'A service specifies a different password than the volume was created with',
+      'A service specifies a different password, but the volume keeps its original settings',
     )
   })
 

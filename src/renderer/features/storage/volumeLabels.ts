@@ -31,7 +31,7 @@ export function describeVolumeProblem(volume: Volume): string | null {
   if (differs.length > 0) return capitalize(`${formatDifferences(differs)} between nodes`)
   if (drifted.length > 0) {
     const other = drifted.every((key) => key === 'password') ? 'a different password' : 'different options'
-    return `A service specifies ${other} than the volume was created with`
+    return `A service specifies ${other}, but the volume keeps its original settings`
   }
   return null
 }

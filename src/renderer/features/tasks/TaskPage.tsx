@@ -291,7 +291,7 @@ function TaskHistory({ service, name, tasks }: TaskHistoryProps) {
       <TaskTable label={`History of ${name}`} tasks={tasks} showStopped of="service" />
       {hasExits && tasks !== null && (
         <section className={classes.exits} aria-labelledby="exits">
-          <h2 id="exits">Latest exits</h2>
+          <h2 id="exits">Recent task exits</h2>
           <RecentTaskExits service={service} tasks={tasks} />
         </section>
       )}

@@ -197,7 +197,7 @@ function ResizeHandle({ height }: { readonly height: number }) {
       className={classes.edge}
       role="separator"
       aria-orientation="horizontal"
-      aria-label="Height of the terminals"
+      aria-label="Terminal panel height"
       aria-valuemin={MIN_HEIGHT_PX}
       aria-valuemax={Math.round(window.innerHeight * MAX_HEIGHT_RATIO)}
       aria-valuenow={clampHeight(height)}

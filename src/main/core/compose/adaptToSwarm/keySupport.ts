@@ -162,7 +162,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   provider: refused('Swarm does not support providers.', 'Run the dependency as a regular service.'),
   pull_policy: dropped(
     'Swarm has no pull policy. Each node pulls the image version that was resolved at deploy time.',
-    'Choose whether to resolve images when deploying.',
+    'When you deploy, you can choose whether to resolve image tags to their latest digests.',
   ),
   pull_refresh_after: dropped(
     'Swarm does not refresh images. Each node pulls the image version that was resolved at deploy time.',
@@ -171,7 +171,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   restart: 'rule',
   runtime: refused(
     'Stack files cannot select a runtime.',
-    'Make this runtime the default in daemon.json on some nodes, and place the service on those nodes.',
+    'Set this runtime as the default in daemon.json on the nodes that should run the service, then constrain the service to those nodes.',
   ),
   scale: 'rule',
   secrets: 'kept',

@@ -116,7 +116,7 @@ function credentialConfig(context: ConvertContext, service: ComposeService): str
   if (name !== null && name !== key && name !== scopedName(context.stack, key)) {
     context.report(
       ['services', service.name, 'credential_spec', 'config'],
-      `The credential spec of ${service.name} uses the config ${key}, but that config’s name is set to ${name}.`,
+      `The credential spec of ${service.name} uses the config ${key}, but that config is named ${name}. Docker ignores the name here and looks for ${key}.`,
       `Use ${name} as the key in both credential_spec and configs.`,
     )
   }
@@ -137,7 +137,7 @@ export function credentialSpec(context: ConvertContext, service: ComposeService)
     context.report(
       ['services', service.name, 'credential_spec'],
       `The credential spec of ${service.name} sets ${sources.join(' and ')}, but only one source is allowed.`,
-      `Set only one of config, file and registry.`,
+      `Set only one of these keys: config, file or registry.`,
     )
   }
   return {

@@ -211,7 +211,7 @@ function exportResources(context: ExportContext, { Spec }: LiveService): Tree | 
   if (
     generic.some(({ NamedResourceSpec }) => NamedResourceSpec !== undefined && NamedResourceSpec !== null)
   ) {
-    context.notes.push(`${Spec.Name} reserves resources by name, which stack files do not support.`)
+    context.notes.push(`${Spec.Name} reserves named generic resources, which stack files do not support.`)
   }
   const discrete = generic.flatMap(({ DiscreteResourceSpec: spec }) =>
     spec ? [{ discrete_resource_spec: { kind: spec.Kind, value: spec.Value } }] : [],

@@ -62,7 +62,7 @@ function warnAboutIgnoredDotEnv(source: StackSource, variables: Variables, probl
       'dotEnvUnread',
       [],
       places[0] ?? null,
-      `${name} is not read from .env. Like docker stack deploy, this deployment does not use .env for variable substitution.`,
+      `${name} is not read from .env. This deploy ignores .env when it substitutes variables, as docker stack deploy does.`,
       `Set ${name} in the stack’s variables.`,
     )
   }

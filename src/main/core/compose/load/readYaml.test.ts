@@ -81,7 +81,7 @@ describe('readYaml', () => {
     ['quotes', '"a\n  b"'],
     ['brackets', '["a b",\n  c\n]'],
   ])('explains how to indent continuation lines in %s', (_, text) => {
-    expect(load(web(`    command: ${text}\n`)).problems[0]?.hint).toMatch(/indent the continuation lines/)
+    expect(load(web(`    command: ${text}\n`)).problems[0]?.hint).toMatch(/indent those lines/)
   })
 
   it('accepts tabs around values but not as indentation', () => {

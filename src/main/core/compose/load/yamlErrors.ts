@@ -51,7 +51,7 @@ const errorTexts: Readonly<Partial<Record<ErrorCode, ErrorText>>> = {
  * Appended to the hints for an unclosed quote or bracket, because the parser also reports those errors when a
  * multiline value is not indented enough.
  */
-const indentHint = 'or use spaces to indent the continuation lines more than the key'
+const indentHint = 'or, if the value spans several lines, indent those lines with more spaces than the key'
 
 export function describeYamlError(code: ErrorCode, message: string): ErrorText {
   if (/call stack/i.test(message)) {

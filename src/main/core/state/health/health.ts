@@ -117,7 +117,7 @@ function checkQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], l
       text: 'one more manager failure would break the quorum',
       because: count,
       remedy:
-        'Bring each unreachable manager back online, or replace it by promoting a worker and demoting that manager.',
+        'Bring each unreachable manager back online, or promote a worker and then demote the unreachable manager.',
     }),
   ]
 }
@@ -400,7 +400,7 @@ function checkDataLocation(
       kind: 'dataLeft',
       text: `${name} started on another node with ${what}`,
       because: `its data is on ${hostnames.join(', ')}`,
-      remedy: `Move the service back to ${hostnames.join(', ')}, or restore ${volumes} from a backup. Data written in the meantime stays on the new node.`,
+      remedy: `Move the service back to ${hostnames.join(', ')}, or restore ${volumes} from a backup. Any data written since the service moved stays on the new node.`,
       link: { kind: 'service', id, name },
     }),
   ]

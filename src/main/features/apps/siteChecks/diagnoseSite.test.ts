@@ -75,7 +75,7 @@ test('diagnoses missing and wrong DNS records, and accepts a load balancer', () 
       {},
       { proxy: { name: 'traefik', nodes: [privateNode], staging: false, isTooOld: false } },
     ).hint,
-  ).toMatch('10.0.0.11 is private')
+  ).toMatch('10.0.0.11 is a private address')
 })
 
 test('diagnoses a closed port and a stopped Traefik', () => {

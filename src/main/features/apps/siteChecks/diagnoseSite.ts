@@ -86,7 +86,7 @@ export function diagnoseSite(
     target === undefined ? null : `${hostname} ${isIP(target.address) === 6 ? 'AAAA' : 'A'} ${target.address}`
   const privateAddressHint =
     target !== undefined && isPrivate(target.address)
-      ? ` ${target.address} is private, so use the public address that forwards to it.`
+      ? ` ${target.address} is a private address. In the DNS record, use the public address that forwards to it.`
       : ''
   if (probe.kind === 'blocked')
     return result(

@@ -1,5 +1,5 @@
 // Provides the backup steps that save the cluster definition: the services, networks, secrets and settings
-// that are needed to rebuild a swarm. These steps are part of stack backups and full backups.
+// that are needed to rebuild a swarm. These steps are part of stack backups and backups of all data.
 import { AppError } from '../../../../shared/errors.ts'
 import { retentionPolicy } from '../../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
@@ -35,7 +35,7 @@ export async function planDefinition(
     if (action.secretValues !== true && action.images !== true) return null
     throw new AppError(
       'input.invalid',
-      'Secret values and images are saved only to an encrypted destination. The backup must also cover a whole stack or all data.',
+      'To include secret values or images, back up a whole stack or all data to an encrypted destination.',
       {
         field: action.secretValues === true ? 'secretValues' : 'images',
       },

@@ -21,7 +21,7 @@ export function describeDefinition(
       consequence(
         'warn',
         `Only data will be saved, because ${destination} is not encrypted.`,
-        'To also save services, configs and stack files for a rebuild, use a destination with a passphrase.',
+        'Use a destination with a passphrase to also save the services, configs and stack files needed to rebuild the cluster.',
       ),
     ]
   if (!isSaved) return []

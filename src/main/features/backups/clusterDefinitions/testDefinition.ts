@@ -117,7 +117,7 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
         consequence(
           'busy',
           `The test will download and verify ${pluralize(backups.length, 'data backup')} and any saved images.`,
-          'The test will not load databases or contact registries.',
+          'The test will not restore databases or contact registries.',
         ),
         consequence('ok', 'Services and their data will not be affected.'),
       ],

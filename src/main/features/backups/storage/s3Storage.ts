@@ -234,7 +234,7 @@ const tooLargeError = (partBytes: number): AppError =>
   destinationError(
     `This backup is too large to upload in ${MAX_PARTS} parts of ${partBytes / MIB} MiB. S3 does not allow more parts.`,
     partBytes < MAX_PART_BYTES
-      ? 'Run the backup again. The next attempt will use larger parts, unless you restart Swarmdeck first.'
+      ? 'Run the backup again without restarting Swarmdeck. The next attempt will use larger parts.'
       : 'Use a folder or an SSH host as the destination.',
   )
 

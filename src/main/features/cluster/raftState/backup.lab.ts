@@ -298,7 +298,7 @@ describe.skipIf(!canStartLab)('a backup of the only manager, on the lab', () => 
     const connection = await swarmdeck.connect('node1')
     await expect(swarmdeck.run(connection, { kind: 'swarm.backup', node: 'node1' })).rejects.toMatchObject({
       code: 'swarm.quorumAtRisk',
-      hint: expect.stringContaining('You will not be able to change the swarm'),
+      hint: expect.stringContaining('reject changes'),
     })
     const preview = await swarmdeck.preview(connection, {
       kind: 'swarm.backup',

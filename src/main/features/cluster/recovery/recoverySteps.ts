@@ -204,7 +204,7 @@ function lastResortSteps(context: RecoveryContext): RecoveryStep[] {
   // the other managers. Warn the user, because those managers may still have quorum.
   const condition =
     expired && connectedManager.nodeId === ''
-      ? `Swarmdeck cannot identify the other managers. Do this only if the swarm has no leader. Otherwise, force ${name} to leave the swarm and rejoin.`
+      ? `Swarmdeck cannot identify the other managers. Do this only if the swarm has no leader. If it has a leader, force ${name} to leave the swarm and rejoin.`
       : defaultCondition
   if (connected === 'manager' || connected === 'locked' || expired) {
     const autolockNote =
@@ -268,7 +268,7 @@ function rejoinManagersStep(context: RecoveryContext): RecoveryStep {
     kind: 'rejoin',
     title: 'Rejoin the other managers',
     detail:
-      'Managers that can reach the new cluster will reconnect automatically within two minutes. Force the rest to leave, then rejoin them using a join token from the new cluster.',
+      'Managers that can reach the new cluster will reconnect automatically within two minutes. Force the other managers to leave, then rejoin them with a join token from the new cluster.',
     manager: null,
     commands: otherManagers(context).flatMap(({ name }) => rejoinCommands(name, context.address)),
   }

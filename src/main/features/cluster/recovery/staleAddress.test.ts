@@ -36,7 +36,7 @@ it('reports a stale address with commands to fix it, and withholds the join comm
     now: '10.0.0.61',
     commands: ['# on node1', 'docker swarm init --force-new-cluster --advertise-addr 10.0.0.61'],
   })
-  expect(() => assertAddressCurrent(stale)).toThrow('node1 still advertises the old address 10.0.0.11')
+  expect(() => assertAddressCurrent(stale)).toThrow('node1 still advertises its previous address, 10.0.0.11')
 })
 
 it.each([

@@ -54,7 +54,7 @@ export function assertAddressCurrent(stale: LostAddress | null): void {
   const { name, old, now, commands } = stale
   throw new AppError(
     'swarm.oldAddress',
-    `${name} still advertises the old address ${old}, which it no longer has, so no node can join.`,
+    `No node can join, because ${name} still advertises its previous address, ${old}.`,
     {
       hint: `Assign the old address to ${name} again, or update the advertised address: ${commands.filter((line) => !line.startsWith('#')).join('; ')}`,
       details: { old, now },

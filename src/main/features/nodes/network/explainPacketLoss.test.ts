@@ -42,7 +42,7 @@ it('suggests other causes if no rule matches, and reports unreadable rules', () 
   const reasonOf = (rules: typeof snapshots) =>
     explainLosses([lost(4789, 'udp')], new Map(['n1', 'n9'].map((id) => [id, rules])))[0]?.reason
   expect(reasonOf(before ? { before, after: before } : null)).toMatch(
-    /^No rule on either node drops UDP 4789\. A firewall between/,
+    /^Neither node has a firewall rule that blocks UDP 4789\. A firewall between/,
   )
   expect(reasonOf(null)).toMatch(
     /^Swarmdeck needs root access to read the firewall rules on node9 and node1\./,

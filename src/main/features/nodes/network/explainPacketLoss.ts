@@ -126,6 +126,6 @@ function describeCause(
   if (unreadable.length > 0)
     return `Swarmdeck needs root access to read the firewall rules on ${unreadable.join(' and ')}.`
   return isRefused
-    ? `No rule on either node drops ${label}. Check that Docker on ${to.name} is listening on that port.`
-    : `No rule on either node drops ${label}. A firewall between the nodes, such as a cloud security group, may be blocking the port.`
+    ? `Neither node has a firewall rule that blocks ${label}. Check that Docker on ${to.name} is listening on that port.`
+    : `Neither node has a firewall rule that blocks ${label}. A firewall between the nodes, such as a cloud security group, may be blocking the port.`
 }

@@ -137,6 +137,6 @@ export const removePortRules: StepHandler = {
         getHost,
       )),
     ]
-    return failures.length === 0 ? 'Done' : `Rules may remain on ${describeFailures(failures)}`
+    return failures.length === 0 ? 'Done' : `Firewall rules may remain on ${describeFailures(failures)}`
   },
 }

@@ -81,7 +81,7 @@ async function checkExistingSwarm(context: RunContext): Promise<void> {
   if (context.spec.swarmId !== null && membership.swarmId !== context.spec.swarmId) {
     throw new AppError(
       'engine.conflict',
-      'The connection points to a different swarm than when this setup started.',
+      'The connection no longer points to the swarm in which this setup was started.',
       {
         hint: 'Start a new setup for the current swarm.',
       },

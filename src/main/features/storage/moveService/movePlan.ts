@@ -161,7 +161,7 @@ function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterSta
   if (dataNodes.length > 0)
     throw conflictError(
       `${name} is running without its data, which is on ${nodeNames(dataNodes, state.nodes)}.`,
-      'Return the service to that node first, or restore a backup.',
+      'Move the service back to the node that has its data first, or restore a backup.',
     )
   const database = state.services.get(ID)?.database
   if (database?.mount === null)
@@ -249,7 +249,7 @@ async function needsCopy(
   if (volume === null)
     throw conflictError(
       `${source.hostname} has no volume named ${name}.`,
-      'Start the service once, or unmount the volume.',
+      'Start the service so that Docker creates the volume, or unmount the volume.',
     )
   const { Driver: driver, Options: options } = volume
   if (driver === 'local' && Object.keys(options).length === 0) return true

@@ -33,7 +33,7 @@ export async function previewMove(
     ] as const,
   }))
   return withStackFiles(body, context, action.stackFile, changes, (stack) => [
-    `The stack file for ${stack} does not include the move.`,
+    `The stack file for ${stack} does not reflect this move.`,
     'Update the file before the next deploy, or the service may go back to using its old data.',
   ])
 }

@@ -139,7 +139,7 @@ function WebhookDialog({
     return (
       <ConfirmForm
         key="on"
-        intro="GitHub, GitLab or Gitea notifies Swarmdeck after each push. Swarmdeck then immediately checks for new commits for every app, preview and stack in this cluster that uses the repository. Without a webhook, the same check runs once a minute."
+        intro="GitHub, GitLab or Gitea notifies Swarmdeck after each push. Swarmdeck then checks the repository for new commits immediately. This applies to every app, preview and stack in this cluster that uses the repository. Without a webhook, the same check runs once a minute."
         confirm="Turn on webhook"
         onConfirm={() => change.mutate('renew')}
         onClose={control.close}

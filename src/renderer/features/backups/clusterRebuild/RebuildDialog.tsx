@@ -124,8 +124,8 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
           tone="warn"
           title={`${destination.name} has no backup that can recreate ${stack === undefined ? 'a cluster' : `stack ${stack}`}`}
         >
-          A backup can recreate services only if it covers a stack or all data and is stored at a destination
-          with a passphrase. You can restore individual volumes and databases on the Backups page.
+          A backup can recreate services only if it covers a whole stack (or all data) and is stored at a
+          destination with a passphrase. You can restore individual volumes and databases on the Backups page.
         </AttentionNotice>
       )}
       {definition === undefined ? (

@@ -11,9 +11,9 @@ export function StaleAddressNotice({ stale: { name, old, now, commands } }: { re
       title={`${name} still advertises the old address ${old}, which it no longer has`}
     >
       <p>
-        Other nodes still use that address, so they appear down and no node can join. Give {name} the address{' '}
-        {old} again, or update the swarm to use {now}. If you update the swarm, the other nodes must leave and
-        rejoin.
+        Other nodes still use that address, so they appear down. New nodes cannot join. Give {name} the
+        address {old} again, or update the swarm to use {now}. If you update the swarm, the other nodes must
+        leave and rejoin.
       </p>
       <CommandLine commands={commands} label="Commands to update the address" />
     </AttentionNotice>

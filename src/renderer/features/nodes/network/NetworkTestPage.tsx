@@ -211,7 +211,9 @@ function Result({ state, test }: ResultProps) {
                 priority.
               </span>
             )}
-            {testedPorts.length === 1 && <span>“Test again” checks all ports.</span>}
+            {testedPorts.length === 1 && (
+              <span>Only one port was tested. Select “Test again” to test all ports.</span>
+            )}
           </p>
           <UntestedNodes test={test} />
         </Panel>

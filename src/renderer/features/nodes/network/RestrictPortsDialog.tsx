@@ -31,7 +31,7 @@ export function RestrictPortsDialog({ action, ...props }: RestrictPortsDialogPro
       />
       <TextInput
         label="Stop allowing"
-        description="Optional. Addresses or subnets that you allowed earlier."
+        description="Optional. Addresses or subnets to remove from the allowed list."
         {...form.text('revoke')}
         {...monoText}
       />

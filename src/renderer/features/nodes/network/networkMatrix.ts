@@ -113,7 +113,7 @@ export function summarizeTest(test: NetworkTest): TestSummary {
   if (count === 0) {
     const lead =
       tested === 1
-        ? 'Traffic gets through in the only direction tested.'
+        ? 'Traffic gets through, but only one direction was tested.'
         : `Traffic gets through in ${tested === 2 ? 'both' : `all ${formatCount(tested)}`} directions.`
     return { lead, broken: [], rest: '' }
   }

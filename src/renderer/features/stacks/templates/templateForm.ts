@@ -105,7 +105,7 @@ export function validateTemplateForm(
     let free = port
     while (usedPorts.has(free)) free += 1
     usedPorts.add(port)
-    return free === port ? null : `Port ${port} is in use. ${free} is free.`
+    return free === port ? null : `Port ${port} is in use. Port ${free} is available.`
   }
   const port = isReachedByPort(template, form) ? validatePort(form.port) : null
   if (port !== null) errors['port'] = port

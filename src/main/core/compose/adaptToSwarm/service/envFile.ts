@@ -79,7 +79,7 @@ function adaptEnvValues(context: RuleContext): void {
     idSuffix: 'env_file.values',
     effect: 'changed',
     title: `${copies.map(({ original }) => original).join(', ')} will be copied to ${copies.map(({ written }) => written).join(', ')}, with values parsed as in Compose`,
-    reason: `Swarm reads each line literally. Quotes and comments would become part of the value, and variables would not be substituted.${multilineNames === '' ? '' : ` ${multilineWarning}`}`,
+    reason: `Swarm reads each line of an env file literally. Without this change, quotes and comments would become part of the value, and variables would not be substituted.${multilineNames === '' ? '' : ` ${multilineWarning}`}`,
     hint: `If you edit the original env file later, make the same change in the copy.${unresolved.length === 0 ? '' : ` Values that use stack variables will move to the environment section: ${unresolved.map(([name]) => name).join(', ')}.`}`,
   })
   if (!on) return

@@ -55,7 +55,7 @@ function adaptDependsOn(context: RuleContext): void {
   const hints = [
     ...(healthy.length > 0
       ? [
-          `Swarm sends no traffic to ${joinNames(healthy)} until the health checks pass. Make this service retry until it can connect.`,
+          `Swarm sends no traffic to ${joinNames(healthy)} until the health checks pass. Make this service retry its connections until they succeed.`,
         ]
       : []),
     ...(completed.length > 0
@@ -113,7 +113,7 @@ function adaptRestartCondition(context: RuleContext): void {
     idSuffix: 'deploy.restart_policy.condition',
     effect: 'changed',
     title: `The restart condition ${value} becomes ${condition}`,
-    reason: 'Swarm supports the conditions any, on-failure and none.',
+    reason: 'Swarm supports only the restart conditions “any”, “on-failure” and “none”.',
     at: valueOf(policy, 'condition'),
   })
   if (on) setKey(policy, 'condition', plainScalar(condition))

@@ -121,7 +121,7 @@ function adaptNetworkMode(context: RuleContext): void {
           ? `“network_mode: ${mode}” is removed, so the service joins the stack’s network`
           : `“network_mode: ${mode}” becomes the node’s ${mode} network`,
       reason:
-        'Stacks use networks instead of network_mode. A node’s built-in networks are declared as external.',
+        'Stacks use networks instead of network_mode. To use a node’s built-in network, a stack declares it as an external network.',
       hint:
         mode === 'host'
           ? 'On the host network, other services cannot find this service by name, and its ports are open on the node without being published.'

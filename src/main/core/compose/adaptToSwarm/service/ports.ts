@@ -40,7 +40,7 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
         idSuffix: `ports.${index}.${key}`,
         effect: 'dropped',
         title: `The ${key} key of port ${textIn(item, 'target') ?? ''} is dropped`,
-        reason: 'Stack files do not support this key, which is only informational.',
+        reason: 'Stack files do not support this key. It has no effect on how the port works.',
         switchable: false,
         at: pairOf(item, key)?.key,
       })
@@ -142,7 +142,7 @@ function proposePortBinding(
     reason: isWildcardAddress
       ? 'Swarm always publishes ports on all addresses.'
       : isLoopback
-        ? `On ${address}, the port was reachable only from the host itself. Swarm would expose it to anyone who can reach a node.`
+        ? `The port was bound to ${address}, so only the host itself could reach it. Swarm would expose it to anyone who can reach a node.`
         : `Swarm cannot publish a port on a specific address.${isDatabase ? ` ${databaseReason}` : ''}`,
     hint:
       isLoopback && !isDatabase

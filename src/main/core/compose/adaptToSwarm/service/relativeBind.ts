@@ -140,7 +140,7 @@ export function adaptRelativeBind(
     },
     reason: (selected) =>
       selected.way === 'out'
-        ? 'The image is built from these files. After a rebuild, a mount would hide the image’s newer files.'
+        ? 'The image is built from these files. Mounting them would hide the newer files in a rebuilt image.'
         : 'This path is relative to the Compose file and exists on only one host, but tasks can run on any node.',
     hint: (selected) => {
       const savedShare = findSavedShare(context, selected.way)
@@ -223,7 +223,7 @@ function bindHint(option: string | null, objectsLabel: string): string {
     return 'Choose another option if the application writes to this path or the Dockerfile does not copy these files into the image.'
   if (option === 'configs')
     return objectsLabel.includes('secret')
-      ? 'These are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. To let another user read the secret, set its uid in the service’s secrets section.'
+      ? 'These are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. To let another user read the secret, set uid to that user’s ID in the service’s secrets section.'
       : 'Configs are read-only copies of the current files.'
   if (option === 'bind')
     return 'Enter an absolute path, and create that path on every node that can run the service.'

@@ -81,7 +81,7 @@ export function inlineIncludedVariables(context: RuleContext): void {
       key: 'variables',
       effect: 'changed',
       title: `The values of these variables are written into ${file.path} as defaults: ${[...inlinedNames].join(', ')}`,
-      reason: `The values come from ${from}. A stack uses the same variables for all of its files.`,
+      reason: `The values come from ${from}. In a stack, an included file cannot have its own env file.`,
       switchable: false,
     })
   }

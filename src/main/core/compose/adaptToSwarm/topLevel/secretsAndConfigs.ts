@@ -31,7 +31,7 @@ function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', n
     key: 'content',
     effect: 'changed',
     title: `The inline content moves to the file ${path}`,
-    reason: 'A stack reads configs from files.',
+    reason: 'Swarm stacks do not support inline config content.',
     hint: [
       ...(filled.size === 0
         ? []

@@ -75,7 +75,7 @@ export async function applyPortRestriction(
   if (unsaved.length > 0) {
     await runOnTargets('undo', runId)
     throw new AppError('engine.failed', `The rules could not be saved on ${describeFailures(unsaved)}.`, {
-      hint: 'The listed nodes will revert to their previous rules. Any other nodes will keep the new rules, which passed the network test.',
+      hint: 'These nodes will revert to their previous rules. Any other nodes will keep the new rules, which passed the network test.',
     })
   }
   const summary = `The swarm ports are restricted on ${pluralize(targets.length, 'node')}`

@@ -78,7 +78,7 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
           : []),
         consequence(
           'hold',
-          'Servers with other addresses will not be able to join the swarm.',
+          'Only servers with an allowed address will be able to join the swarm.',
           '“Add servers” updates the rules automatically. Before you join a server manually or change a node’s address, allow the new address.',
         ),
       ],

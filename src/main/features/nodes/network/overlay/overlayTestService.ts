@@ -196,7 +196,7 @@ const isMissingImage = (message: string): boolean =>
 function createStartError(name: string, image: string, reason: string | null, message: string): AppError {
   if (isMissingImage(message)) {
     return new AppError('image.unresolved', `${name} cannot pull the image ${image}: ${reason ?? message}.`, {
-      hint: 'Fix this on the node, or choose another image with sh, nc and httpd under Advanced. Then try again.',
+      hint: 'Fix the problem on the node, or choose another image under Advanced. The image must include sh, nc and httpd. Then try again.',
     })
   }
   if (isPoolOverlapError(message)) {

@@ -30,7 +30,7 @@ function firewallFinding(inspection: Inspection): Finding {
       id: restrictRemedyId,
       label: 'Restrict the swarm ports',
       commands: restrictCommands,
-      note: `${risk} Swarmdeck cannot check your hosting provider’s firewall. Rules will be added to the server’s own firewall once the servers have joined, and will persist across reboots. If the network test fails, the rules will be removed. SSH and published ports are not affected.`,
+      note: `${risk} Swarmdeck cannot check your hosting provider’s firewall. After the servers join the swarm, Swarmdeck will add rules to this server’s own firewall. The rules persist across reboots. If the network test fails, the rules will be removed. SSH and published ports are not affected.`,
     }),
   ])
 }

@@ -93,7 +93,7 @@ export function mtuFinding(
           `docker network create --driver overlay --opt com.docker.network.driver.mtu=${minMtu} NAME`,
           ...ingressCommands(minMtu),
         ],
-        note: `After the setup, run these commands on a manager. Repeat the first command for each overlay network. The other commands recreate the ingress network, and work only while no service publishes a port. The commands use the servers’ MTU, which gives containers an MTU of ${minMtu - VXLAN_OVERHEAD_BYTES}.`,
+        note: `After the setup, run these commands on a manager. Repeat the first command for each overlay network. The other commands recreate the ingress network, and work only while no service publishes a port. The commands specify the servers’ MTU. Docker subtracts the overlay overhead, so containers get an MTU of ${minMtu - VXLAN_OVERHEAD_BYTES}.`,
       }),
     ],
   )

@@ -48,7 +48,7 @@ export function swarmFinding(
     case 'locked':
       return blocking(
         'swarm',
-        `A manager of ${isInTargetSwarm ? 'this swarm' : swarmLabel}, which is locked`,
+        `A locked manager of ${isInTargetSwarm ? 'this swarm' : swarmLabel}`,
         'Docker is waiting for the unlock key. Unlock the swarm on the server, or make the server leave that swarm.',
         leave,
       )
