@@ -16,8 +16,15 @@ test('the palette finds and clicks page buttons', { tag: '@core' }, async ({ swa
     const button = page.getByRole('main').getByRole('button', { name: buttonLabel, exact: true })
     await expect(button, label).toBeVisible()
   }
-  await page.keyboard.press('Control+K')
-  await page.keyboard.type('free space')
+  // Press the first letter before the palette has rendered. That letter must not be lost.
+  await page.evaluate(async () => {
+    for (const key of [{ key: 'k', code: 'KeyK', ctrlKey: true }, { key: 'f' }]) {
+      document.body.dispatchEvent(new KeyboardEvent('keydown', { ...key, bubbles: true }))
+      await new Promise((resolve) => queueMicrotask(() => resolve(null)))
+    }
+  })
+  await page.keyboard.type('ree space')
+  await expect(page.getByRole('dialog').getByRole('textbox')).toHaveValue('free space')
   await expect(page.getByRole('dialog').getByText('Free space…')).toBeVisible()
   await page.keyboard.press('Enter')
   await expect(page.getByRole('dialog', { name: /^Free / })).toContainText('Unused images')

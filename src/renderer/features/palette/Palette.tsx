@@ -26,18 +26,19 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
   const [isOpen, setOpen] = useState(false)
   const focused = useRef<Element | null>(null)
   // The search field receives focus only after a short delay. Capture any keys that the user presses meanwhile.
+  // The listener reads a ref instead of `isOpen`, because a key can arrive before the next render.
+  const capturesKeys = useRef(false)
   useEffect(() => {
-    if (!isOpen) return undefined
     const onKeyDown = (event: KeyboardEvent) => {
       const isLetter = event.key.length === 1 && !event.ctrlKey && !event.metaKey && !event.altKey
-      if (!isLetter || event.target instanceof HTMLInputElement) return
+      if (!capturesKeys.current || !isLetter || event.target instanceof HTMLInputElement) return
       event.preventDefault()
       event.stopPropagation()
       setQuery((current) => current + event.key)
     }
     window.addEventListener('keydown', onKeyDown, true)
     return () => window.removeEventListener('keydown', onKeyDown, true)
-  }, [isOpen])
+  }, [])
   return (
     <Spotlight.Root
       query={query}
@@ -45,9 +46,13 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
       onSpotlightOpen={() => {
         focused.current = document.activeElement
         setQuery(takeInitialQuery())
+        capturesKeys.current = true
         setOpen(true)
       }}
-      onSpotlightClose={() => setOpen(false)}
+      onSpotlightClose={() => {
+        capturesKeys.current = false
+        setOpen(false)
+      }}
       shortcut="mod + K"
       tagsToIgnore={[]}
       size={560}
