@@ -79,8 +79,8 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
       for (const each of ['node1', 'node2'])
         expect(await docker(each, 'ps', '-aq', '--filter', 'name=swarmdeck-move')).toBe('')
     })
-  async function expectReverted(files: string): Promise<void> {
-    await eventually(async () => expect(await volumesOn('node2')).toBe(''))
+  async function expectReverted(files: string, details = ''): Promise<void> {
+    await eventually(async () => expect(await volumesOn('node2'), details).toBe(''))
     await expectRunning('node1', files)
   }
 
@@ -156,8 +156,8 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
 
   it('returns to the old node if the service does not start', async () => {
     const files = await createWithFiles('fails', '[ $NODE = node1 ] || exit 1')
-    await move('node2', 'failed')
-    await expectReverted(files)
+    const operation = await move('node2', 'failed')
+    await expectReverted(files, formatOperation(operation))
   })
 
   it('keeps data that a failing service wrote on the new node', async () => {
