@@ -20,7 +20,8 @@ export function explainLaunchFailure(electron: string, stderr: string): string |
   if (/SUID sandbox helper|No usable sandbox/.test(stderr)) return describeBlockedSandbox(electron)
   const library = /error while loading shared libraries: ([^\s:]+)/.exec(stderr)?.[1]
   if (library !== undefined) return `Electron needs ${library}, which is not installed.`
-  if (/Missing X server|cannot open display/i.test(stderr)) return 'The display could not be opened.'
+  if (/Missing X server|cannot open display/i.test(stderr))
+    return 'Electron could not connect to a graphical display.'
   return null
 }
 

@@ -343,7 +343,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       startPeriodicJob({
         intervalMs: CONNECT_INTERVAL_MS,
         log: deps.log,
-        failureMessage: 'Saved clusters could not be connected',
+        failureMessage: 'Could not connect to the saved clusters',
         run: connectAll,
       }),
       backgroundLease.onChange(connectAll),
@@ -361,11 +361,12 @@ export async function createApp(deps: AppDeps): Promise<App> {
     automation.stop()
     await core.work.cancelAll(SHUTDOWN_TIMEOUT_MS)
     const abandoned = core.work.list().map(({ title }) => title)
-    if (abandoned.length > 0) deps.log('warn', 'Running work did not stop in time', { abandoned })
+    if (abandoned.length > 0)
+      deps.log('warn', 'Some operations did not stop before the shutdown timeout', { abandoned })
     await demoRules.close()
     const unfinished = operations.stop()
     for (const problem of unfinished)
-      deps.log('error', 'A change was not reverted before quitting', { problem })
+      deps.log('error', 'Swarmdeck did not revert a change before quitting', { problem })
     finished.abort()
     const timeout = new AbortController()
     const closing = features.close().then(() => Promise.all([metrics.stop(), core.close()]))

@@ -30,7 +30,7 @@ export const hints = {
   'ssh.unreachable':
     'Check the address, the port, and any VPN or firewall between this computer and the host.',
   'ssh.authFailed':
-    'Check the user name and the password or key, and that the server allows this authentication method.',
+    'Check the user name and the password or key. Make sure that the server allows this authentication method.',
   'ssh.agentMissing': 'Start an SSH agent and add a key (ssh-add), or choose a key file or a password.',
   'ssh.keyUnreadable': 'Choose a private key file that exists and is readable.',
   'ssh.keyUnsupported':
@@ -59,11 +59,11 @@ export const hints = {
   'docker.tooNew':
     'Upgrade Swarmdeck. This Docker version no longer supports the API versions that Swarmdeck uses.',
   'docker.notAnEngine': 'Check the address and port. The service that responded is not Docker.',
-  'tls.mismatch': 'Check the CA, the certificate and the key, and that the endpoint uses TLS.',
+  'tls.mismatch': 'Check the CA, the certificate and the key. Make sure that the endpoint uses TLS.',
   'tls.fileUnreadable': 'Choose PEM files that exist and are readable.',
 
   'swarm.none':
-    'Create or join a swarm, either in Swarmdeck or with docker swarm init or join on the host. You can also connect to a different host.',
+    'Create or join a swarm in Swarmdeck. You can also run “docker swarm init” or “docker swarm join” on the host, or connect to a different host.',
   'swarm.notManager':
     'Connect to a manager of this swarm. Workers only run containers and cannot view or change the cluster.',
   'swarm.locked': 'Enter the unlock key here, or run docker swarm unlock on the manager.',
@@ -71,7 +71,8 @@ export const hints = {
     'Bring enough managers back online. Without a quorum (a majority of managers), the swarm cannot be changed or read reliably.',
 
   'swarm.already': 'Leave the current swarm first, or connect to a different host.',
-  'swarm.tokenRefused': 'Copy the join token again. It may have been rotated or belong to another swarm.',
+  'swarm.tokenRefused':
+    'Copy the current join token. The token you used may have been rotated, or may belong to another swarm.',
   'swarm.unlockKeyWrong':
     'The key may have been rotated. Run docker swarm unlock-key on an unlocked manager to get the current one.',
   'swarm.quorumAtRisk':
@@ -115,15 +116,15 @@ export const hints = {
   'standalone.noCompose':
     'Install Compose on the host (docker-compose-plugin or docker-compose), or join the host to a swarm.',
   'build.failed': 'Check the build log, fix the problem, then build again.',
-  'git.failed': 'Check the URL and branch, and that this computer has read access to the repository.',
+  'git.failed': 'Check the URL and branch. Make sure that this computer has read access to the repository.',
   'git.loginNeeded': 'Enter a user name and a token with read access to the repository.',
   'git.missing': 'Install Git on this computer, or import the files from disk.',
   'alert.undelivered': 'Check the channel’s URL or command, then send a test.',
   'registry.refused':
-    'Check the user name and the password or token, and that the account has access to the registry.',
+    'Check the user name and the password or token. Make sure that the account has access to the registry.',
   'registry.helperFailed':
     'Run the credential helper in a terminal on this computer to see the error. To avoid the credential helper, save your registry credentials in Swarmdeck.',
-  'registry.unreachable': 'Check the registry’s address and that this computer can reach it.',
+  'registry.unreachable': 'Check that the registry’s address is correct and that this computer can reach it.',
   'volume.inUse':
     'First stop the services and containers that use the volume. They are listed on the volume’s page.',
   'volume.mountFailed':

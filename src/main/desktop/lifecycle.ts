@@ -155,7 +155,7 @@ export class Lifecycle {
       else {
         await showMessage(notice?.isDestroyed() === false ? notice : showNotice(), {
           type: 'error',
-          message: 'Swarmdeck could not restore everything before quitting',
+          message: 'Swarmdeck could not revert all of its temporary changes before quitting',
           detail: unfinished.join('\n\n'),
           buttons: { quit: 'Quit' },
         })

@@ -58,7 +58,7 @@ export const AUTOMATION_GAUGES: readonly Gauge[] = [
   },
   {
     name: 'rule_blocked',
-    help: 'Whether a problem, such as an unreachable repository, keeps a rule from running.',
+    help: 'Whether a rule is blocked by a problem, such as an unreachable repository.',
     samples: perRule(({ problem }) => Number(problem !== null)),
   },
   {
@@ -73,7 +73,7 @@ export const AUTOMATION_GAUGES: readonly Gauge[] = [
   },
   {
     name: 'alerts_open',
-    help: 'Open alerts by severity, including muted ones.',
+    help: 'The number of open alerts for each severity, including muted alerts.',
     samples: ({ alerts }) =>
       ['degraded', 'critical'].map((severity) => [
         { severity },

@@ -200,7 +200,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'managers_needed',
-      'Managers needed for a majority.',
+      'Number of managers needed for a majority.',
       health(({ quorum }) => [[{}, quorum.needed]]),
     ),
     gauge(
@@ -210,7 +210,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'nodes_by_state',
-      'Nodes by state.',
+      'Number of nodes in each state.',
       metrics(({ nodes: { ready, down, total } }) =>
         byLabel('state', { ready, down, other: total - ready - down }),
       ),
@@ -281,7 +281,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'node_availability',
-      'Node availability: 1 for the availability the node has, 0 for the others.',
+      'Node availability. The series for the current availability is 1, and the others are 0.',
       nodeEnum('availability', availability.options, (node) => node.availability),
     ),
     gauge(
@@ -337,7 +337,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'node_disk_used_bytes',
-      'Used space of the file system that holds Docker’s data.',
+      'Space used on the file system that holds Docker’s data.',
       nodes((node) => node.diskUsed),
     ),
     gauge(
@@ -372,12 +372,12 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'service_cpu_percent',
-      'CPU usage of all tasks of the service; 100 is one core.',
+      'Total CPU usage of the service’s tasks; 100 is one core.',
       services((service) => service.cpuPercent),
     ),
     gauge(
       'service_memory_used_bytes',
-      'Memory usage of all tasks of the service.',
+      'Total memory usage of the service’s tasks.',
       services((service) => service.memoryUsed),
     ),
     gauge(

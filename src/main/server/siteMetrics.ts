@@ -17,17 +17,17 @@ export const SITE_GAUGES = [
   siteGauge('site_up', 'Whether a site works.', ({ state }) => [{}, Number(state === 'up')]),
   siteGauge(
     'site_problem',
-    'Why a site is failing or has a warning. The series for the current cause has the value 1.',
+    'The cause of a site’s failure or warning. The value is 1 for the current cause.',
     ({ cause }) => (cause === undefined ? null : [{ cause }, 1]),
   ),
   siteGauge(
     'site_response_seconds',
-    'Time from connecting to a site until its response.',
+    'Time to connect to a site and receive its response.',
     ({ responseMs }) => (responseMs === undefined ? null : [{}, responseMs / 1000]),
   ),
   siteGauge(
     'site_certificate_expiry_seconds',
-    'When a site’s certificate expires, in seconds since 1970.',
+    'Expiry time of a site’s certificate, in seconds since 1970.',
     ({ certificate }) =>
       certificate === null ? null : [{}, Math.floor(Date.parse(certificate.validTo) / 1000)],
   ),

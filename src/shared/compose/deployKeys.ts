@@ -22,14 +22,18 @@ const updateKeys = (verb: string, extraAction: string): readonly ComposeKey[] =>
     'The action to take if a task fails during the rollout.',
   ),
   key('monitor', duration, 'How long each task is watched for failure after it has started.'),
-  key('max_failure_ratio', number, 'The fraction of tasks that may fail, from 0 to 1.'),
+  key(
+    'max_failure_ratio',
+    number,
+    'The fraction of tasks that are allowed to fail during the rollout, from 0 to 1.',
+  ),
   key('order', oneOf('start-first', 'stop-first'), 'Whether the new task starts before the old one stops.', {
     since: 4,
   }),
 ]
 
 const cpus = key('cpus', text, 'The number of CPU cores, in quotes, such as "0.5".')
-const memory = key('memory', text, 'Memory, such as 512M or 2G.')
+const memory = key('memory', text, 'The amount of memory, such as 512M or 2G.')
 
 const genericResources = list(
   map([
@@ -37,7 +41,7 @@ const genericResources = list(
       'discrete_resource_spec',
       map([
         key('kind', text, 'The resource name that the node advertises, such as gpu.'),
-        key('value', number, 'The number of units that each task needs.'),
+        key('value', number, 'How many units of this resource each task needs.'),
       ]),
       'A resource that is counted in whole units.',
     ),

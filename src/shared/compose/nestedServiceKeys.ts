@@ -95,7 +95,7 @@ export const objectReferences = (noun: string, folder: string): ListShape =>
       text,
       map(
         [
-          key('source', text, `The name of the ${noun} in this file.`),
+          key('source', text, `The name under which this file declares the ${noun}.`),
           key(
             'target',
             text,
@@ -143,7 +143,12 @@ export const healthcheck = map([
   key('interval', duration, 'Time between health checks.'),
   key('timeout', duration, 'Timeout for each health check.'),
   key('retries', number, 'The number of consecutive failures before the container is unhealthy.'),
-  key('start_period', duration, 'Startup time during which failed checks do not count.', { since: 4 }),
+  key(
+    'start_period',
+    duration,
+    'Time for the container to start. Failed checks do not count during this time.',
+    { since: 4 },
+  ),
   key('start_interval', duration, 'Time between health checks during the start period.', {
     since: 12,
   }),
@@ -176,7 +181,7 @@ export const ulimits = map([], {
       integer,
       map(
         [
-          key('soft', integer, 'The limit that the process starts with.'),
+          key('soft', integer, 'The soft limit, which applies when the process starts.'),
           key('hard', integer, 'The hard limit. The process can raise its soft limit up to this value.'),
         ],
         {

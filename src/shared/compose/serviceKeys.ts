@@ -91,7 +91,7 @@ export const serviceKeys: readonly ComposeKey[] = [
   key('logging', logging, 'Where the container’s output goes.'),
   key('hostname', text, 'The container’s hostname. Supports placeholders such as {{.Node.Hostname}}.'),
   key('extra_hosts', listOrMap, 'Additional hostname mappings, as name:address.'),
-  key('dns', textOrTexts, 'DNS servers of the container.'),
+  key('dns', textOrTexts, 'The DNS servers that the container uses.'),
   key('dns_search', textOrTexts, 'DNS search domains.'),
   key('user', text, 'The user that the process runs as.'),
   key('working_dir', text, 'The folder that the process starts in.'),
@@ -107,7 +107,7 @@ export const serviceKeys: readonly ComposeKey[] = [
     { kind: 'scalar', types: ['text'], format: 'duration' },
     'Time to wait for the process to exit before killing it.',
   ),
-  key('sysctls', listOrMap, 'Kernel parameters of the container’s namespaces.'),
+  key('sysctls', listOrMap, 'Namespaced kernel parameters to set in the container.'),
   key('ulimits', ulimits, 'Process limits, such as the number of open files.'),
   key('cap_add', texts, 'Linux capabilities to add to the defaults.'),
   key('cap_drop', texts, 'Linux capabilities to remove.'),
@@ -126,7 +126,7 @@ export const serviceKeys: readonly ComposeKey[] = [
   key(
     'domainname',
     text,
-    'The container’s domain.',
+    'The container’s domain name.',
     ignored('Swarm does not support this setting for services.'),
   ),
   key(
@@ -160,19 +160,19 @@ export const serviceKeys: readonly ComposeKey[] = [
   key(
     'devices',
     texts,
-    'Host devices to pass to the container.',
+    'The host devices that the container can use.',
     ignored('Swarm cannot pass devices to tasks.'),
   ),
   key(
     'expose',
     list(textOrNumber, true),
-    'Ports for linked services.',
+    'Ports to expose to linked services without publishing them.',
     ignored('Services on the same network can already reach each other on every port.'),
   ),
   key(
     'external_links',
     texts,
-    'Links to containers outside the stack.',
+    'Containers outside the stack that the service links to.',
     ignored('Services find each other by name on a shared network.'),
   ),
   key('ipc', text, 'The IPC namespace.', ignored(namespaceReason)),
@@ -194,11 +194,11 @@ export const serviceKeys: readonly ComposeKey[] = [
     'Uses the network of the host or of another container.',
     ignored('Swarm ignores this key. Attach the service to the external network “host” instead.'),
   ),
-  key('pid', textOrNull, 'The process namespace.', ignored(namespaceReason)),
+  key('pid', textOrNull, 'The PID namespace that the container uses.', ignored(namespaceReason)),
   key(
     'privileged',
     flag,
-    'Full access to the node.',
+    'Gives the container full access to the node.',
     ignored('Swarm cannot run privileged containers. Add the required capabilities with cap_add.'),
   ),
   key(

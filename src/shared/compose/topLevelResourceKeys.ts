@@ -18,13 +18,19 @@ const external = (allowsUnknownKeys: boolean) =>
   either(
     flag,
     map(
-      [key('name', text, 'The name in the swarm. Deprecated: set “name” next to “external: true” instead.')],
+      [
+        key(
+          'name',
+          text,
+          'The name of the existing resource. Deprecated: set “name” next to “external: true” instead.',
+        ),
+      ],
       allowsUnknownKeys ? { allowsUnknownSince: 0 } : {},
     ),
   )
 const driverOpts = recordOf(textOrNumber)
 const nameKey = (noun: string, since: number) =>
-  key('name', text, `The ${noun}’s exact name in the swarm, without the stack prefix.`, { since })
+  key('name', text, `The ${noun}’s exact name in the swarm. The stack prefix is not added.`, { since })
 
 export const networkKeys: readonly ComposeKey[] = [
   nameKey('network', 5),
@@ -105,9 +111,15 @@ const clusterSpec = map(
     ),
     key(
       'capacity_range',
-      map([key('required_bytes', text, 'The minimum size.'), key('limit_bytes', text, 'The maximum size.')], {
-        allowsUnknownSince: 0,
-      }),
+      map(
+        [
+          key('required_bytes', text, 'The minimum volume size.'),
+          key('limit_bytes', text, 'The maximum volume size.'),
+        ],
+        {
+          allowsUnknownSince: 0,
+        },
+      ),
       'The size of the volume.',
     ),
     key('availability', suggested('active', 'pause', 'drain'), 'Whether tasks can use the volume.'),
@@ -126,7 +138,11 @@ export const volumeKeys: readonly ComposeKey[] = [
 
 export const secretKeys: readonly ComposeKey[] = [
   nameKey('secret', 5),
-  key('file', text, 'The file that contains the secret, on the computer that deploys the stack.'),
+  key(
+    'file',
+    text,
+    'The file that contains the secret. It is read from the computer that deploys the stack.',
+  ),
   key('external', external(true), externalDoc),
   key('labels', listOrMap, 'Labels of the secret.'),
   key('driver', text, 'The plugin that provides the secret.', { since: 8 }),

@@ -201,7 +201,7 @@ function suggestRemedies(
     const { node } = unlabeled
     remedies.push({
       title: `Label ${node.hostname} with ${key}=${wanted}`,
-      detail: `Add the label only if it is true for this node. Other services may use the same label in their placement constraints.${startsEmpty}`,
+      detail: `Add the label only if it accurately describes this node. Other services may use the same label in their placement constraints.${startsEmpty}`,
       button: {
         label: 'Add label…',
         does: {
@@ -269,7 +269,7 @@ function suggestRemedies(
     remedies.push({
       title: `Run ${running} ${running === 1 ? 'replica' : 'replicas'}`,
       detail:
-        'Scales the service down to the replicas that are already running. Those replicas are not affected.',
+        'Lowers the replica count to the number of running replicas. The running replicas are not affected.',
       button: {
         label: `Scale to ${running}…`,
         does: { kind: 'service.scale', service: name, replicas: running, from: mode.replicas },

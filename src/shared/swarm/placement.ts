@@ -167,7 +167,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
       obstacle: 'hostPort',
       label: `Port ${port} free`,
       fails: ({ hostname }, { hostPorts }) =>
-        hostPorts.has(port) ? { has: 'in use', why: `${hostname} has port ${port} in use` } : null,
+        hostPorts.has(port) ? { has: 'in use', why: `${hostname} already uses port ${port}` } : null,
     })),
     ...(needs.maxPerNode === 0
       ? []

@@ -105,7 +105,10 @@ export class JobRun {
     if (idleMs >= timeoutMs) return end('failed', `No progress for ${formatTimeout(timeoutMs)}. ${state}`)
     if (nowMs - this.#startedAt >= JOB_TIMEOUT_MS) {
       const timeout = formatTimeout(JOB_TIMEOUT_MS)
-      return end('failed', `Swarmdeck stopped waiting after ${timeout} and did not stop the job. ${state}`)
+      return end(
+        'failed',
+        `The job did not finish within ${timeout}. Swarmdeck is no longer waiting, but has not stopped the job. ${state}`,
+      )
     }
     const count = total > 1 ? `; ${done.size} of ${total} tasks are done` : ''
     const retry = last !== undefined && isRunning ? `; an attempt failed${describeExit(last, snapshot)}` : ''

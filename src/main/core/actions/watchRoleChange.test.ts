@@ -36,7 +36,7 @@ async function followPromotion() {
 
 test('if a promoted node stays unreachable for two minutes, logs once that its port is probably blocked', async () => {
   const { now: nodeStatus, after } = await followPromotion()
-  expect(await after(0)).toMatchObject({ state: 'running', detail: 'node2 is joining the managers' })
+  expect(await after(0)).toMatchObject({ state: 'running', detail: 'node2 is becoming a manager' })
   nodeStatus.state = 'down'
   expect((await after(110)).detail).toBe('node2 is down; it will become a manager once it is back online')
   const detail =
@@ -58,6 +58,6 @@ test('if a node is promoted while down, the blocked port warning waits until two
   await after(0)
   expect((await after(3600)).detail).toBe('node2 is down; it will become a manager once it is back online')
   nodeStatus.state = 'ready'
-  expect((await after(1)).detail).toBe('node2 is joining the managers')
+  expect((await after(1)).detail).toBe('node2 is becoming a manager')
   expect((await after(121)).detail).toContain('2377/tcp')
 })

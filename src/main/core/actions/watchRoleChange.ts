@@ -74,7 +74,7 @@ function getRoleStatus(
     return runningStatus(`${hostname} is ${state}; it will become a manager once it is back online`)
   return runningStatus(
     manager === null
-      ? `${hostname} is joining the managers`
+      ? `${hostname} is becoming a manager`
       : `${hostname} is not responding to the other managers yet`,
   )
 }

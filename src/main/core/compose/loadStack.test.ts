@@ -205,7 +205,7 @@ describe('referenced files', () => {
       source({ 'stack.yml': web('    env_file: a.env\n'), 'a.env': 'A=1\nB C=2\n' }),
     )
     expect(problems.map((each) => [each.place?.file, each.place?.line, each.message])).toEqual([
-      ['a.env', 2, 'The name B C contains or ends with whitespace.'],
+      ['a.env', 2, 'The name B C has whitespace inside it or after it.'],
     ])
   })
 

@@ -89,7 +89,7 @@ function mapJoinError(error: unknown, managers: readonly string[]): AppError {
       `This server cannot reach a manager at ${managers.join(', ')}.`,
       {
         ...cause,
-        hint: 'Check the address, and that this server can reach the manager on 2377/tcp.',
+        hint: 'Check the address. Make sure this server can reach the manager on 2377/tcp.',
       },
     )
   }

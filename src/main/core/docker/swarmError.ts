@@ -16,7 +16,7 @@ export function toSwarmError(error: unknown, subject: string): AppError {
   }
   if (/code = DeadlineExceeded/.test(message)) {
     return new AppError('timeout', `Docker timed out on the request for ${subject}.`, {
-      hint: 'Managers may not respond for a minute or two while they elect a leader. Check whether the change was applied, then try again.',
+      hint: 'Managers can be unresponsive for a minute or two while they elect a leader. Check whether the change was applied, then try again.',
       cause: error,
     })
   }

@@ -173,7 +173,7 @@ function destroyThis(this: Duplex): void {
 }
 
 const busyHint =
-  'Close a log view or another live view. To remove the channel limit, allow stream-local forwarding in sshd_config on the server.'
+  'Close a log view or another live view. To remove the limit on open SSH channels, allow stream-local forwarding in sshd_config on the server.'
 
 function failRequest(request: http.ClientRequest, error: Error): void {
   request.destroy()

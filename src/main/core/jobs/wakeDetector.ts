@@ -22,7 +22,7 @@ export class WakeDetector {
     this.#stopPolling = startPeriodicJob({
       intervalMs: POLL_INTERVAL_MS,
       log,
-      failureMessage: 'The wake check failed',
+      failureMessage: 'The check for wake from sleep failed',
       run: () => this.check(),
     })
   }

@@ -89,7 +89,7 @@ export function findLogDriverProblem(
   const switchDriver = shellLine([...update, '--log-driver', 'json-file', service.name])
   if (name === 'none') {
     return {
-      text: `${service.name} uses the “none” log driver, so Docker keeps no logs. To read logs here, switch to the json-file driver, which restarts the tasks.${stackHint}`,
+      text: `${service.name} uses the “none” log driver, so Docker keeps no logs. To read logs here, switch to the json-file driver. Changing the driver restarts the tasks.${stackHint}`,
       command: switchDriver,
     }
   }
@@ -111,7 +111,7 @@ export function findLogDriverProblem(
   )
   if (outdatedNode === undefined) return null
   return {
-    text: `Docker sends the logs of ${service.name} to ${name}, and Docker ${outdatedNode.engineVersion} on ${outdatedNode.hostname} keeps no local copy. To read the logs here, update Docker on that node to 20.10 or later, or switch to the json-file log driver, which restarts the tasks.${stackHint}`,
+    text: `Docker sends the logs of ${service.name} to ${name}, and Docker ${outdatedNode.engineVersion} on ${outdatedNode.hostname} keeps no local copy. To read the logs here, update Docker on that node to 20.10 or later. Alternatively, switch to the json-file log driver. Switching restarts the tasks.${stackHint}`,
     command: switchDriver,
   }
 }

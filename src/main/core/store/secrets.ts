@@ -263,7 +263,7 @@ export class Secrets {
     if (!canBeReentered(owner)) {
       this.#log(
         'warn',
-        'No keyring is available, but a weakly encrypted secret was not deleted because it may be the only copy',
+        'No keyring is available. A weakly encrypted secret was kept because it may be the only copy',
         { owner },
       )
       return

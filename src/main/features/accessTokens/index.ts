@@ -142,9 +142,13 @@ export function createPeopleFeature(
         allPeople.find(({ name }) => name === reference) ?? allPeople.find(({ id }) => id === reference)
       if (found === undefined) throw new AppError('engine.notFound', `There is no token for ${reference}.`)
       if (found.isStart)
-        throw new AppError('input.invalid', 'The startup token cannot be revoked here.', {
-          hint: 'Restart Swarmdeck with a different token.',
-        })
+        throw new AppError(
+          'input.invalid',
+          'The startup token cannot be revoked while Swarmdeck is running.',
+          {
+            hint: 'To replace it, restart Swarmdeck with a different startup token.',
+          },
+        )
       if (found.isYou)
         throw new AppError('input.invalid', 'You cannot revoke your own token.', {
           hint: 'Ask another admin to revoke it.',

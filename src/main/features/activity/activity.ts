@@ -40,7 +40,7 @@ export class Activity {
         try {
           return store.exitsOf(swarmId)
         } catch (error) {
-          log('warn', 'Earlier restarts could not be read', { error: String(error) })
+          log('warn', 'Could not read the history of task exits', { error: String(error) })
           return new Map()
         }
       },

@@ -189,7 +189,7 @@ function getSuggestedFix({ stack, isBackup, rule, remedy }: Failure): Pick<Alert
     }
   if (isBackup === true)
     return {
-      remedy: 'See the Backups page for missing backups and their destinations.',
+      remedy: 'Open the Backups page to check the destinations and see which backups are missing.',
       link: { kind: 'backups', id: 'backups', name: 'Backups' },
     }
   if (rule !== undefined)

@@ -176,7 +176,7 @@ export const missingAddressError = ({ name }: Pick<Channel, 'name'>): AppError =
     'alert.undelivered',
     `${name}’s address was not stored permanently and was lost when Swarmdeck closed.`,
     {
-      hint: `Edit ${name} on the Alerts page and enter its address again.`,
+      hint: `On the Alerts page, edit the channel ${name} and enter its address again.`,
     },
   )
 

@@ -37,7 +37,7 @@ export class Moves {
       preview: ({ resume, heartbeat }) => {
         const host = this.#connection.require().name
         const text = resume
-          ? `Each rule will be removed from this computer after ${host} confirms that it has received the rule.`
+          ? `Each rule will stay on this computer until ${host} confirms receipt.`
           : `${name}’s rules${heartbeat ? ' and the heartbeat' : ''} will move to ${host}.`
         const detail = resume
           ? ''

@@ -99,7 +99,7 @@ export async function prepareMove(
           'engine.conflict',
           `${remote.name} connected to this cluster’s address but found a different swarm.`,
           {
-            hint: 'Use an address that reaches the same manager from both this computer and the always-on host.',
+            hint: 'The address must lead to the same manager from both this computer and the always-on host.',
           },
         )
     }

@@ -285,7 +285,7 @@ export class Handovers {
     const problems: string[] = []
     const reportNotMoved = (what: string, key: string): void =>
       void problems.push(
-        `${what} stays on this computer. ${rejections.get(key) ?? `${host} did not confirm receiving it.`}`,
+        `${what} stays on this computer. ${rejections.get(key) ?? `${host} did not confirm the transfer.`}`,
       )
     let moved = 0
     for (const { id, wasOn, twinId } of state.rules) {

@@ -349,7 +349,7 @@ export async function finishCanary(
           {
             done: () =>
               keep === 'next'
-                ? `${app} is running only ${version.commit}`
+                ? `${app} now runs only version ${version.commit}`
                 : `Removed the new version of ${app}`,
             describeState: () => `Two versions of ${app} are still running`,
           },

@@ -42,7 +42,7 @@ export function createCanarySpec(live: RawSpec, newSpec: RawSpec, record: Canary
   const port = labelsOf(newSpec)[portKey(app)]
   if (labelsOf(live)['traefik.enable'] !== 'true')
     throw new AppError('input.invalid', `Traefik does not route to ${app}.`, {
-      hint: 'Splitting requests between two versions requires Traefik. Give the app a domain.',
+      hint: 'A canary needs Traefik to split requests between two versions. Add a domain so that Traefik routes to the app.',
     })
   const unmounted = missingMounts(live, newSpec).map(({ Target }) => Target)
   return {
@@ -79,7 +79,7 @@ export function assertSameRoute(app: string, live: RawSpec, next: RawSpec): void
     throw new AppError(
       'engine.conflict',
       `${app} and ${canaryName(app)} have different Traefik labels, so Traefik routes to neither of them.`,
-      { hint: 'Give both services the same labels, or remove the new version.' },
+      { hint: 'Give both services the same Traefik labels, or discard the canary.' },
     )
 }
 

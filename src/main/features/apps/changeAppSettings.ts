@@ -166,7 +166,7 @@ export async function previewChange(
             consequence(
               'warn',
               `Changing ${formatList(unbuilt)} requires a new build.`,
-              'The app will keep the values from its last build until it is rebuilt.',
+              'Until the app is rebuilt, it will keep the values from its last build.',
             ),
           ]),
       ...describeNetworkChanges(action.app, spec, after, networks.values()),

@@ -114,7 +114,7 @@ export async function detectApp(folder: AppFolder, overrides: AppOverrides = {})
       `This folder contains ${compose}, which defines a stack instead of a single app.`,
       {
         field: 'type',
-        hint: 'Open the file as a stack, or enter the folder of one app in the repository.',
+        hint: 'Open the file as a stack, or enter a repository folder that contains a single app.',
         details: { compose },
       },
     )

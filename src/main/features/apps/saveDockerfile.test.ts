@@ -68,7 +68,7 @@ it('fails if the branch has new commits, already has a Dockerfile, or is a tag',
   git('push', '-q', 'origin', 'v1')
   await expect(save(first, { ref: 'v1' })).rejects.toMatchObject({ field: 'ref' })
   const second = commit('FROM php', 'web/Dockerfile')
-  await expect(save()).rejects.toMatchObject({ hint: 'Read the repository again.' })
+  await expect(save()).rejects.toMatchObject({ hint: 'Read the repository again to get the latest commit.' })
   await expect(save(second)).rejects.toThrow('main already has a web/Dockerfile.')
 })
 

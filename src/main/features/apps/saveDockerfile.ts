@@ -43,7 +43,7 @@ export const saveDockerfile = (
     if (parent.startsWith(commit) && existingBlob === blob) return { commit: head, subject }
     if (!head.startsWith(commit))
       throw new AppError('git.failed', `${branch} has new commits since the repository was read.`, {
-        hint: 'Read the repository again.',
+        hint: 'Read the repository again to get the latest commit.',
       })
     if (existingBlob !== undefined)
       throw new AppError('input.invalid', `${branch} already has a ${path}.`, { hint: TURN_OFF_HINT })

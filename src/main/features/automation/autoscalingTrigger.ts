@@ -53,7 +53,9 @@ export class AutoscalingTrigger {
       placed === change ? null : `No node has room for another task: ${formatList(reasons, 3) || 'none fits'}`
     if (placed !== 0) {
       const why =
-        shortage === null ? usage : `${usage}. Adding only ${pluralize(placed, 'task')}. ${shortage}`
+        shortage === null
+          ? usage
+          : `${usage}. Adding only ${placed} of ${pluralize(change, 'task')}. ${shortage}`
       const scale = { ...action, replicas: load.replicas + placed, from: load.replicas }
       this.#runner.start({ ...rule, actions: [scale] }, { trigger: 'load', why }, null)
     } else if (shortage !== null && rule.problem?.code !== 'noCapacity')

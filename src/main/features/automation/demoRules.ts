@@ -92,7 +92,7 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   }
 
   function report(error: unknown): void {
-    if (!isClosed) deps.log('warn', 'A sample rule of the demo could not be set up', { error: String(error) })
+    if (!isClosed) deps.log('warn', 'A demo rule could not be set up', { error: String(error) })
   }
 
   const start = (connectionId: string) => {

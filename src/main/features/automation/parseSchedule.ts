@@ -113,7 +113,7 @@ function parseRepetition(text: string, startDate?: string, startTime?: string): 
   if (!fitsClock || startDate !== undefined) {
     if (window !== null || days.field !== '*' || offset !== undefined)
       throw invalidSchedule(
-        'If a schedule has specific days or a time window, its interval must divide evenly into an hour or a day, and it cannot have a start date.',
+        'A schedule with specific days or a time window must use an interval that divides evenly into an hour or a day. Such a schedule cannot have a start date.',
       )
     const { hour, minute } = parseTime(startTime ?? '00:00')
     return {
@@ -198,7 +198,7 @@ function parseTimesOfDay(text: string, startDate?: string): ParsedSchedule | nul
       )
     const hours = sortedUnique(times.map(({ hour }) => hour))
     if (defaultTimes === TWICE_A_DAY && hours.length !== 2)
-      throw invalidSchedule('Enter two times, such as “twice a day at 6 and 18”.')
+      throw invalidSchedule('Enter two different times of day, such as “twice a day at 6 and 18”.')
     return {
       cron: `${minute} ${hours.join()} ${days.fields}`,
       words: `${days.words} at ${formatList(hours.map((hour) => formatTime({ hour, minute })))}`,

@@ -58,7 +58,7 @@ export function disableOrphanedRules({ ruleStore, tokens, audit }: AutomationDep
     const reason = `${rule.changedBy ?? rule.by}’s token ${token === undefined ? 'was revoked' : 'expired'}`
     const problem = {
       code: token === undefined ? 'tokenRevoked' : 'tokenExpired',
-      text: `Disabled because ${reason}. Turn the rule on to take ownership, or remove the rule.`,
+      text: `Disabled because ${reason}. Turn the rule on to become its owner, or remove it.`,
       since: new Date().toISOString(),
     } as const
     ruleStore.save({ ...rule, on: false, problem }, null)

@@ -114,7 +114,7 @@ async function restartServices(
     )
   } catch (error) {
     if (backup === undefined || !(error instanceof AppError)) throw error
-    const message = `The backup of ${backup.name} was written. ${error.message}`
+    const message = `The backup of ${backup.name} was written, but a later step failed. ${error.message}`
     throw new AppError(error.code, message, { hint: error.hint, cause: error })
   }
 }

@@ -181,7 +181,7 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
     return failed(
       'engine.conflict',
       `${service.name} does not run a database that Swarmdeck recognizes.`,
-      'Back up its volumes, or set the service label swarmdeck.backup to the database type, such as postgres.',
+      'Back up its volumes, or set the service label “swarmdeck.backup” to the database type, such as postgres.',
     )
   const data = all.find((each) => each.source.kind === 'database' && each.name === service.name)
   if (data !== undefined && data.node !== null) return [{ kind: 'database', data, service }]
@@ -290,7 +290,7 @@ function markAbandoned(
     names.has(service.name) && !current.includes(service.name) ? service.name : [],
   )
   if (moved.length === 0) return item
-  const message = `${name} on ${node} is no longer used by ${formatList(moved)}, so this volume does not contain the current data.`
+  const message = `The volume ${name} on ${node} is no longer used by ${formatList(moved)}, so its data is out of date.`
   const hint =
     'Choose the volume that is in use now. If a rule runs this backup, edit the rule on the Automation page.'
   return { ...item, abandoned: new AppError('engine.conflict', message, { hint }) }
@@ -361,7 +361,7 @@ const findUnmountedShares = (services: readonly Service[], { state, volumes }: C
 
 const volumeNotFoundError = (volume: string, node: string, why = ''): AppError =>
   new AppError('engine.notFound', `The volume ${volume} no longer exists on ${node}.${why && ` ${why}`}`, {
-    hint: 'Remove the volume from the backup, or choose the node that now has the volume.',
+    hint: 'Exclude the volume from the backup, or choose the node that now has the volume.',
   })
 
 function unreadableNodeError(

@@ -43,11 +43,11 @@ test('distinguishes missing, outdated and unrestorable backups', () => {
   const tested = { at: '2026-12-23T04:00:00.000Z', passed: false, detail: 'no such table' }
 
   expect(statusesOf([], [])).toEqual([
-    ['none', 'The only copy is on node4. If its disk fails, the data is lost.', null],
+    ['none', 'This data exists only on node4. If that node’s disk fails, the data is lost.', null],
   ])
   expect(statusesOf([], [nightly])[0]?.[1]).toContain('on its next run')
   expect(statusesOf([], [{ ...nightly, stack: 'a' }], { stack: 'a' })[0]?.[1]).toContain('on its next run')
-  expect(statusesOf([], [{ ...nightly, stack: 'a' }], { stack: 'b' })[0]?.[1]).toContain('The only copy')
+  expect(statusesOf([], [{ ...nightly, stack: 'a' }], { stack: 'b' })[0]?.[1]).toContain('exists only on')
   expect(statusesOf([], [], { excluded: true })[0]?.[0]).toBe('excluded')
   expect(statusesOf([today], [nightly])[0]?.[0]).toBe('backedUp')
   // Yesterday's backup is recent enough while today's run may be in progress, but not after that run fails.

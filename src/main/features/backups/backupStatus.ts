@@ -208,7 +208,7 @@ function computeStatus(
       why:
         node === null
           ? 'This data has no backup.'
-          : `The only copy is on ${node}. If its disk fails, the data is lost.`,
+          : `This data exists only on ${node}. If that node’s disk fails, the data is lost.`,
     }
   }
   const [problem] = findBackupProblems(backups)

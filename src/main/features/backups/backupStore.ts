@@ -398,7 +398,9 @@ const unreadableManifestsError = (paths: readonly string[]): AppError =>
   new AppError(
     'backup.damaged',
     `${pluralize(paths.length, 'backup is not listed because its manifest is', 'backups are not listed because their manifests are')} damaged or from a newer version of Swarmdeck.`,
-    { hint: `Repair ${formatList(paths)}, or move each manifest and its data file out of the destination.` },
+    {
+      hint: `Repair ${formatList(paths)}, or move these manifests and their data files out of the backup destination.`,
+    },
   )
 
 const isZstdError = (error: unknown): boolean =>

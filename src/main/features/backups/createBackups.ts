@@ -141,7 +141,7 @@ export function describeOmissions({ excluded, unsupported, skippedNodes }: Backu
       tone: 'warn',
       summary: `${pluralize(unsupported.length, 'mount is', 'mounts are')} not supported`,
       names: unsupported.map(describeMount),
-      advice: 'This data is not backed up. To include it, move the data to a named volume.',
+      advice: 'This data is not backed up. To back it up, move it to a named volume.',
     },
     {
       tone: 'idle',
@@ -199,7 +199,7 @@ async function* backUp(
       if (signal.aborted || !hasStarted || attempt === MAX_ATTEMPTS || !isTransientError(error)) throw error
       const reason = errorMessage(error)
       yield {
-        detail: `Waiting to read ${item.data.name} again`,
+        detail: `Waiting to retry the backup of ${item.data.name}`,
         log: [`The backup of ${item.data.name} was interrupted: ${reason}`],
       }
       await pause(RETRY_DELAY_MS, signal)

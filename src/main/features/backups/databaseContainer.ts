@@ -116,7 +116,7 @@ export async function checkDataFiles(
   if (database.kind !== 'redis') return
   const server = await inspectServer(engine, database, signal)
   if (!server.hasRedisConfigFile) return
-  const hint = `Set dir, dbfilename, appenddirname and appendfilename in the service’s command instead of the configuration file. For new backups, ${COPY_FILES_HINT}.`
+  const hint = `Set dir, dbfilename, appenddirname and appendfilename in the service’s command, not in the Redis configuration file. For new backups, ${COPY_FILES_HINT}.`
   const options = { signal, env: server.clientEnv }
   const { code, stdout, stderr } = await execInContainer(
     engine,

@@ -95,7 +95,7 @@ const CAUSES: readonly Cause[] = [
   [
     /connection refused|(?:can't|could not|failed to) connect|connection to server .* failed|server selection/i,
     'the server is not accepting connections',
-    `Check that the database is running. If a configuration file sets a custom port, set the same port in the service’s command, or ${COPY_FILES_HINT}.`,
+    `Check that the database is running. If a configuration file sets a custom port, set the same port in the service’s command. Alternatively, ${COPY_FILES_HINT}.`,
   ],
   [/permission denied|operation not permitted/i, 'permission was denied'],
   [/corrupt|short read|wrong (?:RDB checksum|signature)|invalid page/i, 'the data is damaged'],

@@ -69,7 +69,7 @@ export class Destinations {
         'backup.destinationRefused',
         `${location.path} is empty or is not the folder that was set up for ${name}. Its disk may not be mounted.`,
         {
-          hint: 'Mount the disk. If the disk is mounted and the folder is correct, edit the destination and save it again.',
+          hint: 'Mount the disk. If the disk is already mounted and the folder is correct, edit the destination and save it again.',
         },
       )
     }
@@ -104,7 +104,7 @@ export class Destinations {
         'The passphrase cannot be changed, because existing backups are encrypted with it.',
         {
           field: 'passphrase',
-          hint: 'To use another passphrase, add a destination with another folder.',
+          hint: 'To use a different passphrase, add a new destination that has its own folder.',
         },
       )
     await this.#testAccess(

@@ -175,7 +175,7 @@ export class Restore {
     const { share, volume } = this.#plan
     const stoppedServices = this.#stoppedServices
     const files = `${share?.address ?? volume} may contain a mix of original and restored files. Nothing was deleted. The remaining original files are in the folder ${this.#previousDataName ?? ''}. The remaining backup files are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
-    const repair = 'Check the share. If it is incomplete, restore in place again or move the files manually'
+    const repair = 'Check the share. If files are missing, restore in place again or move the files manually'
     if (stoppedServices.length === 0) return `${files}. ${repair}`
     const names = formatList(stoppedServices.map(({ name }) => name))
     const counts = stoppedServices.map(({ name, replicas }) => `${name}=${replicas}`)
@@ -223,7 +223,10 @@ export class Restore {
   ): AsyncGenerator<StepProgress, Outcome> {
     if (!this.#mayBeMixed) return yield* start
     for (const { id } of this.#stoppedServices) this.#tools.replicaJournal.pins?.releaseLater(id)
-    return { state: 'skipped', detail: 'The services were left stopped because the share may be incomplete' }
+    return {
+      state: 'skipped',
+      detail: 'The services were left stopped because the data on the share may be incomplete',
+    }
   }
 
   cleanUpStep(): Step {

@@ -37,7 +37,7 @@ export async function* restoreIntoNewVolume(
   const restore = new Restore({ ...target, ...unused, isInPlace: false }, [], tools)
   if (target.share !== null) {
     const { address } = target.share
-    yield { detail: `Checking whether ${address} is empty` }
+    yield { detail: `Checking whether the share ${address} is empty` }
     const result = await restore.checkShareEmpty(
       AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)]),
     )
@@ -46,7 +46,10 @@ export async function* restoreIntoNewVolume(
     // On an NFS export with root_squash, root may be unable to read a share that the service's user can
     // read. The share may be intact, so this is not a failure.
     if (result.status === EXIT_SHARE_UNREADABLE && /permission denied|can't cd/i.test(result.output))
-      return { state: 'skipped', detail: `${address} is not readable by root, so its backup was not loaded` }
+      return {
+        state: 'skipped',
+        detail: `The backup was not loaded because the root user cannot read ${address}`,
+      }
     if (result.status === EXIT_SWAP_INCOMPLETE)
       throw new AppError('engine.conflict', `An interrupted restore left ${address} incomplete.`, {
         hint: `Move everything out of the share, including its ${SHARE_STAGING_PREFIX}* folder, then restore again.`,

@@ -149,7 +149,7 @@ function findUsers(
       if (service === undefined)
         throw new AppError(
           'engine.conflict',
-          `Swarmdeck has not yet loaded the new service ${name}, which mounts ${volume}.`,
+          `The service ${name} mounts ${volume}, but is too new to appear in Swarmdeck yet.`,
           {
             hint: 'Try again in a few seconds.',
           },
@@ -183,7 +183,7 @@ async function planNewVolume(
   if (users.length === 0)
     throw new AppError('input.invalid', `No service mounts a volume that contains ${backup.name}’s data.`, {
       field: 'move',
-      hint: 'Restore the volume without switching services to it, then mount the volume in the services that need it.',
+      hint: 'Restore the volume without switching services. Then mount it manually in each service that needs it.',
     })
   const shareOptions = [...(mounts.get(from) ?? []), ...(backup.volume?.name === from ? [backup.volume] : [])]
     .map(({ options }) => options)
@@ -267,7 +267,7 @@ async function planShare(
   if (unreachableTask !== undefined)
     throw new AppError(
       'volume.inUse',
-      `${unreachableTask.name} uses ${share.address} on a node that cannot be reached, so Swarmdeck cannot verify that the task has stopped.`,
+      `${unreachableTask.name} uses ${share.address} and its node is unreachable. Swarmdeck cannot verify that the task has stopped.`,
       { hint: 'Reconnect or drain that node first.' },
     )
   const standalone = instances.flatMap(({ users: containers, hostname }) =>
@@ -344,7 +344,7 @@ function assertNoDataLoss(
       `Restarting ${name} would delete its database. ${database.whyNoMount ?? ''}`,
       {
         field: 'into',
-        hint: `Back up ${name}, restore that backup into a new volume without switching services to it, and mount that volume at ${database.mountAt}.`,
+        hint: `Back up ${name} and restore the backup into a new volume. Do not switch services during the restore. Then mount the new volume at ${database.mountAt}.`,
       },
     )
   const sharesVolume = uses.some(({ serviceId, folder }) => serviceId === id && folder === database.folder)

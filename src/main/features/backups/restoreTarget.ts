@@ -12,7 +12,8 @@ import {
   type VolumeUsage,
 } from '../storage/index.ts'
 
-const MANUAL_MOUNT_HINT = 'Restore into a new volume without switching services to it, then mount that volume'
+const MANUAL_MOUNT_HINT =
+  'Restore into a new volume, but do not switch services to it. Then mount the new volume'
 
 /**
  * Returns the volume that was backed up, or its replacement if services now mount a different one.

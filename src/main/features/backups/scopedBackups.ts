@@ -36,7 +36,7 @@ export function createScopedBackups(
     if (!isRestricted || isOwn(found)) return found
     throw new AppError(
       'access.denied',
-      `This is not a backup of ${swarm().name}, and your token is limited to specific clusters.`,
+      `Your token is limited to specific clusters, and this backup does not belong to ${swarm().name}.`,
     )
   }
   const checkAccess = async (backup: BackupRef, signal: AbortSignal): Promise<void> => {

@@ -219,7 +219,11 @@ async function verifyContainer(
     const relation =
       found && compareLocations(plan.share.volume, { driver: found.Driver, options: found.Options })
     if (relation !== 'same' && relation !== 'within')
-      throw dataNotUsedError(service, `${use.volume} on ${hostname} is not on ${plan.share.address}`, plan)
+      throw dataNotUsedError(
+        service,
+        `${use.volume} on ${hostname} does not point to ${plan.share.address}`,
+        plan,
+      )
   }
   const { kind, service: name } = plan.backup
   if (kind !== 'volume' && name === service.name)

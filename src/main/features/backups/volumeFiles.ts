@@ -121,7 +121,7 @@ export async function* readArchive(
   // Check for the tar end marker, because Docker truncates the archive without reporting an error.
   if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < TAR_END_BYTES || tail.some((byte) => byte !== 0))
     throw new AppError('engine.conflict', `Files in ${volume} changed while they were being read.`, {
-      hint: 'Pause or stop the services that use this volume during the backup.',
+      hint: 'During the backup, pause or stop the services that use this volume.',
     })
 }
 
@@ -164,7 +164,7 @@ async function releaseVolume(
     } catch (error) {
       if (paused.length === 0) return
       setStatus(
-        `Waiting for ${host.address}, where containers are still paused: ${error instanceof Error ? error.message : ''}`,
+        `Waiting for ${host.address}. Its containers are still paused: ${error instanceof Error ? error.message : ''}`,
       )
       await pause(RETRY_DELAY_MS, timeout)
     }

@@ -77,7 +77,7 @@ describe('autolock', () => {
       tone: 'hold',
       text: 'Swarmdeck will delete the saved unlock key.',
       detail:
-        'All managers are reachable, so no manager needs the key anymore. A copy of the key will be kept for each backup that requires it.',
+        'All managers are reachable, so they no longer need the unlock key. Swarmdeck will keep a copy for each backup that requires the key.',
     })
     const accepted = await run(swarm, { kind: 'swarm.autolock', on: false }, tools)
     // An undo would turn autolock on with a new key that nobody has seen.

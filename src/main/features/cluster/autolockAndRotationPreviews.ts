@@ -45,7 +45,7 @@ export async function autolockPreview(
           consequence(
             'warn',
             'After Docker restarts, a manager will stay locked until someone unlocks it.',
-            'This includes reboots and upgrades. A locked manager does not count toward quorum.',
+            'Reboots and upgrades also restart Docker. A locked manager does not count toward quorum.',
           ),
           consequence('ok', 'The managers’ keys will be encrypted on disk.'),
           keepKey
@@ -64,7 +64,7 @@ export async function autolockPreview(
                 consequence(
                   'warn',
                   'The new key will replace the key saved in Swarmdeck.',
-                  'The old key will also be kept as long as any manager is unreachable.',
+                  'While any manager is unreachable, Swarmdeck will also keep the old key.',
                 ),
               ]
             : []),
@@ -102,7 +102,7 @@ function keyConsequencesWhenOff(isSaved: boolean, unreachable: readonly string[]
     consequence(
       'hold',
       'Swarmdeck will delete the saved unlock key.',
-      'All managers are reachable, so no manager needs the key anymore. A copy of the key will be kept for each backup that requires it.',
+      'All managers are reachable, so they no longer need the unlock key. Swarmdeck will keep a copy for each backup that requires the key.',
     ),
   ]
 }
@@ -124,7 +124,7 @@ export async function unlockKeyPreview(
       consequence(
         'hold',
         'The old key will stop working on all running managers.',
-        'Those managers will switch to the new key.',
+        'Running managers will switch to the new key.',
       ),
       unreachable.length === 0
         ? consequence('ok', 'All managers are reachable, so they will get the new key immediately.')
@@ -169,7 +169,7 @@ export async function tokenPreview(
       consequence(
         'warn',
         `The old ${role} token will stop working.`,
-        'Scripts, templates and setups in progress that use the old token will fail until you give them the new token.',
+        'If a script, template or unfinished setup uses the old token, it will fail until you give it the new token.',
       ),
     ],
     confirm: 'Rotate token',
@@ -215,7 +215,7 @@ export async function caPreview(engine: Engine, signal: AbortSignal): Promise<Pr
       consequence(
         'warn',
         'Both join tokens will change when the rotation finishes.',
-        'Tokens are tied to the root CA. Scripts and setups in progress that use the old tokens will fail.',
+        'Tokens are tied to the root CA. Any script or unfinished setup that uses the old tokens will fail.',
       ),
     ],
     confirm: 'Rotate CA',

@@ -69,7 +69,7 @@ export async function backupPreview(
       consequence(
         'ok',
         'Docker will start again automatically.',
-        'This happens even if the connection drops, Swarmdeck exits or a step fails.',
+        'Docker will start even if the connection drops, Swarmdeck exits or a step fails.',
       ),
       ...(isAutolocked(swarm) ? autolockConsequences(name) : []),
       consequence(
@@ -125,11 +125,11 @@ const autolockConsequences = (name: string): Consequence[] => [
   consequence(
     'warn',
     `${name} will be locked after the restart, and Swarmdeck will unlock it immediately.`,
-    'If Swarmdeck exits before then, unlock the node manually.',
+    'If Swarmdeck exits while the node is still locked, unlock the node manually.',
   ),
   consequence(
     'hold',
     'Restoring this backup requires the current unlock key.',
-    'Autolock is on. Keep this key for as long as you keep the backup, even if you rotate the key later.',
+    'Autolock is on. Keep the current key as long as you keep the backup. If you rotate the key, the backup will still need the old key.',
   ),
 ]

@@ -192,8 +192,8 @@ export function describeRejoinSteps(
  * join the restored copy.
  */
 export const describeTestRestore = (name: string, reportedBy: string): string[] => [
-  `The backed-up swarm is still running: ${reportedBy} reports a leader. Do not change that swarm’s nodes.`,
-  `${name} now runs a test copy. To delete the copy, run this on ${name}: docker swarm leave --force`,
+  `The original swarm is still running: ${reportedBy} reports that it has a leader. Do not change the nodes of the original swarm.`,
+  `${name} now runs a test copy of that swarm. To delete the copy, run this on ${name}: docker swarm leave --force`,
 ]
 
 /**
@@ -212,7 +212,7 @@ export function describeOldAddressFix(name: string, known: string, advertise: st
   return [
     `Docker still directs other managers to ${name}’s old address, ${oldHost}.`,
     `Add another node as a worker. The Cluster page will then offer to update the address of ${name}.`,
-    'To fix this manually, before any manager joins:',
+    'To update the address manually, follow these steps before any manager joins:',
     `on ${name}: sudo ip addr add ${oldHost}/32 dev ${device}`,
     `then join another node as a manager, using ${currentHost}`,
     `on the new manager: docker node demote ${name}, and once ${name} is a worker: docker node promote ${name}`,

@@ -31,13 +31,13 @@ export async function forceNewClusterPreview(
         lostManagerAddresses.length === 0
           ? 'The other managers will lose the manager role.'
           : `${formatList(lostManagerAddresses)} will lose the manager role.`,
-        'Continue only if the other managers are permanently lost. If they still have quorum among themselves, their recent changes will be lost when they reconnect to this node.',
+        'Continue only if the other managers are permanently lost. If they are still running and have quorum, their recent changes will be lost when they reconnect to this node.',
       ),
       outside
         ? consequence(
             'warn',
             'Other nodes with expired certificates must rejoin.',
-            'Nodes whose certificates have also expired must run “docker swarm leave --force” and join again. All other nodes will reconnect automatically as workers.',
+            'If another node’s certificate has also expired, run “docker swarm leave --force” on that node and join it again. All other nodes will reconnect automatically as workers.',
           )
         : consequence(
             'warn',
@@ -47,7 +47,7 @@ export async function forceNewClusterPreview(
       consequence(
         'warn',
         'Recent changes may be lost.',
-        `A change will be lost if it did not reach ${name} before that node lost contact with the other managers.`,
+        `The swarm will keep only the changes that ${name} received before it lost contact with the other managers.`,
       ),
       consequence(
         'ok',

@@ -79,7 +79,7 @@ export function forceNewClusterSteps(
         state: 'done',
         detail: outside
           ? outsideSwarmDetail
-          : 'Docker is running with the decrypted key; Swarm will encrypt the key again',
+          : 'Docker is running with the decrypted node key; Swarm will encrypt the key again',
       }
     },
   }
@@ -144,7 +144,7 @@ export function forceNewClusterSteps(
     })),
     leftovers: () => job.leftovers,
     closing: {
-      done: () => `${name} is the leader of a new cluster with its existing swarm state`,
+      done: () => `${name} kept its swarm state and is now the leader of a new cluster`,
       describeState: () => {
         const before = outside ? `${name} is unchanged` : `${name} is still a manager without quorum`
         return job.pendingMessage ?? (isLeader ? `${name} is the leader of a new cluster` : before)

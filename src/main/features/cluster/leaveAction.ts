@@ -118,7 +118,7 @@ async function leaveWithTimeout(
   } catch (error) {
     if (!timeout.signal.aborted || signal.aborted) throw error
     throw new AppError('timeout', `${name} is not responding because it is waiting for a swarm leader.`, {
-      hint: 'Bring the other managers back online. Or restart Docker on this node and leave the swarm while the node is still locked.',
+      hint: 'Bring the other managers back online. Alternatively, restart Docker on this node, then leave the swarm without unlocking the node.',
       cause: error,
     })
   } finally {
@@ -170,7 +170,7 @@ export function assertSafeToLeave({ name, state }: SwarmMembership, impact: Leav
           details: { ...forcible, left, managers, needed },
           hint: quorum
             ? 'Demote this node first so that it leaves as a worker, or force it to leave.'
-            : 'Add a manager or bring one back online, then demote this node. Force the node to leave only if you accept losing quorum.',
+            : 'Add a manager or bring an unreachable manager back online, then demote this node. Force the node to leave only if you accept losing quorum.',
         },
       )
     }

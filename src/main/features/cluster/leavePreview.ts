@@ -82,7 +82,7 @@ async function impactConsequences(
           ? consequence(
               'warn',
               `${name} will be offline but still count as one of ${impact.managers} managers.`,
-              `That leaves ${pluralize(impact.left, 'manager')} reachable, and quorum requires ${impact.needed}. Demote this node first so that it no longer counts as a manager.`,
+              `${pluralize(impact.left, 'manager')} will remain reachable, and quorum requires ${impact.needed}. Demote this node first so that it no longer counts as a manager.`,
             )
           : consequence(
               'bad',
@@ -111,7 +111,7 @@ async function impactConsequences(
           'bad',
           `Any swarm state that exists only on ${name} will be lost.`,
           state === 'locked'
-            ? 'The node is locked, so the other managers cannot be checked. If it is the last manager, the swarm will be deleted.'
+            ? 'The node is locked, so Swarmdeck cannot check for other managers. If this node is the last manager, the swarm will be deleted.'
             : 'The swarm has no leader, so the other managers cannot be checked. If too few managers remain, the swarm will be lost.',
         ),
       ]
@@ -154,7 +154,9 @@ async function deletedObjectConsequences(
           consequence(
             'bad',
             `${formatList(objects)} will be deleted.`,
-            secrets === 0 ? '' : 'Docker provides no way to export secret values beforehand.',
+            secrets === 0
+              ? ''
+              : 'You cannot save the secret values first, because Docker cannot export them.',
           ),
         ]),
   ]

@@ -63,7 +63,7 @@ export async function restorePreview(
       consequence(
         'ok',
         `If ${name} does not become the leader, the restore will be rolled back.`,
-        `The node will return to its previous state and start Docker. If the connection drops or Swarmdeck exits, the node will roll back automatically after ${TRIAL_SECONDS / 60} minutes.`,
+        `A rollback returns the node to its previous state and starts Docker. If the connection drops or Swarmdeck exits, the node will roll back automatically after ${TRIAL_SECONDS / 60} minutes.`,
       ),
     ],
     confirm: 'Restore backup',
@@ -102,7 +102,7 @@ function currentStateConsequence(
 ): Consequence {
   if (!machine.member)
     return consequence('ok', `${name} is not in a swarm, so no swarm state will be replaced.`)
-  const savedNote = `The current state will be saved in ${machine.rootDir} as swarm.before-restore, with a timestamp.`
+  const savedNote = `The current swarm state will be saved in ${machine.rootDir} as swarm.before-restore, with a timestamp added to the name.`
   if (swarmId === backup.swarmId) {
     return consequence('warn', `The current swarm state on ${name} will be replaced.`, savedNote)
   }

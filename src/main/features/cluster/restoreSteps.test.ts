@@ -192,7 +192,7 @@ describe('while the backed-up swarm is still running', () => {
     fake.nodes.set('node9', managerNode('node9'))
     const { log } = await runSteps()
     expect(requests).toContain('force a new cluster')
-    expect(log).toContain('prod reports a leader. Do not change that swarm’s nodes')
+    expect(log).toContain('prod reports that it has a leader. Do not change the nodes of the original swarm')
     expect(log).not.toContain('docker swarm join')
   })
 

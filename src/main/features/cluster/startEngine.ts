@@ -50,7 +50,7 @@ export async function startEnginePreview(
       consequence(
         'ok',
         'No data will be lost.',
-        'The node will keep its swarm state and count toward quorum as soon as it rejoins.',
+        'The node will keep its swarm state. As soon as it rejoins, it will count toward quorum again.',
       ),
     ],
     confirm: `Start Docker on ${name}`,

@@ -32,7 +32,7 @@ export async function unlockPreview(
       consequence(
         'ok',
         `${name} will rejoin the swarm as a manager.`,
-        'Its tasks will be restarted as needed.',
+        'The node’s tasks will be restarted as needed.',
       ),
       consequence(
         'hold',

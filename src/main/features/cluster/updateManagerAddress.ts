@@ -74,7 +74,7 @@ export async function renewPreview(
       consequence(
         'busy',
         `${helper.hostname} will demote ${name} and then promote it again.`,
-        'This makes Docker record the new address. The update takes about a minute, and tasks will keep running.',
+        'Docker records the new address when the node is promoted. The update takes about a minute, and tasks will keep running.',
       ),
       ...(isTemporary
         ? [
@@ -224,7 +224,7 @@ function createRenewSteps(
         throw new AppError('engine.failed', `${name} still advertises ${raftAddress} to other managers.`)
       }
       progress.renewed = true
-      return { state: 'done', detail: `Other managers now use ${raftAddress}` }
+      return { state: 'done', detail: `Other managers now reach this node at ${raftAddress}` }
     },
   }
   const demoteHelper: Step = {
@@ -246,7 +246,10 @@ function createRenewSteps(
       yield* []
       if (!progress.detour) return { state: 'skipped', detail: 'No redirect was added' }
       if (progress.raised && !progress.renewed)
-        return { state: 'skipped', detail: 'The redirect is still needed and will expire automatically' }
+        return {
+          state: 'skipped',
+          detail: 'The redirect was kept because it is still needed. It will expire automatically',
+        }
       await runOnHelper(removeRedirectScript(old), signal)
       progress.detour = false
       return { state: 'done', detail: 'Removed' }

@@ -81,7 +81,7 @@ export async function readRenewContext(
         'swarm.oldAddress',
         `No other node can be used to update the address of ${node.hostname}. ${summarizeFailures(failures)}`,
         {
-          hint: 'Open the page of one of the other nodes and fix its connection. If that node is a worker, Swarmdeck also needs root access.',
+          hint: 'Open another node’s page and fix the connection to that node. If that node is a worker, Swarmdeck also needs root access.',
         },
       )
 

@@ -78,7 +78,7 @@ export function createServiceSteps(
           detail: `Add the service’s new constraints to the stack file. ${file.message}`,
         }
       const { onEnd } = await saveChangedFile(file, tools, [before, after])
-      onEnd('converged', `Pinned ${spec.Name} to its restored data`)
+      onEnd('converged', `Pinned ${spec.Name} to the node that has its restored data`)
       return { state: 'done', detail: 'The new constraints were saved to the stack file' }
     },
   })

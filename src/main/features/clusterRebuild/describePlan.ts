@@ -103,13 +103,13 @@ export function describePlan(
         'ok',
         'Rules',
         namesOf(plan.rules),
-        'Restored rules will be turned off. Turn them on after you have checked the cluster.',
+        'The rules will be restored but turned off. Turn them on after you have checked the cluster.',
       ),
       ...describeList(
         'warn',
         'Automatic deploys and previews will be turned off',
         findNames(({ wasAutomatic }) => wasAutomatic),
-        'After you have checked the cluster, turn on automatic deploys and enter the preview branches again for each app.',
+        'Check the cluster first. Then, for each app, turn automatic deploys back on and re-enter the preview branches.',
       ),
       ...describeList('warn', 'Rules that this version of Swarmdeck cannot read', plan.unreadable),
       ...describeList(

@@ -242,7 +242,7 @@ async function planReplacement(
         'warn',
         'Services that have data on other nodes will be skipped',
         impact.skipped,
-        `Their backups from ${lost.hostname} are on the Backups page.`,
+        `The Backups page lists the backups of their data from ${lost.hostname}.`,
       ),
       ...moves.flatMap(({ before, after }) => describePlacement(before, after)),
     ],

@@ -126,13 +126,13 @@ export async function planData(
     else if (restores.some((each) => each.node.id === node.id && each.volume === volume))
       addRisk(
         `${volume} from ${from.hostname} will not be restored, because another volume with that name will be restored on ${node.hostname}.`,
-        'Give each node that had this volume its own replacement node.',
+        'This volume existed on several nodes. Choose a different replacement for each of those nodes.',
       )
     else {
       if (existingVolumeUser !== undefined && state === 'absent')
         addRisk(
           `${existingVolumeUser.name} will keep its own copy of ${volume} and will not share the restored data.`,
-          `Choose ${existingVolumeUser.name}’s node as the replacement for ${from.hostname}.`,
+          `Replace ${from.hostname} with the node that runs ${existingVolumeUser.name}.`,
         )
       restores.push({
         backup,
@@ -217,9 +217,9 @@ export async function planData(
       ),
       ...describeList(
         'warn',
-        'Volumes and databases that have a newer backup',
+        'Volumes and databases with a backup newer than the cluster definition',
         outdated,
-        'The newer backups will not be used. The restore uses the backups made together with the cluster definition.',
+        'The newer backups will not be used. The restore uses the backups that were made at the same time as the cluster definition.',
       ),
     ],
   }

@@ -112,7 +112,7 @@ function describeRemoteState({ kept, removed, unset }: RemoteProjectState): Cons
       tone: 'bad' as const,
       names: unset,
       text: `${unset.join(', ')} ${hasOrHave} no value`,
-      detail: 'Compose will use an empty string instead, even for passwords.',
+      detail: 'Compose will use an empty string for each unset variable, even for passwords.',
     },
     {
       tone: 'warn' as const,

@@ -101,7 +101,7 @@ async function findRetainedDatabase(
     throw invalidInputError(
       'image',
       message,
-      'To reuse the data, choose the same version and upgrade afterward. Otherwise, choose another database name.',
+      'To reuse the data, choose the removed database’s version and upgrade afterward. Otherwise, choose another database name.',
     )
   return retained
 }
@@ -248,7 +248,7 @@ export const add = defineAction<'database.add'>({
       throw invalidInputError(
         'image',
         `${resolved.missing}.`,
-        'Correct the image, or add registry credentials in Settings ▸ Registries.',
+        'Correct the image name, or add registry credentials in Settings ▸ Registries.',
       )
     const password = randomBytes(PASSWORD_BYTES).toString('hex')
     const database = { id: '', name }

@@ -56,7 +56,7 @@ export function clientsToStop(
   if (unstoppableClients.length > 0)
     throw new AppError(
       'engine.conflict',
-      `Swarmdeck cannot stop ${formatList(unstoppableClients.map((each) => each.name))}, which could write to ${name}.`,
+      `${formatList(unstoppableClients.map((each) => each.name))} could write to ${name} and cannot be stopped by Swarmdeck.`,
       {
         hint: `${warning} Wait for jobs to finish, and disconnect global services from the database's network.`,
       },

@@ -37,13 +37,13 @@ test.each<[string, ActionInput, string, RegExp]>([
     'an unrelated volume',
     { kind: 'database.prune', service, volume: 'auth_db-data' },
     'volume',
-    /not a volume saved/,
+    /does not hold the data/,
   ],
   [
     'another major version',
     { kind: 'service.image', service, image: 'postgres:18.1' },
     'image',
-    /cannot migrate the data to 18/,
+    /does not migrate the data to 18/,
   ],
   [
     'a tag without a version',
@@ -55,7 +55,7 @@ test.each<[string, ActionInput, string, RegExp]>([
     'another major version through a service edit',
     { kind: 'service.edit', service, changes: [{ field: 'image', to: 'postgres:16' }] },
     'image',
-    /cannot migrate the data to 16/,
+    /does not migrate the data to 16/,
   ],
 ])('rejects %s with a field error, in both the preview and the run', async (_, action, field, message) => {
   const expectedError = { code: 'input.invalid', field, message: expect.stringMatching(message) }

@@ -68,10 +68,10 @@ export const remove = defineAction<'database.remove'>({
     const { name, service, record, data, volumesToRemove, detach } = await planRemoval(action, context)
     const { engine, app, prefix, passwordAs, others } = record
     const labelStep: Step = {
-      title: `Record the data location in a label on the secret ${passwordSecretName(name)}`,
+      title: `Label the secret ${passwordSecretName(name)} with the data’s location`,
       async *run(tools, signal) {
         yield { detail: '' }
-        if (data === null) return { state: 'skipped', detail: 'The location is unknown' }
+        if (data === null) return { state: 'skipped', detail: 'The data location is unknown' }
         const labels = toRetainedLabel({ name, engine, data, others })
         const label = { kind: 'secret.labels', secret: passwordSecretName(name), labels } as const
         await ignoreNotFound(labelSecretOrConfig(await tools.engine(signal), label, signal))

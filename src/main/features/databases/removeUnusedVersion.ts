@@ -55,7 +55,7 @@ export const prune = defineAction<'database.prune'>({
           })
         }
         await updateServiceSpec(await tools.engine(signal), service.id, { apply }, signal)
-        return { state: 'done', detail: `Removed the reference to ${volume}` }
+        return { state: 'done', detail: `The service no longer refers to ${volume}` }
       },
     }
     return acceptWithSteps(

@@ -61,7 +61,7 @@ const NODE_RULES: readonly NodeRule[] = [
     title: (nodes, addresses) => `Firewall rules for the swarm ports on ${nodes} do not include ${addresses}`,
     reason:
       'A node joined or changed its address after the ports were restricted. The rules may block that node’s traffic.',
-    fix: 'Update the rules with the current addresses of all nodes.',
+    fix: 'Update the firewall rules to include every node’s current address.',
     action: restrictPorts('Update rules…'),
   },
   {

@@ -80,7 +80,7 @@ async function installKey(
       'host.commandFailed',
       `The key is in ~/.ssh/authorized_keys on ${host.address}, but logging in with the key failed. ${errorMessage(cause)}`,
       {
-        hint: 'Keep password login enabled. Check PubkeyAuthentication and AuthorizedKeysFile in sshd_config, and run: chmod go-w ~ ~/.ssh ~/.ssh/authorized_keys',
+        hint: 'Do not turn off password login yet. Check PubkeyAuthentication and AuthorizedKeysFile in sshd_config, and run: chmod go-w ~ ~/.ssh ~/.ssh/authorized_keys',
         cause,
       },
     )
@@ -111,7 +111,7 @@ export const createSshKeyActions = (homeDir: string) => ({
         consequence(
           'busy',
           `The public key for ${action.keyFile} will be added to ~/.ssh/authorized_keys.`,
-          'The key will be added for the user that Swarmdeck logs in as, then verified with a test login.',
+          'Swarmdeck will add the key to the SSH account that it uses, then verify the key with a test login.',
         ),
         consequence(
           'ok',

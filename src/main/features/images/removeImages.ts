@@ -116,7 +116,7 @@ export async function previewRemoval(
     confirm: `Remove ${subject}`,
     destructive: true,
     typedName: localOnlyImages.length === 0 ? null : subject,
-    note: 'Each node will be checked again just before removal.',
+    note: 'Each node will be checked again just before its images are removed.',
   }
 }
 

@@ -135,7 +135,10 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
     try {
       for await (const progress of server.install(before, heldPackages, signal))
         yield stopSignal.aborted
-          ? { ...progress, detail: `Will stop when the installation finishes. ${progress.detail}` }
+          ? {
+              ...progress,
+              detail: `The update will stop after this installation finishes. ${progress.detail}`,
+            }
           : progress
     } catch (error) {
       if (key !== '' && !signal.aborted) yield* tryRejoin(context, key)

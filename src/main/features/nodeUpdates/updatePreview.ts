@@ -103,7 +103,7 @@ function describeNode(node: SwarmNode, { pending, error }: NodeUpdates, action: 
   const { install } = selectPackages(pending, action.dockerMajor)
   const details = [
     install.length > 0 && `${formatList(install.map(({ name }) => name))}.`,
-    pending.incomplete && 'An earlier installation is incomplete.',
+    pending.incomplete && 'An earlier package installation did not finish.',
     pending.rebootRequired && 'A reboot is required.',
     pending.runsSwarmdeck &&
       'Swarmdeck runs on this node, so the node will not be rebooted. Automation rules skip this node.',

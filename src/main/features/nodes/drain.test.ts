@@ -175,7 +175,7 @@ test('excludes nodes on which any service already uses the host port', () => {
   })
   expect(planOf(context).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
   const full = { ...context, tasks: [...context.tasks, taskOf('other.2', 'node2')] }
-  expect(unplacedReason(full)).toBe('node1 has port 80/tcp in use; node2 has port 80/tcp in use.')
+  expect(unplacedReason(full)).toBe('node1 already uses port 80/tcp; node2 already uses port 80/tcp.')
 })
 
 test('excludes nodes that have reached the maximum replicas per node', () => {

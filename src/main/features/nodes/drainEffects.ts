@@ -139,14 +139,14 @@ function describeDowntime(
       : [
           consequence(
             'ok',
-            `${formatList(scaleUps.map(({ name }) => name))} will stay up.`,
+            `${formatList(scaleUps.map(({ name }) => name))} will remain available.`,
             `${scaleUps.length === 1 ? 'The' : 'Each'} service will run an extra task on another node until the drain is complete.`,
           ),
         ]),
     ...unprotected.map(({ name, why }) =>
       consequence(
         'warn',
-        `${name} will still be down briefly.`,
+        `${name} will be down briefly anyway.`,
         `The service cannot run a second task because ${why}.`,
       ),
     ),

@@ -103,6 +103,6 @@ test('a node is not drained until the others stop accepting tasks', async () => 
     'Pause node3',
     'Wait until the other node stops accepting tasks',
     'Drain node3',
-    'Wait until node3 is empty',
+    'Wait for tasks to leave node3',
   ])
 })

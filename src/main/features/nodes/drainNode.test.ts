@@ -69,7 +69,7 @@ test('pauses, scales up, drains and scales back down, once each', async () => {
     'done: Scale up web by one task',
     'done: Wait until web also runs on another node',
     'done: Drain node3',
-    'done: Wait until node3 is empty',
+    'done: Wait for tasks to leave node3',
     'done: Scale web back down',
   ])
   expect(last.state).toBe('converged')
@@ -149,7 +149,7 @@ test('scales back down and skips the drain if stopped while waiting for the extr
     'done: Scale up web by one task',
     'skipped: Wait until web also runs on another node',
     'skipped: Drain node3',
-    'skipped: Wait until node3 is empty',
+    'skipped: Wait for tasks to leave node3',
     'done: Scale web back down',
   ])
   expect(swarm.services.get('id-web')?.Spec.Mode.Replicated.Replicas).toBe(1)

@@ -188,7 +188,7 @@ function drainStep(node: SwarmNode, status: NodeOperationStatus): Step {
 
 export function waitUntilEmptyStep(node: SwarmNode, { moves }: DrainPlan, status: NodeOperationStatus): Step {
   return {
-    title: `Wait until ${node.hostname} is empty`,
+    title: `Wait for tasks to leave ${node.hostname}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
         const result = yield* watch(tools, signal, watchDrain(node.id))

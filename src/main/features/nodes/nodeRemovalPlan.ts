@@ -56,7 +56,7 @@ export function planRemoval(
       `Swarmdeck is connected through ${hostname}, and a node cannot remove itself.`,
       {
         field: 'node',
-        hint: 'Connect to another manager and remove this node from there, or leave the swarm on the Cluster page.',
+        hint: 'Connect through another manager, then remove this node. Or open the Cluster page and leave the swarm.',
       },
     )
   }

@@ -55,7 +55,7 @@ export function* nodeRemovalPreview(
       ),
       consequence(
         'idle',
-        'The node’s entry and labels will be deleted.',
+        'The node and its labels will be deleted from the swarm.',
         'The server can rejoin as a new node.',
       ),
     ],

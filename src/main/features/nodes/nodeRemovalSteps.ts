@@ -240,7 +240,7 @@ function describeRemoval(
   { leaveSkipped, replaced }: NodeOperationStatus,
 ): string {
   if (leave === 'told' && leaveSkipped !== true) return `${hostname} left the swarm and was removed`
-  if (leave === 'replaced' || replaced === true) return `Removed the entry for ${hostname}`
+  if (leave === 'replaced' || replaced === true) return `Removed the node entry for ${hostname}`
   return `${hostname} was removed. When the server is reachable, run docker swarm leave --force ${leaveLocation}`
 }
 

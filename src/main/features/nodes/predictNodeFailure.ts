@@ -157,7 +157,9 @@ function reducedFindings(
       restart === 'none' ? [] : findPlacementCauses(impact.move, context.node, impact.move.refused)
     return finding('warn', `${name} would run ${impact.remaining} of ${desired} replicas.`, impact.move.why, {
       remedies: causes.flatMap(({ kind, remedy }) =>
-        kind === 'constraint' ? ['Make another node meet the service’s constraints.'] : [remedy],
+        kind === 'constraint'
+          ? ['Add or label another node so that it meets the service’s constraints.']
+          : [remedy],
       ),
       service: { id, name },
     })

@@ -74,7 +74,7 @@ export function describeQuorumAfterPromotion(node: SwarmNode, nodes: Iterable<Sw
           consequence(
             'hold',
             `${node.hostname} will get a full copy of the swarm’s state.`,
-            'This includes secrets and join tokens. The other managers must be able to reach the node on 2377/tcp.',
+            'The state includes secrets and join tokens. The other managers must be able to reach the node on 2377/tcp.',
           ),
         ]
       : [

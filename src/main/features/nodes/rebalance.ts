@@ -90,7 +90,7 @@ function restartStep(service: Service, onDone: () => void): Step {
       }
       if (result.state === 'superseded') return { state: 'skipped', detail: result.detail }
       throw new AppError('engine.failed', `${name} failed to restart. ${result.detail}.`, {
-        hint: 'Check that service first. The remaining services were not changed.',
+        hint: 'Check the failed service before you try again. The remaining services were not changed.',
       })
     },
   }

@@ -104,7 +104,7 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
           consequence(
             'warn',
             `Local volumes used by ${name} will not move.`,
-            `Tasks that move will start with no data in ${formatList(volumes)}.`,
+            `Tasks that move to another node will start with no data in ${formatList(volumes)}.`,
           ),
         ]
       : []),
@@ -113,7 +113,7 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
           consequence(
             'warn',
             `Data that ${name} stores in host paths will not move.`,
-            `Every node that can run the service must have ${formatList(paths)}.`,
+            `${formatList(paths)} must exist on every node that can run the service.`,
           ),
         ]
       : []),

@@ -60,7 +60,7 @@ test('a worker is drained, leaves and is removed, and the preview lists the data
     'web will be down briefly. All its tasks are on this node and will stop before their replacements start.',
     'node3 will leave the swarm. Swarmdeck will send the leave command to root@10.0.0.13.',
     'Images, volumes and stopped containers will stay on the server. This includes pg. Tasks that use this volume will start with an empty volume on another node.',
-    'The node’s entry and labels will be deleted. The server can rejoin as a new node.',
+    'The node and its labels will be deleted from the swarm. The server can rejoin as a new node.',
   ])
 })
 

@@ -94,7 +94,7 @@ test('removes the old entry of a rejoined server without suggesting that it leav
   expect(accepted.commands).toEqual(['docker node rm id-old'])
   expect(await runSteps(swarm, accepted)).toMatchObject({
     state: 'converged',
-    detail: 'Removed the entry for node3',
+    detail: 'Removed the node entry for node3',
   })
 })
 
@@ -109,6 +109,6 @@ test('a server that rejoins while its old entry is being removed stays in the sw
   }
   const accepted = await run(swarm, removal, { nodeHost })
   const last = await runSteps(swarm, accepted, () => vi.setSystemTime(Date.now() + 20_000))
-  expect(last).toMatchObject({ state: 'converged', detail: 'Removed the entry for node3' })
+  expect(last).toMatchObject({ state: 'converged', detail: 'Removed the node entry for node3' })
   expect(own.changes()).toEqual([])
 })

@@ -31,7 +31,7 @@ test('drains the node, makes it leave, waits until it is down and removes it', a
   expect(last).toMatchObject({ state: 'converged', detail: 'node3 left the swarm and was removed' })
   expect(stepStates(last)).toEqual([
     'done: Drain node3',
-    'done: Wait until node3 is empty',
+    'done: Wait for tasks to leave node3',
     'done: Leave the swarm on node3',
     'done: Wait until node3 is down',
     'done: Remove node3 from the list',

@@ -27,7 +27,7 @@ describe('an interrupted restore', () => {
   it('rolls back automatically if the node was not the leader yet', () => {
     const { detail, log } = describeInterruptedRecovery({ action: restore, steps: journaledSteps('waiting') })
     expect(detail).toBe(
-      'node4 is either unchanged or will roll back automatically within a few minutes. It will not roll back if it first becomes the leader of the restored swarm',
+      'node4 is either unchanged or will roll back automatically within a few minutes. If the node becomes the leader of the restored swarm before then, it will not roll back',
     )
     expect(log[0]).toBe(
       'If node4 has become the leader or was rebooted, restore the previous state manually:',

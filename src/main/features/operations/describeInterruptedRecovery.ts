@@ -36,7 +36,7 @@ export function describeInterruptedRecovery({
     // If the restored swarm has only one manager, the node elects itself leader without waiting for
     // Swarmdeck. After that, it no longer rolls back.
     return {
-      detail: `${detail}. It will not roll back if it first becomes the leader of the restored swarm`,
+      detail: `${detail}. If the node becomes the leader of the restored swarm before then, it will not roll back`,
       log: [
         `If ${name} has become the leader or was rebooted, restore the previous state manually:`,
         ...getRollbackCommands(folder),

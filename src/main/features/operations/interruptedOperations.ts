@@ -43,7 +43,10 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
       undo,
     }
   if (action.kind === 'node.update')
-    return { detail: 'A node may still be drained. Continue the update to return the node to service', undo }
+    return {
+      detail: 'A node may still be drained. Continue the update to restore the node’s availability',
+      undo,
+    }
   if (action.kind === 'service.move')
     return {
       detail: `If ${action.service} was already switched to ${action.node}, Swarmdeck will complete the move. Otherwise, the move will be reverted`,

@@ -122,7 +122,7 @@ export class ProgressTracker {
         })
         return this.refresh(connectionId, accepted)
       }
-      log('warn', 'An operation failed in one of its steps', {
+      log('warn', 'A step of an operation failed', {
         operationId: id,
         code: appError.code,
         error: String(error),

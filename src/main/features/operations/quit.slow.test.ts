@@ -94,7 +94,7 @@ test('a drain that only paused its node removes the extra tasks and activates th
 })
 
 test('a node that is already draining stays drained, and the next start offers to undo that', async () => {
-  await runUntil({ kind: 'node.drain', node: 'demo-node3', acceptDataLoss: true }, atStep(/is empty/))
+  await runUntil({ kind: 'node.drain', node: 'demo-node3', acceptDataLoss: true }, atStep(/tasks to leave/))
   await restart()
   expect(await availability('demo-node3')).toBe('drain')
   await eventually(

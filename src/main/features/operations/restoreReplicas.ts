@@ -50,7 +50,7 @@ export function restoreReplicas({
     const { connectionId, id, name, from, to } = change
     try {
       if (replicasOf(connectionId, id) === to) {
-        log('info', 'Restoring the replica count that an interrupted operation changed', {
+        log('info', 'Restoring the replica count after an interrupted operation', {
           connectionId,
           service: name,
         })

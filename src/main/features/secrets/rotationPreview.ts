@@ -27,7 +27,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
         : '',
     consequences: [
       existing === null
-        ? consequence('ok', `${to} will be created.`, `It will have the new value${describeLabels(plan)}.`)
+        ? consequence('ok', `${to} will be created.`, `It will contain the new value${describeLabels(plan)}.`)
         : consequence('ok', `${to} already exists.`, 'No new version will be created.'),
       ...affected
         .slice(0, unlistedCount > 1 ? MAX_LISTED_SERVICES : affected.length)
@@ -76,7 +76,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
     confirm: existing === null ? `Rotate ${from.base}` : `Move to ${to}`,
     destructive: pruned.length > 0,
     typedName: pruned.length > 0 ? from.base : null,
-    note: affected.length > 1 ? 'You can stop the rotation after any service.' : null,
+    note: affected.length > 1 ? 'You can stop the rotation between service updates.' : null,
   }
 }
 

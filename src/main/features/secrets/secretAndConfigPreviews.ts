@@ -45,7 +45,7 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
           ? consequence(
               'hold',
               'The value cannot be viewed later.',
-              'The swarm stores it encrypted. Only containers that are granted access can read it.',
+              'The swarm encrypts the value. Only containers that are granted access can read it.',
             )
           : consequence(
               'idle',

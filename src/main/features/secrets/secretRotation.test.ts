@@ -183,7 +183,7 @@ describe('a rotation', () => {
       'shop_db will be removed.',
       'Update the shop stack file to use shop_db_v2.',
     ])
-    expect(preview.consequences[0]?.detail).toBe('It will have the new value.')
+    expect(preview.consequences[0]?.detail).toBe('It will contain the new value.')
     expect(preview.consequences[1]?.detail).toContain('/run/secrets/pw')
     expect(preview.consequences.at(-1)?.detail).toContain('“external: true” and “name: shop_db_v2”')
     expect(preview.destructive).toBe(true)

@@ -242,7 +242,7 @@ test('a removal requires typing the name, and lists what is removed and what is 
   expect(texts(result)).toEqual([
     '3 tasks will stop.',
     'Port 80/tcp will close.',
-    'The service’s previous version will also be removed.',
+    'The service’s previous configuration will also be removed.',
     'The service belongs to the stack shop.',
     'The volume db-data will be kept, including the data.',
   ])

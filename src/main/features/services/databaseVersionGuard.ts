@@ -38,7 +38,7 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
     )
   throw new AppError(
     'input.invalid',
-    `${prefix}. Changing the image alone cannot migrate the data to ${majorOf(engine, to)}.`,
+    `${prefix}. Changing the image does not migrate the data to ${majorOf(engine, to)}.`,
     {
       field: 'image',
       hint: 'Choose “Upgrade…” on the app’s page or on the service’s Database tab. The upgrade dumps the data and loads it into a new volume.',

@@ -40,7 +40,7 @@ export function recordExternalImageChange(
   if (action.newest === undefined && wouldRevertRelease(action, service, rule))
     throw new AppError(
       'engine.conflict',
-      `${service.Spec.Name} was not updated: it now runs ${withoutDigest(current)}, and this rule would replace that with ${withoutDigest(action.image)}.`,
+      `${service.Spec.Name} was not updated: it now runs ${withoutDigest(current)}, and this rule would replace that image with ${withoutDigest(action.image)}.`,
       {
         hint: 'Edit the rule and set Version to the newest build of the current tag (newest: "build"), or enter the tag that you want to deploy next.',
       },

@@ -68,7 +68,7 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
           ]),
       consequence(
         'bad',
-        'The service’s previous version will also be removed.',
+        'The service’s previous configuration will also be removed.',
         'You cannot roll back afterward.',
       ),
       ...(database === null

@@ -127,7 +127,7 @@ function assertHasTasksToRun(service: Service): void {
 function runOncePreview({ service }: ServiceContext): PreviewBody {
   const { name, running, labels } = service
   const count = countRunTasks(service)
-  const tasks = count === null ? 'One task on each node will run' : `${pluralize(count, 'task')} will run`
+  const tasks = count === null ? 'One task will run on each node' : `${pluralize(count, 'task')} will run`
   return {
     title: `Run ${name}?`,
     intro: 'Docker never restarts this service’s tasks, so Swarmdeck treats the service as a job.',

@@ -44,7 +44,7 @@ export function checkUnattendedPlan(
       plan.stack,
       'variableUnset',
       `no value is set for ${formatList(unsetVariables)}.`,
-      'Open the plan, choose Edit files and enter a value. Or commit a default value, as in ${NAME:-default}.',
+      'Open the plan, choose “Edit files” and enter a value. Or commit a default value, as in ${NAME:-default}.',
     )
   for (const service of services) {
     const { name, live, spec, lookupError } = service

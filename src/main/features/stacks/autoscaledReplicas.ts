@@ -34,7 +34,7 @@ export function withCurrentReplicas(
         severity: 'note',
         code: 'plan.scaledByLoad',
         message: `${service.name} is managed by an autoscaling rule, so its replica count will stay at ${current}.`,
-        hint: `The file specifies ${requested}. To apply that replica count, disable the rule in Automation.`,
+        hint: `The file sets the replica count to ${requested}. To apply that count, disable the rule in Automation.`,
         item: service.name,
         place: null,
       })

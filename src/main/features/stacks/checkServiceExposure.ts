@@ -45,7 +45,7 @@ export function unpublishPorts(source: StackSource, ports: ServicePorts): StackS
   })
   if (files.every((file, index) => file === source.files[index]))
     throw new AppError('input.invalid', `The ports of ${ports.service} cannot be removed automatically.`, {
-      hint: 'The ports may be defined by a variable, a range, a YAML anchor or another file. Remove them manually in the editor.',
+      hint: 'The ports may be defined by a variable, a range, a YAML anchor or another file. Remove the ports manually in the editor.',
     })
   return { ...source, files }
 }

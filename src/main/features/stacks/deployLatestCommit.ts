@@ -112,7 +112,7 @@ export async function deployNewestPreview(
   const git = getTrackedLocation(tools.stacks.revisions.list(info?.swarmId ?? '', stack), { stack, from })
   return {
     title: `Deploy the newest commit of ${stack}?`,
-    intro: `Plans and deploys the newest files from ${git.ref === '' ? 'the default branch' : git.ref}.`,
+    intro: `Swarmdeck will plan the changes and deploy the newest files from ${git.ref === '' ? 'the default branch' : git.ref}.`,
     consequences: [
       consequence('ok', 'Only services that changed will be updated.', ''),
       consequence('idle', 'Nothing will be deployed if the files have errors or would remove a service.', ''),

@@ -69,7 +69,7 @@ export function runDeploySteps(
   const checkNetworkStep = (network: PendingPlan['networks'][number]): Step =>
     requests.step(`Check network ${network.name}`, async (engine, requestSignal) =>
       (await createNetwork(engine, network, plan.stack, requestSignal))
-        ? 'Recreated because it had just been removed'
+        ? 'Recreated because the network was removed moments ago'
         : 'Already exists',
     )
   const applyObjectStep = (object: DesiredObject): Step => {
@@ -182,7 +182,7 @@ const stoppedBeforeResponse: Outcome = {
 }
 const stoppedAfterAccept: Outcome = {
   state: 'stopped',
-  step: { state: 'done', detail: 'Accepted by Docker; did not wait for the tasks to start' },
+  step: { state: 'done', detail: 'Accepted by Docker; Swarmdeck did not wait for the tasks to start' },
 }
 
 /** `unknown` means that the response was lost and the request was not retried. */

@@ -72,7 +72,7 @@ export function assertNoLostVariables(
   throw new AppError(
     'compose.invalid',
     `These variables from ${deploy} are no longer available: ${names.join(', ')}.`,
-    { hint: 'Open that deploy’s files in the editor and enter the variables again.' },
+    { hint: `Open the files from ${deploy} in the editor and enter the variables again.` },
   )
 }
 

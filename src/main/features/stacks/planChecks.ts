@@ -282,7 +282,7 @@ export function findCronjobLabels(
       severity: 'note',
       code: 'plan.cronjobLabels',
       message: `swarm-cronjob is not running in this cluster, so the swarm.cronjob labels on ${formatList(jobs.map(({ name }) => name))} have no effect.`,
-      hint: 'To schedule these jobs, go to the Automation page after the deploy and create rules from the labels.',
+      hint: 'To schedule these jobs, deploy the stack first. Then, on the Automation page, create rules from the swarm.cronjob labels.',
       item: first.name,
       place: null,
     },

@@ -290,7 +290,7 @@ function findMissingShare(
       code: 'plan.shareMissing',
       message:
         nodesWithoutShare.length === 0
-          ? `On ${share.hostname}, the external volume ${name} is a network share, but ${names(uncheckedNodes)} could not be checked. On a node without this volume, ${formatList(services)} will get an empty local volume.`
+          ? `On ${share.hostname}, the external volume ${name} is a network share. Swarmdeck could not check whether the volume also exists on ${names(uncheckedNodes)}. On a node without it, ${formatList(services)} will get an empty local volume.`
           : `On ${share.hostname}, the external volume ${name} is a network share, but ${formatList(services)} will get ${local.length === 0 ? 'an empty' : 'a'} local volume on ${names(nodesWithoutShare)}.`,
       hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Go to Storage and create the volume on those nodes, or declare the volume with driver_opts in the Compose file.`,
       item: name,

@@ -156,5 +156,5 @@ it('offers a rollback only if no secret is lost', async () => {
   await fake?.close()
   const kept = await preview(await swarm([], []))
   expect(kept.texts.join()).not.toContain('lost')
-  expect(kept.note).toContain('redeploy the stack by rolling back')
+  expect(kept.note).toContain('redeploy the stack with a rollback')
 })

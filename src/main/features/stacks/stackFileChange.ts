@@ -241,7 +241,7 @@ function restoreSpacing(text: string, reformatted: string, after: string): strin
     .join('\n')
 }
 
-const variableHint = 'Set the new value as a variable in the next deploy.'
+const variableHint = 'When you next deploy the stack, enter the new value as a variable.'
 
 const getOnlyService = (root: YAMLMap): YAMLMap => {
   const service = mapIn(root, 'services')?.items[0]?.value

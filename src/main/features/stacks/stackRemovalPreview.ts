@@ -126,7 +126,7 @@ export async function stackRemovalPreview(
     typedName: stack,
     note:
       secrets.length === 0
-        ? 'Cannot be undone. Revisions are kept, so you can redeploy the stack by rolling back, but deleted data is not restored.'
+        ? 'Cannot be undone. Revisions are kept, so you can redeploy the stack with a rollback. A rollback does not restore deleted data.'
         : 'Cannot be undone. Revisions are kept, but secret values are not. To redeploy a revision, edit it and add the secret files.',
   }
 }

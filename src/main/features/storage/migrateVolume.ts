@@ -100,7 +100,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
 }
 
 function copyNotChosenError({ volume, name }: MigrateAction, { services }: MigrationPlan): AppError {
-  const hint = `Send "copy": true and an "image" to copy the data, or "copy": false to use ${name} without it.`
+  const hint = `Send "copy": true and an "image" to copy the data, or "copy": false to use ${name} without copying the data.`
   const dataRisks = services.map((service): DataRisk => ({
     service: service.name,
     volumes: [volume],
@@ -109,7 +109,7 @@ function copyNotChosenError({ volume, name }: MigrateAction, { services }: Migra
   }))
   return new AppError(
     'data.atRisk',
-    `Nothing was changed. The request does not say whether to copy the data of ${volume} to ${name}.`,
+    `Nothing was changed. The request must specify whether to copy the data of ${volume} to ${name}.`,
     { field: 'copy', hint, details: { dataRisks } },
   )
 }

@@ -81,7 +81,7 @@ export async function planMigration(
       'A tmpfs volume loses its files when it is unmounted, so the copy would be lost.',
       {
         field: 'copy',
-        hint: 'Migrate without copying, or choose a disk or a network share as the target.',
+        hint: 'Migrate without copying the data, or choose a disk or a network share as the target.',
       },
     )
   const usage = await readVolumeUsage(engine, state, action.volume, tools, signal)
@@ -196,7 +196,7 @@ function selectCopySources(
         : `${old} is inside ${next}, so copying would duplicate the files.`,
       {
         field: 'copy',
-        hint: 'Migrate without copying, or choose a share or folder that does not overlap with the old one.',
+        hint: 'Migrate without copying the data, or choose a share or folder that does not overlap with the old one.',
       },
     )
   }

@@ -48,7 +48,7 @@ export async function previewMount(action: MountAction, context: ActionContext):
   }
   return tools.stackFile.preview(context, action, specs, body, (stack) => [
     `The stack file for ${stack} does not include this mount.`,
-    'Add the mount to the file too, or the next deploy will remove it.',
+    'Add the mount to the stack file too, or the next deploy will remove it.',
   ])
 }
 
@@ -79,7 +79,7 @@ function describeContents(
           consequence(
             'warn',
             `${formatList(conflictingInstances.map(({ node }) => node.hostname))} ${conflictingInstances.length === 1 ? 'has' : 'have'} a volume named ${name} with different options.`,
-            'Tasks there will use the existing volume. Choose another name, or remove that volume first.',
+            'On a node that already has the volume, tasks will use the existing volume. Choose another name, or remove that volume first.',
           ),
         ]),
   ]

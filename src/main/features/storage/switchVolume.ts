@@ -67,7 +67,7 @@ export function moveServiceStep(
       } finally {
         fileResult.onEnd?.(
           result?.state ?? 'detached',
-          result?.detail ?? 'Swarmdeck stopped watching before the update finished',
+          result?.detail ?? 'Swarmdeck stopped tracking the update before it finished',
         )
       }
       // Point the backup rules at the new volume, unless the service was rolled back to the old volume.

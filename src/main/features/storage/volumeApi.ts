@@ -223,9 +223,9 @@ function inUseError(name: string, containers: readonly VolumeContainer[]): AppEr
     {
       // Suggest waiting. The container that copies the volume runs to completion even if the migration was
       // interrupted.
-      ...(isBeingCopied ? { hint: 'Try again when the copy has finished.' } : {}),
+      ...(isBeingCopied ? { hint: 'Try again when the volume has been copied.' } : {}),
       ...(areAllStoppedTasks
-        ? { hint: 'Force the removal to also delete the stopped containers and their logs.' }
+        ? { hint: 'You can force the removal. This also deletes the stopped containers and their logs.' }
         : {}),
       details: { containers: containers.map((each) => each.name) },
     },

@@ -84,7 +84,7 @@ export function createContainerBackend(
           'terminal.tooMany',
           'Too many terminals are open on this connection. The node’s SSH server limits the number of sessions.',
           {
-            hint: 'Close another terminal on this node, or allow stream-local forwarding in the node’s sshd_config. Forwarded connections have no such limit.',
+            hint: 'Close another terminal on this node, or allow stream-local forwarding in the node’s sshd_config. The session limit does not apply to forwarded connections.',
           },
         )
       const exec = await engine.docker.getContainer(container).exec({

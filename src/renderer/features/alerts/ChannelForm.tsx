@@ -83,7 +83,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
         label={isWebhook ? 'Address' : 'Command'}
         description={
           isWebhook
-            ? 'Receives a JSON POST request that is compatible with Slack, Mattermost and Discord.'
+            ? 'Swarmdeck sends a JSON POST request to this address. The format works with Slack, Mattermost and Discord.'
             : 'Runs on the same computer as Swarmdeck. The message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), and the cluster name is in $ALERT_CLUSTER.'
         }
         placeholder={

@@ -40,7 +40,7 @@ export function QuietHoursForm({ channel, onClose }: QuietHoursFormProps) {
       </div>
       <Checkbox
         label="Except critical alerts"
-        description="Other alerts are held until quiet hours end, and are sent if they are still firing."
+        description="Non-critical alerts are sent when quiet hours end, if they are still firing."
         {...form.checkbox('exceptCritical')}
         disabled={!isOn}
       />

@@ -42,7 +42,7 @@ export function AlwaysOnPanel() {
           <p>
             Rules, alerts and backups run only while Swarmdeck is running. To keep them running when this
             computer is off, use a Linux server. First install the <code>swarmdeck</code> npm package on that
-            server. It is separate from the desktop app (see the{' '}
+            server. The package is separate from the desktop app (see the{' '}
             <a href="/manual/install.html#the-npm-command" target="_blank" rel="noreferrer">
               manual
             </a>

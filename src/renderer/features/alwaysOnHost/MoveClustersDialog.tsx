@@ -191,7 +191,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
       ({ name, why }) => `The channel “${name}” will not be copied, because ${why}.`,
     ),
     first.heartbeat === 'hostHasOwn' &&
-      `The heartbeat will not be moved, because ${host} already has its own.`,
+      `The heartbeat will not be moved, because ${host} already has a heartbeat.`,
     first.heartbeat === 'local' &&
       'The heartbeat will not be moved, because its URL points to this computer.',
     first.heartbeat === 'none' &&

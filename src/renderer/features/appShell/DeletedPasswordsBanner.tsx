@@ -30,8 +30,9 @@ export function DeletedPasswordsBanner() {
         </Button>
       }
     >
-      <b>Saved passwords deleted: {deleted.join(', ')}.</b> They were stored without the protection of a
-      keyring. Swarmdeck will remember them until it closes. After that, you will need to enter them again.
+      <b>Saved passwords deleted from disk: {deleted.join(', ')}.</b> They were stored without the protection
+      of a keyring. Swarmdeck keeps them in memory until it closes. After that, you will need to enter them
+      again.
     </Banner>
   )
 }

@@ -16,14 +16,14 @@ export const shortcuts: readonly Shortcut[] = [
   { keys: ['/'], description: 'Filter the current table, or search the log' },
   {
     keys: ['L'],
-    description: 'Show logs for the open or highlighted service or node',
+    description: 'Show logs for the service or node (current page or highlighted row)',
   },
-  { keys: ['T'], description: 'Open a terminal for the open or highlighted service or node' },
+  { keys: ['T'], description: 'Open a terminal for the service or node (current page or highlighted row)' },
   { keys: ['S'], description: 'Scale the service' },
   { keys: ['R'], description: 'Restart the service' },
   { keys: ['E'], description: 'Edit the service' },
   { keys: ['X'], description: 'Select the highlighted row' },
-  { keys: ['Space'], description: 'Show metrics for the highlighted node; in other lists, select the row' },
+  { keys: ['Space'], description: 'Select the highlighted row; in the node list, show the node’s metrics' },
   { keys: ['?'], description: 'Show this list' },
   { keys: isMac ? ['⌘', '['] : ['Alt', '←'], description: 'Go back' },
   { keys: isMac ? ['⌘', ']'] : ['Alt', '→'], description: 'Go forward' },
@@ -36,7 +36,7 @@ export const shortcuts: readonly Shortcut[] = [
   },
   {
     keys: [commandKey, '+'],
-    description: 'Enlarge terminal text (replace + with − to shrink, or with 0 to reset)',
+    description: 'Enlarge terminal text (use − instead of + to shrink, or 0 to reset)',
   },
   { keys: ['Esc'], description: 'Close a dialog or menu' },
 ]

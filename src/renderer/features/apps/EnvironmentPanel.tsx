@@ -262,7 +262,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
       </div>
       <TextInput
         label="Health check"
-        description="A path such as /healthz, a command, or “port” to check that the app is listening. Leave empty for no check."
+        description="Enter a path such as /healthz, or a command. To check only that the app is listening, enter “port”. Leave empty for no check."
         {...form.text('healthCheck')}
         {...plainText}
       />

@@ -39,7 +39,7 @@ export function NetworksField(props: NetworksFieldProps) {
       placeholder={value.length === 0 ? 'none' : ''}
       description={
         value.length === 0
-          ? 'Overlay networks connect services across nodes. Attach the app to a network to reach its services by name.'
+          ? 'Overlay networks connect services across nodes. Attach the app to a network so that it can reach the other services on that network by name.'
           : reachable.length === 0
             ? 'No other services use these networks yet.'
             : `The app can reach ${formatNames(reachable)}`

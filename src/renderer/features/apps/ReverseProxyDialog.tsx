@@ -53,7 +53,7 @@ function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogP
       isReady={settings === null || form.isDirty}
     >
       <p>
-        Domains need a reverse proxy. Traefik receives requests on ports 80 and 443, sends each domain to its
+        Domains need a reverse proxy. Traefik receives requests on ports 80 and 443, routes each domain to its
         service, and gets free HTTPS certificates from Let’s Encrypt.
       </p>
       <TextInput

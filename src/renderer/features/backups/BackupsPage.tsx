@@ -92,7 +92,10 @@ export function BackupsPage() {
       const inUse = rows.filter(({ state }) => state !== 'unused')
       return (
         <DisabledReason
-          reason={blocked ?? (inUse.length === 0 ? 'The selected data is not in use in this cluster' : null)}
+          reason={
+            blocked ??
+            (inUse.length === 0 ? 'Only data that is in use in this cluster can be backed up' : null)
+          }
         >
           <Button size="xs" variant="default" onClick={() => backUpRows(inUse)}>
             Back up…
@@ -121,7 +124,7 @@ export function BackupsPage() {
       menu={menu}
       bulk={bulk}
       error={error}
-      errorTitle="The backups could not be read."
+      errorTitle="The list of backups could not be loaded."
       onRetry={refresh}
       loading={isLoading ? formatReadProgress(reading?.nodes ?? []) : null}
       create={

@@ -194,7 +194,7 @@ function DeleteBackup({ backup, onClose, onDeleted }: DeleteBackupProps) {
               {
                 tone: 'warn' as const,
                 text: 'Any unlock key saved with this backup will also be deleted.',
-                detail: 'You will still need that key to restore copies of this backup.',
+                detail: 'If you copied this backup elsewhere, you need that key to restore the copy.',
               },
             ]
           : []),

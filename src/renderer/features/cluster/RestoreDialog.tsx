@@ -157,7 +157,7 @@ function ConfirmRestore({ connectionId, backup, control, onBack }: ConfirmRestor
       defaultAddress={backup.nodeAddress}
       keyNote={
         backup.autolock
-          ? 'Autolock was on when this backup was made. Enter the unlock key from that time, or leave empty to use the saved key.'
+          ? 'Autolock was on when this backup was made. Enter the unlock key that was valid then, or leave this field empty to use the key saved in Swarmdeck.'
           : null
       }
     >

@@ -78,13 +78,13 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
           'snapshotInterval',
           'Snapshot every',
           ' entries',
-          'Log entries between two Raft snapshots.',
+          'The number of log entries between two Raft snapshots.',
         )}
         {renderNumberField(
           'keepOldSnapshots',
           'Old snapshots kept',
           '',
-          'In addition to the latest snapshot.',
+          'The latest snapshot is always kept and does not count toward this number.',
         )}
         {renderNumberField(
           'heartbeatSeconds',
@@ -157,7 +157,7 @@ function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
           </ActionIcon>
           <Textarea
             label={`Certificate of CA ${index + 1}`}
-            description="The root certificate under which this CA issues node certificates, in PEM format. Leave empty to use the swarm's root."
+            description="The root certificate, in PEM format, that this CA uses to issue node certificates. Leave empty to use the swarm’s root certificate."
             placeholder="-----BEGIN CERTIFICATE-----"
             value={ca.caCert}
             onChange={(event) => replace(index, { caCert: event.currentTarget.value })}

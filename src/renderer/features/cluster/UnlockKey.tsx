@@ -68,8 +68,8 @@ function KeyView({ connectionId, onClose, retry, isNew = false, setupId }: KeyVi
       </div>
       {isFromSetup ? (
         <p className={classes.note}>
-          No manager can provide the current key, so the swarm’s original key is shown. It will work unless
-          the key has been rotated.
+          No manager can provide the current key, so the swarm’s original key is shown. The original key works
+          unless it has been rotated.
         </p>
       ) : (
         <SaveKeyCheckbox connectionId={connectionId} />

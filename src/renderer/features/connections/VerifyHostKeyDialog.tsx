@@ -100,7 +100,7 @@ export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: Verif
           </div>
         </div>
         <div className={classes.how}>
-          <h3>How to compare</h3>
+          <h3>How to check the fingerprint</h3>
           <p className={dialog.intro}>
             Run this on the server&apos;s console, or use the fingerprint that your provider showed when the
             server was created:

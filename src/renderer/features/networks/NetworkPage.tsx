@@ -195,7 +195,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
       </Panel>
       <Panel title="Containers" count={containers.length} flush>
         <SimpleTable
-          label={`Containers of ${network.name}`}
+          label={`Containers attached to ${network.name}`}
           rows={containers}
           rowId={(container) => container.id}
           overflow="break"

@@ -52,7 +52,9 @@ export function NodeConnectionPanel({ connectionId, node, link }: NodeConnection
   return (
     <section className={classes.section} aria-labelledby="node-link">
       <h2 id="node-link">Connection to this node</h2>
-      <p>Swarmdeck uses this connection to run commands and access files and certificates on the node.</p>
+      <p>
+        Swarmdeck uses this connection to run commands on the node and to access its files and certificates.
+      </p>
       <FactList facts={factsOf(link)} />
       <NodeAuthPrompt connectionId={connectionId} link={link} />
       {failure !== null && hasNoRoute && (

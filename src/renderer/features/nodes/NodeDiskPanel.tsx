@@ -49,7 +49,7 @@ export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) 
           : ''}
         {disk.data !== undefined && (
           <>
-            Docker’s usage was measured{' '}
+            Docker’s disk usage was measured{' '}
             <RelativeTime at={new Date(disk.dataUpdatedAt).toISOString()} suffix="ago" />.
           </>
         )}

@@ -173,7 +173,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
           {isRunning && operation.action.kind !== 'service.exec' && (
             <span className={classes.faint}>
               {isStop
-                ? 'Stopping skips the remaining steps and reverts temporary changes.'
+                ? 'If you stop this operation, Swarmdeck will skip the remaining steps and revert temporary changes.'
                 : 'If you stop watching this operation, the change will continue in the cluster.'}
             </span>
           )}

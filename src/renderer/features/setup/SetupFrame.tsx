@@ -75,7 +75,7 @@ const statusLabels: Readonly<Record<Setup['state'], string>> = {
   draft: 'Draft saved. No server has been changed.',
   running: 'The setup will continue if you close this page',
   stopped: 'Stopped. Completed steps are kept.',
-  undone: 'Undone. Your settings are saved as a draft.',
+  undone: 'Setup undone. Your settings are saved as a draft.',
   done: 'Done',
 }
 

@@ -93,7 +93,7 @@ function FinishedSetup({ setup: { id, kind, connectionId, choices } }: { readonl
   return (
     <main id="content" className={classes.standalone}>
       <div tabIndex={-1}>
-        <h1 className={classes.title}>{choices.name} is ready. Store its unlock key first.</h1>
+        <h1 className={classes.title}>{choices.name} is ready. Store its unlock key before you continue.</h1>
         <Panel title="Unlock key">
           <UnlockKey
             connectionId={connectionId}

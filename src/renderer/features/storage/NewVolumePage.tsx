@@ -302,7 +302,7 @@ function ShareTestPanel({
         </p>
         <TextInput
           label="Image for the test"
-          description="Any image with a shell that every node has or can pull."
+          description="The image must include a shell. Every node must have the image or be able to pull it."
           value={image}
           onChange={(event) => setImage(event.currentTarget.value)}
           spellCheck={false}

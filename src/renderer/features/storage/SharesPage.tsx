@@ -51,7 +51,7 @@ export function SharesPage() {
         {profiles.error !== null ? (
           <ErrorNotice
             error={errorData(profiles.error)}
-            title="The shares could not be read."
+            title="The list of shares could not be loaded."
             onRetry={() => void profiles.refetch()}
           />
         ) : profiles.data === undefined ? (

@@ -260,6 +260,6 @@ it('a file that is included twice is merged once', () => {
   const adapted = adapt(sourceOf({ 'compose.yml': 'include: [m.yml, ./m.yml]\n', ...otherFiles }))
   expect(adapted.source.compose).toEqual(['compose.yml', 'm.yml'])
   expect(titles(adapted)).toContain(
-    'The include section is replaced by merging one file into the stack: m.yml',
+    'The include section is removed, and its file is merged into the stack: m.yml',
   )
 })

@@ -91,7 +91,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   dns_search: 'kept',
   domainname: ignored(
     'Swarm does not set a domain name for tasks.',
-    'Set hostname to the fully qualified name.',
+    'Set “hostname” to the fully qualified domain name.',
   ),
   entrypoint: 'kept',
   env_file: 'rule',
@@ -148,11 +148,11 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   ports: 'rule',
   post_start: refused(
     'Swarm does not support post-start hooks.',
-    'Run the command in the image’s entrypoint.',
+    'Move the hook’s command to the image’s entrypoint.',
   ),
   pre_stop: refused(
     'Swarm does not support pre-stop hooks.',
-    'Handle stop_signal in the application instead.',
+    'Have the application run the command when it receives the stop signal (stop_signal).',
   ),
   privileged: warned(
     'Swarm cannot run privileged tasks.',

@@ -32,7 +32,7 @@ export function adaptResets(context: RuleContext): void {
     title:
       tag === '!reset'
         ? `The service is removed because ${context.file.path} marks it with !reset`
-        : `The service is taken only from ${context.file.path}${describeOverridden(earlier)}`,
+        : `The service uses only its definition in ${context.file.path}${describeOverridden(earlier)}`,
     reason: reasons[tag],
     switchable: false,
   })

@@ -116,7 +116,7 @@ function credentialConfig(context: ConvertContext, service: ComposeService): str
   if (name !== null && name !== key && name !== scopedName(context.stack, key)) {
     context.report(
       ['services', service.name, 'credential_spec', 'config'],
-      `The credential spec of ${service.name} uses the config ${key}, but that config is named ${name}. Docker ignores the name here and looks for ${key}.`,
+      `The credential spec of ${service.name} refers to the config key “${key}”, but that config is named “${name}”. For credential specs, Docker looks up the key and ignores the name.`,
       `Use ${name} as the key in both credential_spec and configs.`,
     )
   }

@@ -112,7 +112,7 @@ function healthcheckOf(context: ConvertContext, service: ComposeService): Json |
       context.report(
         ['services', service.name, 'healthcheck'],
         `The health check for ${service.name} defines a test but is disabled.`,
-        'Remove either the test key or the disable key.',
+        'Remove either “test” or “disable”.',
       )
     }
     return { Test: ['NONE'] }

@@ -94,7 +94,7 @@ function interpolateLeaf(
             'variableMissing',
             path,
             spanOf(leaf, issue.name),
-            `The required variable ${issue.name} ${issue.empty ? 'is empty' : 'has no value'}. Docker will use an empty string, because it ignores this error when another variable comes later in the same value.`,
+            `The required variable ${issue.name} ${issue.empty ? 'is empty' : 'has no value'}. Docker will use an empty string, because it ignores this error if the value contains another variable after this one.`,
             `Give ${issue.name} a value.`,
           )
           break

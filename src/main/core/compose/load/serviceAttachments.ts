@@ -60,7 +60,7 @@ export function portsOf(
         itemPath,
         item.span,
         `The address ${parsed.address} is ignored because Swarm publishes ports on all addresses of a node.`,
-        'Remove the address, and restrict access to the port with a firewall.',
+        'Remove the IP address from the port mapping, and restrict access to the port with a firewall.',
       )
     }
     return parsed.ports
@@ -182,7 +182,7 @@ function resolveBindSource(
     path,
     tree.span,
     `${source} is a relative path, and its contents will not be copied to the nodes.`,
-    'Use a config for files, a volume on NFS or CIFS for folders, or a path that every node has.',
+    'For a file, use a config. For a folder, use an NFS or CIFS volume. You can also use a path that exists on every node.',
   )
   return { ...mount, source: files.absolute(expanded) }
 }

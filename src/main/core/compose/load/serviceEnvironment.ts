@@ -127,7 +127,7 @@ function readLines(
         'envLine',
         [],
         place,
-        `The name ${name.trim()} contains or ends with whitespace.`,
+        `The name ${name.trim()} has whitespace inside it or after it.`,
         'Use NAME=value without spaces around the =.',
       )
     } else if (equalsIndex !== -1) {

@@ -411,7 +411,7 @@ function ulimitsOf({ reader, tree, path }: ReadContext): ComposeService['ulimits
         'type',
         [...path, key],
         value.span,
-        `The limit ${key} must be a whole number or have soft and hard values.`,
+        `The ulimit “${key}” must be a whole number or have soft and hard values.`,
         'Use a number, or set both the soft and hard limits.',
       )
     } else setOwn(result, key, { soft, hard })

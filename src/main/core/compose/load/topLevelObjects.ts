@@ -171,7 +171,7 @@ export const fileObjectsOf = (
         path,
         tree.span,
         `The ${kind} ${name} has no content.`,
-        'Set the file key, or set “external: true” if the object already exists in the swarm.',
+        'Set “file” to the path of a file, or set “external: true” if the object already exists in the swarm.',
       )
       return object
     }

@@ -77,7 +77,7 @@ export class TreeReader {
           [],
           span,
           'The YAML aliases expand to too much data.',
-          'Nested aliases grow exponentially. Use fewer of them.',
+          'Use fewer nested aliases. They expand exponentially.',
         )
       }
       this.#limitExceeded = true

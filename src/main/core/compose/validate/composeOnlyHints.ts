@@ -75,8 +75,8 @@ const nestedHints: Readonly<Record<string, Readonly<Record<string, string>>>> = 
     app_protocol: notInSwarm,
   },
   object: {
-    environment: 'Use the file key or “external: true” instead.',
-    content: 'Move the content to a file, and set the file key to that file’s path.',
+    environment: 'Use the “file” key or “external: true” instead.',
+    content: 'Move the content to a file, and set “file” to that file’s path.',
   },
 }
 

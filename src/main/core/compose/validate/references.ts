@@ -33,7 +33,7 @@ export function checkReferences(
         `The service ${service.name} has no image.`,
         service.ignored.includes('build')
           ? 'Select “Adapt” in the stack editor to convert the file for Swarm. You can then build the image on a node and push it to a registry.'
-          : 'Set the image key. Swarm does not build images.',
+          : 'Set “image” for the service. Swarm does not build images.',
       )
     }
     const networks = Object.keys(file.networks)

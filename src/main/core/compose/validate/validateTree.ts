@@ -96,7 +96,7 @@ class Checker {
         'onceFlag',
         path,
         tree.span,
-        `${nameOf(path)} is read as ${tree.legacyBoolean}, but Docker CLI 28 and later reject ${tree.shown}.`,
+        `${nameOf(path)} is set to ${tree.shown}. Swarmdeck reads this value as ${tree.legacyBoolean}, but Docker CLI 28 and later reject it.`,
         `Use ${tree.legacyBoolean}.`,
       )
     }

@@ -30,7 +30,7 @@ describe('scheduler errors', () => {
     ['no suitable node (3 nodes not available for new tasks)', 'Every node is drained, paused or down'],
     [
       'no suitable node (max replicas per node limit exceed)',
-      'Every eligible node is at max replicas per node',
+      'Every eligible node has reached the “max replicas per node” limit',
     ],
     [
       'no suitable node (unsupported platform on 2 nodes)',

@@ -316,7 +316,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
     const managerNote =
       node.manager === null
         ? ''
-        : ' Until you remove the old entry, the swarm counts it as a manager that is down.'
+        : ' Until you remove the old entry from the node list, the swarm counts it as a manager that is down.'
     findings.push(
       finding({
         severity: isReplaced ? 'ongoing' : 'degraded',

@@ -65,7 +65,7 @@ const causes: readonly Cause[] = [
     only: 'cifs',
     outcome: 'wrong-version',
     describe: (_, server) =>
-      `${server} supports none of the offered SMB versions, probably only SMB 1: try vers=1.0 in the mount options`,
+      `${server} rejected all offered SMB versions and probably supports only SMB 1: try vers=1.0 in the mount options`,
   },
   {
     test: /no route to host|network is unreachable|host is (?:down|unreachable)/i,
@@ -123,7 +123,7 @@ export function mountRemedy(error: string): string | null {
   if (outcome === 'not-writable')
     return 'Mount the volume with nocopy (“volume: { nocopy: true }” in a stack file), or export the share with no_root_squash.'
   if (outcome === 'no-such-export')
-    return 'Check the path. If only a folder is missing, test the share in Storage ▸ New volume. The test offers to create the folder.'
+    return 'Check the path. To create a missing folder on the share, open Storage ▸ New volume and test the share. The test offers to create the folder.'
   return null
 }
 

@@ -86,7 +86,7 @@ function parseObstacle(
   }
   if (part.includes('max replicas per node')) {
     return obstacle(
-      'Every eligible node is at max replicas per node',
+      'Every eligible node has reached the “max replicas per node” limit',
       'is at max replicas per node',
       'are at max replicas per node',
     )

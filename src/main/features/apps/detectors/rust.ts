@@ -120,7 +120,7 @@ export const rust: Detect = async (folder, overrides) => {
     because:
       programs.length === 1
         ? 'Cargo.toml'
-        : `Cargo.toml with ${program.name}, one of ${programs.length} programs`,
+        : `Cargo.toml with ${programs.length} binaries (using ${program.name})`,
   }
 }
 

@@ -74,7 +74,7 @@ export async function previewChangePreviews(
             consequence(
               'idle',
               `${pluralize(running, 'existing preview')} will keep ${running === 1 ? 'its' : 'their'} current settings.`,
-              'Rebuild a preview to apply the new settings.',
+              'To apply the new settings to a preview, rebuild it.',
             ),
           ]),
     ],

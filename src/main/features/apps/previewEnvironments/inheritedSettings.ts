@@ -187,7 +187,7 @@ export function describeSharedResources(
       'warn',
       'share',
       accessGrants,
-      `These secrets or networks give a preview the same access as ${app}.`,
+      `With these secrets or networks, a preview has the same access as ${app}.`,
     ),
     ...toConsequences('ok', 'share', [
       ...describeNames('variable', otherVariables),
@@ -226,7 +226,9 @@ export function describeSharedResources(
           consequence(
             data.length + accessGrants.length > 0 ? 'warn' : 'busy',
             `“${preview.before}” will run before each version is deployed.`,
-            shares.before === '' ? '' : `This command comes from ${app} and will run with the branch’s code.`,
+            shares.before === ''
+              ? ''
+              : `The preview inherits this command from ${app} and will run it with the branch’s code.`,
           ),
         ]),
     ...toConsequences(

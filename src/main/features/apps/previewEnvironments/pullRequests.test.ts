@@ -60,7 +60,7 @@ it('reads GitHub pull requests, including one from a deleted fork', async () => 
 it('reports that credentials are needed instead of returning an empty list', async () => {
   await expect(read('/api/v3/repos/shop/web/pulls', [], null)).rejects.toMatchObject({
     message: expect.stringContaining('the server returned HTTP 404'),
-    hint: expect.stringContaining('saved credentials'),
+    hint: expect.stringContaining('save credentials'),
   })
 })
 

@@ -148,7 +148,7 @@ async function requestApi<T>(
         throw readError(
           `requests to ${origin} are rate-limited until ${time} UTC`,
           authorization === null
-            ? 'Save credentials for this server. Requests with a token have a higher limit.'
+            ? 'Save credentials for this server. Requests with a token have a higher rate limit.'
             : 'Swarmdeck will retry when the rate limit resets.',
         )
       }
@@ -172,7 +172,7 @@ async function requestApi<T>(
   const status = statuses.find((each) => each !== 404) ?? 404
   throw readError(
     status === 200 ? 'the server is not GitHub, GitLab or Gitea' : `the server returned HTTP ${status}`,
-    'A private repository needs saved credentials with a token that can read pull requests. On GitLab, use an access token with the scope read_api; a deploy token does not work.',
+    'If the repository is private, save credentials for it. The token must be able to read pull requests. On GitLab, use an access token with the scope read_api; a deploy token does not work.',
   )
 }
 

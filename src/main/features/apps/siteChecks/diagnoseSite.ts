@@ -86,7 +86,7 @@ export function diagnoseSite(
     target === undefined ? null : `${hostname} ${isIP(target.address) === 6 ? 'AAAA' : 'A'} ${target.address}`
   const privateAddressHint =
     target !== undefined && isPrivate(target.address)
-      ? ` ${target.address} is a private address. In the DNS record, use the public address that forwards to it.`
+      ? ` ${target.address} is a private address. Point the DNS record to the public address that forwards traffic to this address.`
       : ''
   if (probe.kind === 'blocked')
     return result(
@@ -269,7 +269,7 @@ export function diagnoseSite(
       'warn',
       'route',
       'Traefik has no route yet',
-      'Traefik picks up new labels within 15 seconds. If this persists, the 404 is coming from the app itself.',
+      'Traefik picks up new labels within 15 seconds. If the 404 lasts longer, it comes from the app itself.',
       extra,
     )
   if (servedCertificate !== null && isDefaultCertificate(servedCertificate))

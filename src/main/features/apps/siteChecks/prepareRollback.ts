@@ -52,7 +52,7 @@ export async function prepareRollback(
       },
     )
     if (changes.length === 0)
-      throw new AppError('operation.failed', 'No changed service can be rolled back safely.')
+      throw new AppError('operation.failed', 'None of the changed services can be rolled back safely.')
     const engine = await cluster.engine(signal)
     const context = { engine, tools, signal, state: cluster.state(), lastLocation: () => null }
     const risks = (await assessChanges(changes, context)).assessments.flatMap((each) => each.risks)

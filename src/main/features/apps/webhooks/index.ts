@@ -118,17 +118,20 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
     }
     const body = await read(MAX_BODY_MIB * 1024 * 1024)
     if (body === null) {
-      const reason = `The delivery is larger than ${MAX_BODY_MIB} MiB.`
+      const reason = `The webhook payload is larger than ${MAX_BODY_MIB} MiB.`
       throw recordRejection(
         new AppError('input.invalid', reason, {
-          hint: 'Polling will still find the commits within a minute.',
+          hint: 'Swarmdeck also polls the repository, so it will find the commits within a minute.',
         }),
         reason,
       )
     }
     const signature = verifySignature(headers, body, secret)
     if (signature === 'missing')
-      throw recordRejection(forbidden, `Not signed. Enter the webhook secret in ${sender.server}.`)
+      throw recordRejection(
+        forbidden,
+        `The request was not signed. Enter the webhook secret in ${sender.server}.`,
+      )
     if (signature === 'wrong')
       throw recordRejection(forbidden, `Wrong signature. Enter the webhook secret in ${sender.server} again.`)
     const repository = parseRepositoryName(body)

@@ -39,7 +39,12 @@ export function findDataBackupsForDefinition({
   const data: SavedData[] = []
   const gaps = [
     ...plan.excluded.map((name) =>
-      noteGap('data', name, `${name} is excluded by label.`, 'Its data cannot be restored from this backup.'),
+      noteGap(
+        'data',
+        name,
+        `A label excludes ${name} from backups.`,
+        'Its data cannot be restored from this backup.',
+      ),
     ),
     // An anonymous volume gets only a note and does not count as missing. Its data is lost whenever a task is
     // replaced, so a rebuilt cluster does not need it.

@@ -20,8 +20,8 @@ export function describeDefinition(
     return [
       consequence(
         'warn',
-        `Only data will be saved, because ${destination} is not encrypted.`,
-        'Use a destination with a passphrase to also save the services, configs and stack files needed to rebuild the cluster.',
+        `Data will be saved without the cluster definition, because ${destination} is not encrypted.`,
+        'To rebuild the cluster, you also need its services, configs and stack files. To save them, use a destination with a passphrase.',
       ),
     ]
   if (!isSaved) return []

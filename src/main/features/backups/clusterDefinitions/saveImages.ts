@@ -114,7 +114,7 @@ export async function saveImages(
           'image',
           image,
           `${subject} could not be checked.`,
-          `Make sure that a registry has ${image}.`,
+          `Make sure that ${image} is available in a registry.`,
         ),
       )
       continue

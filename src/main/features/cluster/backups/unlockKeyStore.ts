@@ -124,7 +124,7 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         } catch (error) {
           // Log a warning instead of failing, because the backup is valid. Swarmdeck tries again to store the key for
           // this backup before the key is rotated or deleted.
-          log('warn', 'Could not save the unlock key for a backup', {
+          log('warn', 'Could not save a backup’s unlock key', {
             backup: backup.id,
             error: String(error),
           })

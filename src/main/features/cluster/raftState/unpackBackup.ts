@@ -106,7 +106,7 @@ export async function adaptState(
 export const keyRequiredError = (): AppError =>
   new AppError(
     'input.invalid',
-    'This backup was made with autolock on, and requires the unlock key from that time.',
+    'Autolock was on when this backup was made. The backup requires the unlock key that the swarm used at that time.',
     {
       field: 'key',
       hint: 'Enter the key that “docker swarm unlock-key” printed at the time of the backup.',

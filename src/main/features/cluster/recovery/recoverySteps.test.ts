@@ -170,7 +170,7 @@ describe('recovery steps', () => {
     const force = (managers: readonly ProbedManager[]): string =>
       recoverySteps(context(managers)).find(({ kind }) => kind === 'force')?.detail ?? ''
     expect(force([connectedManager, manager(2, 'unreachable'), manager(3, 'otherSwarm')])).toContain(
-      'Do this only if',
+      'Force a new cluster only if',
     )
     expect(force([connectedManager, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')])).toContain(
       'Too few managers can be recovered',
@@ -278,7 +278,7 @@ describe('managers whose certificates have expired', () => {
     const unknownManager = { ...expired(1), nodeId: '' }
     const [step] = recoverySteps(context([unknownManager], { connected: 'broken' }))
     expect(step?.detail).toContain(
-      'only if the swarm has no leader. If it has a leader, force node1 to leave the swarm and rejoin',
+      'only if the swarm has no leader. If the swarm has a leader, force node1 to leave the swarm and rejoin',
     )
     expect(step?.detail).not.toContain('Too few managers')
   })

@@ -12,7 +12,7 @@ const EVICT_INTERVAL_MS = 60_000
 const port = parentPort
 // oxlint-disable-next-line typescript/no-unsafe-assignment -- validating the data would load zod into this thread too
 const { path, maxBytes }: HistoryWorkerData = workerData
-if (port === null) throw new Error('The history runs in a worker.')
+if (port === null) throw new Error('The metrics history must run in a worker thread.')
 
 const post = (message: FromHistory): void => port.postMessage(message)
 

@@ -85,7 +85,7 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
                 state: 'failed',
                 detail: 'Packets are still dropped',
                 error: new AppError('engine.failed', `${action.port} on ${name} is still blocked.`, {
-                  hint: 'Another rule may be dropping the packets. See Nodes ▸ Network test.',
+                  hint: 'Another firewall rule may be dropping the packets. See Nodes ▸ Network test.',
                 }),
               }
         },

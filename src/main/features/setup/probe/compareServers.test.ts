@@ -46,7 +46,7 @@ describe('comparing servers', () => {
     const found = findingFor(checks, 'm1', 'identity')
     expect(found).toMatchObject({
       severity: 'blocking',
-      text: 'The Docker engine ID is the same as on fra-2',
+      text: 'This server has the same Docker engine ID as fra-2',
     })
     expect(found?.remedies[0]?.commands).toEqual([
       'data=$(docker info --format "{{.DockerRootDir}}")',
@@ -94,7 +94,7 @@ describe('comparing servers', () => {
       check('m3', {}, { clockOffsetMs: 52_000 }),
     ]
     expect(findingFor(wrongLocalClock, 'm1', 'clock')?.severity).toBe('fine')
-    expect(findingFor(wrongLocalClock, 'm1', 'clock')?.text).toContain('this computer’s clock differs')
+    expect(findingFor(wrongLocalClock, 'm1', 'clock')?.text).toContain('differs from this computer’s clock')
     const behind = findingFor(wrongLocalClock, 'm3', 'clock')
     expect(behind).toMatchObject({ severity: 'warning', text: 'The clock is 8 s behind the other servers' })
   })
@@ -155,7 +155,7 @@ describe('comparing servers', () => {
     const small = { address: '192.168.7.2', interface: 'wg0', mtu: 1420, defaultRoute: true }
     const checks = [check('m1'), check('m2', {}, { addresses: [small] })]
     expect(findingFor(checks, 'm1', 'mtu')?.text).toBe(
-      'MTU 1500, but another server has MTU 1420, which leaves 1370 bytes for overlay networks',
+      'This server has MTU 1500, but another server has 1420. The lower MTU leaves 1370 bytes for overlay networks',
     )
     expect(findingFor(checks, 'm2', 'mtu')?.text).toBe(
       'MTU 1420, which leaves 1370 bytes for overlay networks',
@@ -179,7 +179,7 @@ describe('comparing servers', () => {
       text: 'MTU 1420, which leaves 1370 bytes for overlay networks',
     })
     expect(findingFor([check('m1')], 'm1', 'mtu', { targetSwarmId: 'c1', memberMtus: [1450] })?.text).toBe(
-      'MTU 1500, but another server has MTU 1450, which leaves 1400 bytes for overlay networks',
+      'This server has MTU 1500, but another server has 1450. The lower MTU leaves 1400 bytes for overlay networks',
     )
   })
 

@@ -82,7 +82,7 @@ export const allowServers: StepHandler = {
         'engine.failed',
         `The firewall rules for the swarm ports could not be updated on ${describeFailures(blockingFailures)}.`,
         {
-          hint: 'The current rules would block the new servers. Check that Swarmdeck has root access on the listed servers, then resume the setup.',
+          hint: 'The current firewall rules would block the new servers. Check that Swarmdeck has root access on the listed servers, then resume the setup.',
         },
       )
     const summary = `Updated the rules on ${pluralize(restrictedIds.size, 'server')}`
@@ -108,7 +108,7 @@ export const restrictPorts: StepHandler = {
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error
       throw new AppError(error.code, error.message, {
-        hint: `${error.hint} To finish without this fix, deselect “Restrict the swarm ports” and resume the setup.`,
+        hint: `${error.hint} To skip this step, deselect “Restrict the swarm ports” and resume the setup.`,
         cause: error,
       })
     }

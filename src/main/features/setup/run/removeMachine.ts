@@ -110,12 +110,12 @@ export const checkSwarmUsage: StepHandler = {
     } catch (error) {
       // If the swarm was never created or its managers are down, there is nothing to check.
       if (signal.aborted) throw error
-      return 'Could not check, because no manager responded'
+      return 'Skipped the check because no manager responded'
     }
     if (names.length > 0)
-      throw inUseError(`It runs ${formatNames(names, 'service')} that this setup did not create`)
+      throw inUseError(`The swarm runs ${formatNames(names, 'service')} that this setup did not create`)
     if (otherNodes.length > 0)
-      throw inUseError(`It has ${formatNames(otherNodes, 'node')} that this setup did not add`)
+      throw inUseError(`The swarm has ${formatNames(otherNodes, 'node')} that this setup did not add`)
     return 'The swarm is not in use'
   },
 }

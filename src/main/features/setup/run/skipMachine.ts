@@ -77,7 +77,7 @@ async function removeFromSwarm(
       'swarm.quorumAtRisk',
       `${machine.name} may still be registered as a manager, and the other managers could not remove it: ${error.message}`,
       {
-        hint: 'Bring any unreachable managers back online and try skipping this server again, or undo the setup.',
+        hint: 'Bring any unreachable managers back online, then skip this server again. Or undo the setup.',
         cause: error,
       },
     )

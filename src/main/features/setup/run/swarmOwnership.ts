@@ -93,6 +93,6 @@ export function otherSwarmError(name: string, membership: SwarmMembership): AppE
 export function assertUnlocked(name: string, membership: SwarmMembership): void {
   if (membership.state !== 'locked') return
   throw new AppError('swarm.locked', `${name} is in a swarm and has been locked since Docker started.`, {
-    hint: `Run docker swarm unlock on the server with that swarm's unlock key, then try again. If you no longer need that swarm, run docker swarm leave --force instead.`,
+    hint: `Run docker swarm unlock on the server and enter that swarm’s unlock key, then try again. If you no longer need that swarm, run docker swarm leave --force instead.`,
   })
 }

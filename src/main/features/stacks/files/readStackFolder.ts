@@ -240,7 +240,11 @@ class StackFileReader {
 
   async #read(path: string, fullPath: string): Promise<void> {
     const file = await open(fullPath, 'r').catch((cause: unknown) => {
-      throw invalidPathError(`${path} in ${this.#folder} cannot be read.`, 'Check its permissions.', cause)
+      throw invalidPathError(
+        `${path} in ${this.#folder} cannot be read.`,
+        'Check the file’s permissions.',
+        cause,
+      )
     })
     try {
       const bytes = await file.readFile()
@@ -251,7 +255,7 @@ class StackFileReader {
           tooLargeHint,
         )
       if (this.#files.size >= MAX_FILES)
-        throw invalidPathError(`There are more than ${MAX_FILES} files.`, tooLargeHint)
+        throw invalidPathError(`The stack has more than ${MAX_FILES} files.`, tooLargeHint)
       this.#files.set(path, stackFileOf(path, bytes))
     } finally {
       await file.close()

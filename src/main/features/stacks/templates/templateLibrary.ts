@@ -54,7 +54,7 @@ export const createTemplateLibrary = ({
     const found = all.find(({ entry }) => entry.id === id && entry.catalogue === catalogue)
     if (found === undefined)
       throw new AppError('engine.notFound', `There is no template ${id}.`, {
-        hint: catalogue === '' ? '' : 'Add the template’s catalog again.',
+        hint: catalogue === '' ? '' : 'If the template’s catalog was removed, add the catalog again.',
       })
     return found
   },

@@ -184,7 +184,7 @@ async function cleanUpTarget(move: Move): Promise<void> {
 function makePinsPermanent({ record, tools, warnings }: Move, volume: string): void {
   const { pins } = tools.replicaJournal
   warnings.add(
-    `The copied volume ${volume} stays on ${record.nodes.target.hostname}, because a container may have used it`,
+    `The copied volume ${volume} was not removed from ${record.nodes.target.hostname}, because a container may have used it`,
   )
   for (const { id } of record.services) {
     const pin = pins?.get(id)

@@ -82,7 +82,9 @@ export function createMoveFeature(
         return scheduleRecovery(operationId, POLL_INTERVAL_MS)
       journal.forget(operationId)
     } catch (error) {
-      deps.log('warn', 'An interrupted move could not be finished yet', { error: errorMessage(error) })
+      deps.log('warn', 'Could not finish an interrupted service move; will retry', {
+        error: errorMessage(error),
+      })
     }
     scheduleRecovery(operationId, RETRY_DELAY_MS)
   }

@@ -155,13 +155,13 @@ function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterSta
   if (hostPaths.length > 0)
     throw conflictError(
       `${name} writes to the host path ${formatList(hostPaths)}, which cannot be moved.`,
-      'Put that data in a volume, or make the mount read-only.',
+      'Store the data in a volume instead, or make the mount read-only.',
     )
   const dataNodes = state.services.get(ID)?.withoutData.map(({ node }) => node) ?? []
   if (dataNodes.length > 0)
     throw conflictError(
       `${name} is running without its data, which is on ${nodeNames(dataNodes, state.nodes)}.`,
-      'Move the service back to the node that has its data first, or restore a backup.',
+      'First move the service back to the node that has its data, or restore a backup.',
     )
   const database = state.services.get(ID)?.database
   if (database?.mount === null)

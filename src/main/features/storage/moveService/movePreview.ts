@@ -60,7 +60,7 @@ function describeServices({ services, requested, nodes: { target } }: MovePlan):
           consequence(
             'warn',
             `The volume ${volume} holds data from another version of the database and will stay on ${node}.`,
-            `Switching to that version will move ${name} back to ${node}.`,
+            `Switching the database to that version will move ${name} back to ${node}.`,
           ),
         ),
       ...(paths.length === 0

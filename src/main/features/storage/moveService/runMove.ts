@@ -53,7 +53,7 @@ export async function runMove(
       yield* stopServices(move, 'source', tools, signal)
       return 'Stopped'
     }),
-    step('Copy the last changes', async function* (_, signal) {
+    step('Copy the remaining changes', async function* (_, signal) {
       const bytes = yield* copyPass(copy, 'Copying and verifying the changes', false, signal)
       if (await isInUse(move, 'source', signal)) throw changedError(names)
       return `Copied ${formatPreciseBytes(bytes)}; all checksums match`
@@ -250,12 +250,12 @@ async function* isCopyUnchanged(
 ): Progress<boolean> {
   try {
     yield* stopServices(move, 'target', tools, signal)
-    yield { detail: 'Checking for new data' }
+    yield { detail: 'Checking the target node for new data' }
     for (const sync of syncs) if (await sync.hasTargetChanged(signal)) return false
     return !(await isInUse(move, 'target', signal))
   } catch (error) {
     yield {
-      detail: 'Checking for new data',
+      detail: 'Checking the target node for new data',
       log: [`The volumes could not be compared: ${errorMessage(error)}`],
     }
     return false

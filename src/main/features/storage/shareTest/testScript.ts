@@ -151,7 +151,7 @@ function outcomeOf(exitCode: number): MountOutcome {
 }
 
 export const ROOT_SQUASH_NOTE =
-  'Mounted, writable and readable, but root cannot change file owners (root_squash). If the image has files at the mount point, mount the volume with the nocopy option'
+  'Mounted, writable and readable, but root cannot change file owners (root_squash). If the image has files at the volume’s mount point, use the “nocopy” volume option'
 
 /**
  * Describes the outcome in one sentence, without the final period. The test runs as root, and NFS servers

@@ -286,7 +286,7 @@ async function assertUploadVisible(
       'engine.invalid',
       `Docker cannot write to ${folder} in ${name}: the folder is in memory (tmpfs).`,
       {
-        hint: 'Upload to another folder and move the files there in a terminal.',
+        hint: 'Upload the files to another folder, then use a terminal to move them to this folder.',
       },
     )
 }

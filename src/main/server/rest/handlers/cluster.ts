@@ -28,7 +28,7 @@ export const init: Handler = {
     } catch (cause) {
       const { code, message } = asAppError(cause, 'the unlock key')
       throw new AppError(code, `The swarm was created, but its unlock key could not be read. ${message}`, {
-        hint: 'Run docker swarm unlock-key on the new manager before Docker restarts.',
+        hint: 'To get the key, run “docker swarm unlock-key” on the new manager before Docker restarts.',
         details: { operation: operation.id },
         cause,
       })

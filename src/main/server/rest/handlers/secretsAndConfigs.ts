@@ -100,7 +100,7 @@ function readValue({ text, base64, generate }: Json): unknown {
   if (text !== undefined) return { from: 'text', text }
   if (base64 !== undefined) return { from: 'base64', text: base64 }
   if (generate === undefined) {
-    throw new AppError('input.invalid', 'The value is missing. Specify text, base64 or generate.', {
+    throw new AppError('input.invalid', 'The value is missing. Specify “text”, “base64” or “generate”.', {
       field: 'text',
     })
   }
@@ -111,7 +111,7 @@ function readValue({ text, base64, generate }: Json): unknown {
     typeof generate !== 'number' &&
     !z.object({}).safeParse(generate).success
   ) {
-    throw new AppError('input.invalid', 'Set generate to true, a length or an object with options.', {
+    throw new AppError('input.invalid', 'Set “generate” to true, a length or an object with options.', {
       field: 'generate',
     })
   }

@@ -78,7 +78,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
                 Traefik, the reverse proxy that routes domains to apps, will be set up first
               </StatusLabel>
             ) : (
-              <StatusLabel status="ok">{traefik.name} routes it</StatusLabel>
+              <StatusLabel status="ok">{traefik.name} routes the domain</StatusLabel>
             )}
             {settings !== null && (
               <StatusLabel status={settings.staging ? 'warn' : 'ok'}>

@@ -143,7 +143,7 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
           description={
             hasCommits
               ? 'The repository is checked every minute while Swarmdeck is running (desktop app or server).'
-              : 'This folder is not a Git repository. Redeploy it manually after changes.'
+              : 'This folder is not a Git repository. After you change its files, redeploy the app manually.'
           }
           checked={hasCommits && (edits.autoDeploy ?? true)}
           disabled={!hasCommits}

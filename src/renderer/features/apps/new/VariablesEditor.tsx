@@ -75,8 +75,8 @@ export function VariablesEditor({ plan, edits, errors, onChange }: VariablesEdit
       {variables.some(({ kind }) => kind !== 'value') && (
         <p className={classes.faint}>
           A secret is mounted as a file in /run/secrets, and {fileVariable('NAME')} contains its path. If the
-          app can read the value only from the variable NAME, use a plain value. Anyone who can view the
-          service can read plain values.
+          app needs the value itself in the variable NAME, use a plain value. Anyone who can view the service
+          can read plain values.
         </p>
       )}
       <div className={classes.row}>

@@ -87,7 +87,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
         <NumberInput label="Maximum" {...form.field('most')} min={1} max={50} allowDecimal={false} />
       </div>
       <Checkbox
-        label="Preview open pull requests automatically, except those from forks"
+        label="Automatically create previews for open pull requests, except those from forks"
         {...form.checkbox('pullRequests')}
       />
       <h3 className={classes.head}>What previews get</h3>

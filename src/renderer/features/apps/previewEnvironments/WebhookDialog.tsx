@@ -173,7 +173,7 @@ function WebhookDialog({
       />
       {!webhook.isSaved && (
         <AttentionNotice tone="warn" title="The secret will be lost when Swarmdeck stops on this host.">
-          Start Swarmdeck with --key-file FILE to keep the secret.
+          Start Swarmdeck with --key-file FILE to save the secret across restarts.
         </AttentionNotice>
       )}
       <Tabs defaultValue={webhook.last?.server ?? guessServer(target.repository)}>
@@ -247,7 +247,7 @@ function AddressField({
       description={
         isLocal
           ? 'The current address is only reachable from this computer. Set up a reverse proxy that forwards /hooks/ to this host, and enter the proxy’s address.'
-          : 'A reverse proxy only needs to forward /hooks/.'
+          : 'If you use a reverse proxy, it needs to forward only the path /hooks/.'
       }
       placeholder={window.location.origin}
       value={addressInput}
@@ -288,7 +288,8 @@ const setupSteps: Readonly<Record<WebhookDelivery['server'], ReactNode>> = {
         In the project, open <b>Settings ▸ Webhooks ▸ Add new webhook</b>.
       </li>
       <li>
-        Paste the URL into <b>URL</b> and the secret into <b>Signing token</b> or <b>Secret token</b>.
+        Paste the URL into the <b>URL</b> field and the secret into <b>Signing token</b> or{' '}
+        <b>Secret token</b>.
       </li>
       <li>
         Select <b>Push events</b> and <b>Merge request events</b>.
@@ -304,7 +305,8 @@ const setupSteps: Readonly<Record<WebhookDelivery['server'], ReactNode>> = {
         Paste the URL into <b>Target URL</b> and the secret into <b>Secret</b>. Choose <b>All Events</b>.
       </li>
       <li>
-        If this host has a private address, add it to <b>ALLOWED_HOST_LIST</b> under [webhook] in app.ini.
+        If the Swarmdeck host has a private address, add the address to <b>ALLOWED_HOST_LIST</b> under
+        [webhook] in app.ini.
       </li>
     </>
   ),

@@ -48,7 +48,7 @@ export function NetworkTestPage() {
         {state !== null && <Controls state={state} />}
       </header>
       {error !== null && <ErrorNotice error={error} title="The network test results could not be loaded." />}
-      {state === null && error === null && <LoadingRows label="Reading the network test" rows={6} />}
+      {state === null && error === null && <LoadingRows label="Loading the network test results" rows={6} />}
       {state?.latest === null && (
         <EmptyState title={state.running ? 'Testing the network' : 'Not tested yet'}>
           {state.running

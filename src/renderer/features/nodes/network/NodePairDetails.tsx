@@ -108,7 +108,7 @@ function BrokenRouteDetails({
       </p>
       {route.rule !== '' && (
         <>
-          <h3>Rule on {route.place}</h3>
+          <h3>Blocking rule on {route.place}</h3>
           <pre className={classes.rule} tabIndex={0} aria-label="Blocking rule">
             {route.rule}
           </pre>

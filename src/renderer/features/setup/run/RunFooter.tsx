@@ -177,8 +177,8 @@ function undoConsequences(
       : []),
     {
       tone: 'ok',
-      text: 'Installed software and opened ports will remain.',
-      detail: 'Docker, its packages and the firewall rules that opened ports will not be removed.',
+      text: 'Software will stay installed, and ports will stay open.',
+      detail: 'Docker, its packages and the added firewall rules will not be removed.',
     },
   ]
 }

@@ -76,7 +76,7 @@ export function NewStackPage({ connectionId, draftName, onStart }: NewStackPageP
           }
         >
           <p className={classes.quiet}>
-            Includes one example service to edit. The editor suggests keys as you type.
+            Includes an example service that you can edit. The editor suggests keys as you type.
           </p>
         </Panel>
         <FromFiles onStart={onStart} />

@@ -132,7 +132,7 @@ export function PlanStep(props: PlanStepProps) {
           <Select
             className={classes.resolve ?? ''}
             aria-label="Images"
-            title="Resolving looks up the exact image (digest) that a tag points to now, so that every node runs the same version."
+            title="When a tag is resolved, it is pinned to its current digest, so every node runs exactly the same image."
             data={resolveChoices}
             value={choices.resolveImage}
             onChange={(value) => {

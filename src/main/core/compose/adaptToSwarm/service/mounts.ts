@@ -155,8 +155,8 @@ function adaptDockerSocket(context: RuleContext): void {
     effect: 'changed',
     title: 'The service is placed on managers because it uses the Docker socket',
     reason:
-      'The service mounts docker.sock, and only managers can provide information about services and nodes. The socket gives root access to the swarm, so avoid exposing this service.',
-    hint: 'If this is an agent that should run on every node, set deploy.mode to global. Swarmdeck does not add this constraint to global services.',
+      'The service mounts docker.sock. Only a manager’s socket can list services and nodes. The socket gives root access to the swarm, so avoid exposing this service.',
+    hint: 'If the service is an agent that should run on every node, set deploy.mode to global. Swarmdeck does not restrict global services to managers.',
     at: item,
   })
   if (on) addConstraint(node, 'node.role == manager')

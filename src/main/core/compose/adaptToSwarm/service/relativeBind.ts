@@ -146,7 +146,7 @@ export function adaptRelativeBind(
       const savedShare = findSavedShare(context, selected.way)
       return savedShare === null
         ? bindHint(selected.way, objectsLabel)
-        : `Copy the files that the service needs to the share. ${passwordHint(savedShare)}`.trim()
+        : `Copy the service’s files to the share. ${passwordHint(savedShare)}`.trim()
     },
     ways: options,
     way: option,
@@ -220,16 +220,16 @@ function bindTitle(option: string | null, objectsLabel: string, text: string | n
 
 function bindHint(option: string | null, objectsLabel: string): string {
   if (option === 'out')
-    return 'Choose another option if the application writes to this path or the Dockerfile does not copy these files into the image.'
+    return 'Choose another option if the application writes to this path, or if the Dockerfile does not copy these files into the image.'
   if (option === 'configs')
     return objectsLabel.includes('secret')
-      ? 'These are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. To let another user read the secret, set uid to that user’s ID in the service’s secrets section.'
+      ? 'Configs and secrets are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. To let another user read the secret, set uid to that user’s ID in the service’s secrets section.'
       : 'Configs are read-only copies of the current files.'
   if (option === 'bind')
     return 'Enter an absolute path, and create that path on every node that can run the service.'
   if (option === 'local')
     return 'If you added files from this folder to the stack, they are copied to the volume on the first deploy.'
-  return 'Enter the server and path, and copy the files that the service needs to the share.'
+  return 'Enter the server and path, then copy the service’s files to the share.'
 }
 
 const withSource = (item: unknown, short: string, source: string): unknown => {

@@ -176,7 +176,7 @@ function moveProxyLabels(context: RuleContext): void {
   const { on } = context.propose({
     key: 'labels',
     effect: 'changed',
-    title: 'Labels for the proxy become deploy.labels',
+    title: 'Proxy labels move to deploy.labels',
     reason: 'In Swarm, the proxy reads service labels instead of container labels.',
     hint: 'Switch the proxy to its Swarm provider, and set the container port (traefik.http.services.NAME.loadbalancer.server.port).',
   })

@@ -90,7 +90,7 @@ export function inlineIncludedVariables(context: RuleContext): void {
     severity: 'warning',
     code: 'adapt.includedVariables',
     message: `${file.path} uses ${[...secretNames].join(', ')} from ${from}, but stacks do not read env files listed under “include”.`,
-    hint: 'Set the values as stack variables. They may be secret, so they are not written to the file.',
+    hint: 'Set the values as stack variables. Swarmdeck does not write them to the stack file because they may contain secrets.',
     path: '',
     place: file.place(node),
   })
@@ -144,7 +144,7 @@ export function adaptInclude(context: RuleContext): void {
     effect: missing.length === 0 ? 'changed' : 'refused',
     title:
       missing.length === 0
-        ? `The include section is replaced by merging ${paths.length === 1 ? 'one file' : `${paths.length} files`} into the stack: ${paths.join(', ')}`
+        ? `The include section is removed, and ${paths.length === 1 ? 'its file is' : `its ${paths.length} files are`} merged into the stack: ${paths.join(', ')}`
         : `The include section is removed because ${missing.join(', ')} ${missing.length === 1 ? 'was' : 'were'} not found`,
     reason: 'Stack files do not support “include”, but several files can be merged.',
     hint: missing.length > 0 ? 'Add the missing files, then adapt the stack again.' : '',

@@ -93,7 +93,7 @@ function adaptEnvironmentSource(context: RuleContext, kind: 'secrets' | 'configs
   const value = stack.source.env[variableName] ?? dotEnvOf(stack.source).get(variableName) ?? null
   const noun = kind === 'secrets' ? 'secret' : 'config'
   const external = { id: 'external', label: `A ${noun} that already exists in the swarm` }
-  const file = { id: 'file', label: `A file with the value of ${variableName}` }
+  const file = { id: 'file', label: `A file that contains the value of ${variableName}` }
   const path = uniquePath(context, `${kind}/${nameFromPath(name)}`)
   const { way } = context.propose({
     key: 'environment',

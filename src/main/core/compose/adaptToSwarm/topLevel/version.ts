@@ -39,7 +39,7 @@ function adaptVersion(context: RuleContext, requiredMinor: number, isChanged: bo
       current === null
         ? 'The version tells Docker which file format to use.'
         : minor === null
-          ? 'Stack files use version 3.'
+          ? 'Stack files use version 3 of the Compose file format.'
           : `The adapted file requires version 3.${requiredMinor} or later.`,
     switchable: false,
     at: pair?.key,

@@ -39,10 +39,10 @@ export async function applyPortRestriction(
   const before = await test()
   signal.throwIfAborted()
   try {
-    log(`Loading the rules on ${pluralize(targets.length, 'node')}`)
+    log(`Applying the firewall rules on ${pluralize(targets.length, 'node')}`)
     const failures = await runOnTargets('try', runId, String(seconds), String(dataPathPort), ...lines)
     if (failures.length > 0)
-      throw new Error(`The rules could not be loaded on ${describeFailures(failures)}.`)
+      throw new Error(`The firewall rules could not be loaded on ${describeFailures(failures)}.`)
     log('Testing the network with the new rules')
     const problems = findRegressions(before, await test())
     if (problems.length > 0) throw new Error(`The network test failed: ${formatList(problems)}.`)
@@ -52,7 +52,7 @@ export async function applyPortRestriction(
       async (host, deadline) => {
         const status = await findExposedSwarmPorts(host, dataPathPort, deadline)
         if (status?.open.length !== 0)
-          throw new Error(status?.open.join(', ') ?? 'The rules could not be read.')
+          throw new Error(status?.open.join(', ') ?? 'The firewall rules could not be read.')
       },
       signal,
     )
@@ -70,12 +70,12 @@ export async function applyPortRestriction(
       cause: error,
     })
   }
-  log('Saving the rules')
+  log('Saving the firewall rules')
   const unsaved = await runOnTargets('keep', runId)
   if (unsaved.length > 0) {
     await runOnTargets('undo', runId)
     throw new AppError('engine.failed', `The rules could not be saved on ${describeFailures(unsaved)}.`, {
-      hint: 'These nodes will revert to their previous rules. Any other nodes will keep the new rules, which passed the network test.',
+      hint: 'These nodes will revert to their previous firewall rules. Any other nodes will keep the new rules, which passed the network test.',
     })
   }
   const summary = `The swarm ports are restricted on ${pluralize(targets.length, 'node')}`

@@ -63,7 +63,7 @@ export const removeRulesStep = (node: SwarmNode, tools: NodeHosts): Step => ({
       [node],
       (id, signal) => tools.nodeHost(id, signal),
       async (host, signal) => {
-        if (await removeRulesAfterLeave(host, signal)) detail = 'The rules were removed'
+        if (await removeRulesAfterLeave(host, signal)) detail = 'The firewall rules were removed'
       },
     )
     return failure === undefined ? { state: 'done', detail } : { state: 'skipped', detail: failure.reason }
@@ -71,7 +71,7 @@ export const removeRulesStep = (node: SwarmNode, tools: NodeHosts): Step => ({
 })
 
 export const revokeNodeStep = (node: SwarmNode, tools: NodeHosts): Step => ({
-  title: `Close the swarm ports to ${node.hostname}`,
+  title: `Revoke ${node.hostname}’s access to the swarm ports`,
   async *run(stepTools, stop) {
     const nodes = yield* retryRequest(stepTools, stop, listNodes)
     if (nodes === null) return { state: 'stopped' }
@@ -85,7 +85,7 @@ export const revokeNodeStep = (node: SwarmNode, tools: NodeHosts): Step => ({
       'engine.failed',
       `The swarm port rules could not be updated on ${describeFailures(failures)}.`,
       {
-        hint: 'Update the rules with Cluster ▸ Restrict swarm ports.',
+        hint: 'Update the firewall rules with Cluster ▸ Restrict swarm ports.',
       },
     )
   },

@@ -23,7 +23,7 @@ test('additional addresses stay allowed until they are revoked', async () => {
 
   await send('POST', { allow: ['192.0.2.0/24', '2001:db8::7'] })
   await send('POST', { revoke: ['2001:db8::7'] })
-  expect(await preview()).toContain('Also allowed: 192.0.2.0/24.')
+  expect(await preview()).toContain('also accept traffic from 192.0.2.0/24.')
   await send('DELETE')
   expect(await preview()).toContain('Restrict the swarm ports to traffic from the nodes?')
 }, 30_000)

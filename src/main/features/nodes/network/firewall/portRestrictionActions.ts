@@ -72,7 +72,9 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
           `Ports 2377, 7946 and ${plan.dataPathPort} will accept traffic only from the nodes. The rules will persist across reboots.`,
           `Node addresses: ${formatList(addresses, 12)}. SSH and published ports are not affected.`,
         ),
-        ...(extras.length > 0 ? [consequence('hold', `Also allowed: ${extras.join(', ')}.`)] : []),
+        ...(extras.length > 0
+          ? [consequence('hold', `The ports will also accept traffic from ${extras.join(', ')}.`)]
+          : []),
         ...(plan.skipped.length > 0
           ? [consequence('warn', `Not changed: ${describeFailures(plan.skipped)}.`)]
           : []),
@@ -112,7 +114,7 @@ const removeCommand = formatScriptCommand(['remove'])
 export const unrestrictPorts = defineAction<'cluster.unrestrictPorts'>({
   preview: async () => ({
     title: 'Remove the swarm port restriction?',
-    intro: 'The command will run as root on each node that has Swarmdeck’s rules.',
+    intro: 'The command will run as root on each node that has Swarmdeck’s firewall rules.',
     consequences: [
       consequence(
         'warn',

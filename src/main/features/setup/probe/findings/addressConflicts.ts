@@ -60,7 +60,7 @@ export function compareAddresses(
     return warning(
       'address',
       `${first.address} is also used by ${duplicates.map((each) => each.name).join(' and ')}; ${best.address} on ${best.interface} is unique`,
-      'The other nodes need a unique address to reach this server. Advertise the unique address.',
+      `The other nodes need a unique address to reach this server. Advertise ${best.address}.`,
     )
   return individualFinding
 }
@@ -85,7 +85,7 @@ export function subnetFindings({ facts }: NamedMachine, context: ComparisonConte
   )
   const effect =
     bridges.length > 0
-      ? 'Docker will reject tasks on this server if the tasks’ network overlaps a local Docker network.'
+      ? 'If a task’s network overlaps a local Docker network on this server, Docker will reject the task.'
       : 'Containers would be unable to reach hosts in that range.'
   const advice = isNewSwarm
     ? 'Enter another address pool under Advanced. The pool cannot be changed later.'

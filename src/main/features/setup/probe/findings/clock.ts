@@ -37,7 +37,7 @@ export function clockFinding(
       'clock',
       reference.source === 'here'
         ? `The clock is accurate to ${formatSkew(skewMs)}`
-        : `The clock is within ${formatSkew(skewMs)} of the other servers, but this computer’s clock differs`,
+        : `The clock is within ${formatSkew(skewMs)} of the other servers, but differs from this computer’s clock`,
     )
   const direction =
     skewMs > 0

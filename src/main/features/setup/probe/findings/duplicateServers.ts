@@ -30,7 +30,7 @@ export function identityFinding(peer: NamedMachine, others: readonly NamedMachin
   return [
     blocking(
       'identity',
-      `The Docker engine ID is the same as on ${names}`,
+      `This server has the same Docker engine ID as ${names}`,
       'These servers are clones. Tools that identify Docker hosts by engine ID will confuse them.',
       [newEngineIdRemedy(peer)],
     ),

@@ -3,8 +3,7 @@ import { restrictRemedyId, type Finding } from '../../../../../shared/model/setu
 import { restrictCommands } from '../../firewallPlan.ts'
 import { manualRemedy, passed, rootRemedy, toRemedyTarget, warning, type Inspection } from './finding.ts'
 
-const risk =
-  'Overlay network traffic has no authentication, so only the other nodes should be able to reach the swarm ports.'
+const risk = 'Overlay network traffic has no authentication, so restrict the swarm ports to the other nodes.'
 
 function firewallFinding(inspection: Inspection): Finding {
   const {
@@ -44,7 +43,7 @@ export function exposureFindings(inspection: Inspection): Finding[] {
       warning(
         'sshPasswords',
         'SSH accepts passwords',
-        'Passwords can be guessed. You can continue and fix this later.',
+        'Passwords can be guessed. You can continue now and switch SSH to keys later.',
         [
           manualRemedy(target, {
             id: 'ssh.keysOnly',

@@ -83,7 +83,7 @@ export function mtuFinding(
     'mtu',
     serverMtu === minMtu
       ? `MTU ${serverMtu}, which leaves ${minMtu - VXLAN_OVERHEAD_BYTES} bytes for overlay networks`
-      : `MTU ${serverMtu}, but another server has MTU ${minMtu}, which leaves ${minMtu - VXLAN_OVERHEAD_BYTES} bytes for overlay networks`,
+      : `This server has MTU ${serverMtu}, but another server has ${minMtu}. The lower MTU leaves ${minMtu - VXLAN_OVERHEAD_BYTES} bytes for overlay networks`,
     `Docker assumes an MTU of 1500, and overlay networks add ${VXLAN_OVERHEAD_BYTES} bytes of overhead. Large packets will be silently dropped unless you create networks with MTU ${minMtu}.`,
     [
       manualRemedy(target, {
