@@ -309,7 +309,7 @@ test('scales eligible services up first and shows the commands', () => {
     'docker service scale api=2 web=1',
   ])
   expect(previewLines(context, { scaleUpFirst: true })).toContain(
-    'api and web will stay up. Each service will run an extra task on another node until the drain is complete.',
+    'api and web will remain available. Each service will run an extra task on another node until the drain is complete.',
   )
 })
 
@@ -339,7 +339,7 @@ test('does not scale up if a second task is unsafe or cannot be placed', () => {
     'once: its restart condition is “none”',
   ])
   expect(previewLines(context, { scaleUpFirst: true })).toContain(
-    'db will still be down briefly. The service cannot run a second task because two tasks would write to pg at once.',
+    'db will be down briefly anyway. The service cannot run a second task because two tasks would write to pg at once.',
   )
 })
 

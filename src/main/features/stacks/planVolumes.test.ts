@@ -184,7 +184,7 @@ describe('a volume declared in the files', () => {
       { verb: 'leave', note: expect.stringMatching(/^Not created yet, because no task has mounted it/) },
     ])
     expect(plan({ wanted, nodeVolumes: new Map() }).items[0]?.note).toMatch(
-      /could not check whether the volume also exists on node1, node2 and node10/,
+      /node1, node2 and node10 could not be checked/,
     )
   })
 })

@@ -171,7 +171,7 @@ describe('local volumes on several nodes', () => {
     onAll('data', {})
     const { note } = await preview({})
     expect(note).toBe(
-      'You can undo this by migrating data-2 back to data without copying. Data written after this migration will stay in data-2.',
+      'You can undo this by migrating data-2 back to data without copying the data. Data written after this migration will stay in data-2.',
     )
     onAll('data-2', {})
     const back = { volume: 'data-2', name: 'data' }

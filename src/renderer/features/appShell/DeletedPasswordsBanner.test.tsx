@@ -17,7 +17,9 @@ it('lists the connections whose passwords were deleted, until the user dismisses
   }
   const context = { answers: { 'app.info': () => info } }
   const { unmount } = renderCluster(<DeletedPasswordsBanner />, context)
-  expect(await screen.findByRole('status')).toHaveTextContent('Saved passwords deleted: prod, stage')
+  expect(await screen.findByRole('status')).toHaveTextContent(
+    'Saved passwords deleted from disk: prod, stage',
+  )
   await userEvent.click(screen.getByRole('button', { name: 'Dismiss' }))
   expect(screen.queryByRole('status')).toBeNull()
   unmount()

@@ -107,7 +107,7 @@ const rust: readonly Case[] = [
       port: 3000,
       build: 'cargo install --locked --path crates/shop --bin shop --root /out',
       start: '/app/shop',
-      because: like(/one of 3 programs/),
+      because: like(/with 3 binaries/),
       dockerfile: like(/^FROM rust:1-trixie .*FROM debian:trixie-slim.*libpq5/s),
     },
   ],

@@ -170,7 +170,7 @@ describe('recovery steps', () => {
     const force = (managers: readonly ProbedManager[]): string =>
       recoverySteps(context(managers)).find(({ kind }) => kind === 'force')?.detail ?? ''
     expect(force([connectedManager, manager(2, 'unreachable'), manager(3, 'otherSwarm')])).toContain(
-      'Force a new cluster only if',
+      'Do this only if',
     )
     expect(force([connectedManager, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')])).toContain(
       'Too few managers can be recovered',

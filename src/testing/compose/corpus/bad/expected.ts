@@ -188,7 +188,7 @@ export const expectedErrors: Readonly<Record<string, readonly Expected[]>> = {
     ['5:20', 'compose.yaml', 'This line has a second colon where a value is expected.'],
   ],
   ulimitFloat: [
-    ['5:23', 'compose.type', 'The limit nofile must be a whole number or have soft and hard values.'],
+    ['5:23', 'compose.type', 'The ulimit “nofile” must be a whole number or have soft and hard values.'],
   ],
   ulimitHalf: [['6:15', 'compose.missing', 'nofile is missing the required key hard.']],
   unknownAlias: [['5:13', 'compose.alias', 'There is no anchor &nowhere above this alias.']],
