@@ -23,9 +23,10 @@ const outcome = (status: Outcome['status']): Outcome => ({ status, detail: '' })
 const violated = (violations: readonly Violation[]): string[] => violations.map(({ invariant }) => invariant)
 
 /**
- * Builds the history of a service that restarts once. The service already has the writes `a` and `b`. Its old
- * task stores `c`, and its new task stores `d`. The arguments list write IDs, one per letter, such as
- * `'abcd'`.
+ * Builds the history of a service that restarts once. The writes `a` and `b` exist beforehand. The old task
+ * stores `c`, and the new task stores `d`. Each argument has one letter per write, such as `'abcd'`.
+ * @param after the writes that the service has at the end
+ * @param anywhere the writes found in the service's volumes on any node
  */
 const history = (after: string, anywhere?: string): History => ({
   workload: 'floating',

@@ -99,7 +99,7 @@ test.describe('on new servers', () => {
       page = new ClusterPage(screen)
       await expect(page.autolock).toBeChecked(longTimeout)
 
-      // The last manager can leave only after the cluster's name is typed.
+      // To remove the last manager from the swarm, the user must type the cluster's name.
       await screen.button('Leave swarm…').click()
       await expect(page.dialog.button('Leave and delete swarm')).toBeDisabled()
       await page.dialog.typedName.fill('second')

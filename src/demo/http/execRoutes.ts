@@ -1,5 +1,5 @@
-// Exec routes. Terminals and `service.exec` commands run in a simulated shell. The routes also simulate the
-// helper scripts that Swarmdeck uses to find the foreground program, close a shell and stop a command.
+// Exec routes. Terminals and `service.exec` commands run in a simulated shell. The routes also simulate
+// Swarmdeck's helper scripts, which find the foreground program, close a shell or stop a command.
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'

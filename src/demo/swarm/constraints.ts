@@ -42,8 +42,8 @@ function parse(text: string): Constraint {
 }
 
 /**
- * Returns the node's value for a constraint key. A missing label results in an empty string. An unknown key
- * results in undefined, which never matches.
+ * Returns the node's value for a constraint key. Returns an empty string if the label is missing. Returns
+ * undefined for an unknown key, so the constraint never matches.
  */
 function valueOf(node: DemoNode, key: string): string | undefined {
   const lower = key.toLowerCase()

@@ -17,8 +17,8 @@ const admin = { role: 'admin', clusters: 'all' } as const
 
 export const backupsContract = {
   /**
-   * Emits the cached list of backups first. It then queries every node and destination once, and emits the
-   * updated list after each response. The stream ends after the last response.
+   * Emits the cached list of backups, then queries every node and destination once. Emits an updated list
+   * after each response, and ends after the last response.
    */
   read: stream('latest', onConnection, backupOverview),
   /**

@@ -146,7 +146,10 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
 })
 export type Alert = z.infer<typeof alert>
 
-/** A stack-scoped token can see the alert only if it has access to these resources. */
+/**
+ * Returns the resources that an alert is about. A stack-scoped token needs access to these resources to see
+ * the alert.
+ */
 export const alertResources = ({ link, concerns }: Pick<Alert, 'link' | 'concerns'>): StackResources =>
   concerns ??
   (link?.kind === 'service' || link?.kind === 'stack' ? toStackResources(link.kind, link.name) : null)

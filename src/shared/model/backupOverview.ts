@@ -64,7 +64,7 @@ export const dataWithBackups = clusterData.extend({
     'excluded',
     'unused',
   ]),
-  /** Explains the problem in one or two sentences. Null if there is none. */
+  /** Explains the problem in one or two sentences. Null if there is no problem. */
   why: z.string().nullable(),
   /**
    * If another swarm made the backups, its name. Null if this swarm made them. The name may be the same as

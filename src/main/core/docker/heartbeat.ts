@@ -21,7 +21,10 @@ export const defaultHeartbeatTiming: HeartbeatTiming = {
   timeoutMs: 30_000,
 }
 
-/** A shorter ping timeout after the computer wakes up, when the connection is probably dead. */
+/**
+ * The ping timeout after the computer wakes up. It is shorter than usual, because the connection is probably
+ * dead.
+ */
 const RESUME_SILENCE_MS = 2_000
 
 /**

@@ -59,8 +59,8 @@ export class SharedLogin {
   }
 
   /**
-   * Returns the session that another connection has opened with the same credentials, and increments its
-   * reference count. Returns null if there is none, if its host keys are not trusted, or if it is not
+   * Returns the session that another connection has opened with the same credentials, and increments the
+   * session's reference count. Returns null unless that session exists, has trusted host keys and is
    * responding.
    */
   async joinExisting(): Promise<SshSession | null> {

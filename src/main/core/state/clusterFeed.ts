@@ -515,8 +515,9 @@ export class ClusterFeed {
     const wasProblemOutdated = !this.#isProblemCurrent
     this.#isProblemCurrent = true
     if (isReported) {
-      // The same problem is already in the state, so there is nothing to publish. But if a reconnect marked
-      // it as outdated, callers are still waiting. Notify them now that the problem is confirmed.
+      // The state already contains this problem, so there is nothing to publish. However, a reconnect may
+      // have marked the problem as outdated, which makes callers wait. Notify those callers, because the
+      // problem is now confirmed.
       if (wasProblemOutdated) for (const listener of this.#listeners) listener()
     } else if (gone) {
       const empty = { ...emptyClusterState(state.link), problem: problem.toData() }

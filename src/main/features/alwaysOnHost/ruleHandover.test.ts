@@ -182,8 +182,8 @@ it('removes local items only after the host confirms that it has them', async ()
 })
 
 describe('an interruption', () => {
-  // A crash and a lost connection use the same recovery code, so most interruption points below are tested
-  // with only one of the two.
+  // Swarmdeck recovers from a crash and from a lost connection with the same code. Most interruption points
+  // below are therefore tested with either a crash or a lost connection, but not both.
   it.each([
     ['a lost connection', 'connections.test before 1', NOT_MOVED],
     ['a lost connection', 'alerts.saveRule after 1', NOT_MOVED],

@@ -135,7 +135,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     stop: buildScript(
       ...postgresLogin,
       `end() { psql -U "$user" -d template1 -qXc "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '$SWARMDECK_DUMP'"; }`,
-      // Try twice. pg_dumpall briefly disconnects between databases, so the first attempt may find no session.
+      // Terminate the dump's session twice. pg_dumpall briefly disconnects between databases, so the first
+      // attempt may find no session.
       'end; sleep 1; end',
     ),
     stallTimeoutMs: 30 * MINUTE_MS,

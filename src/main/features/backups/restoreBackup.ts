@@ -110,7 +110,8 @@ export async function restoreBackup(
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
     warnings: risks.map(({ text }) => `Risk of data loss accepted: ${text}`),
     undo: null,
-    // Do not store the user's consent to data loss, so that repeating the operation asks again.
+    // Do not store the user's consent to data loss. If the operation is repeated, the user must consent
+    // again.
     action: { ...action, acceptDataLoss: undefined },
     leftovers: () => restore.leftovers(),
   }
@@ -291,8 +292,8 @@ export class Restore {
   }
 
   /**
-   * Creates the staging volume. Staging is optional for a new local volume: if the node cannot run the script
-   * that swaps volumes, this method returns null, and the backup is loaded directly into the new volume.
+   * Creates the staging volume. Returns null if the target is a new local volume and the node cannot run the
+   * volume swap script. The backup is then loaded directly into the new volume.
    */
   async #prepare(host: Host, signal: AbortSignal): Promise<Staging | null> {
     const { volume, share, isInPlace } = this.#plan
@@ -374,7 +375,8 @@ export class Restore {
       !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
     )
       throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
-    // Set these fields before reporting progress. Each progress report also saves the state for crash recovery.
+    // Set `#mayBeMixed` and `#phase` before reporting progress, because each report also saves the state for
+    // crash recovery.
     this.#mayBeMixed = share !== null
     this.#phase = 'swapping'
     yield { detail: `Replacing the data of ${volume}` }

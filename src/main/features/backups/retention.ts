@@ -11,8 +11,8 @@ import { isLegacy } from './backupIdentity.ts'
 
 export const DAY_MS = 24 * 60 * 60_000
 /**
- * A size drop is reported if a backup is smaller than this fraction of the previous backup. The difference
- * must also be at least `MIN_DROP_BYTES`.
+ * A size drop is reported if a backup's size is less than this fraction of the previous backup's size. The
+ * difference must also be at least `MIN_DROP_BYTES`.
  */
 const DROP_RATIO = 0.5
 const MIN_DROP_BYTES = 4096
@@ -68,7 +68,10 @@ export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
     ),
   )
 
-/** Returns the expired backups created by this rule, or the expired manual backups if `ruleId` is undefined. */
+/**
+ * Returns the expired backups that the rule `ruleId` created. If `ruleId` is undefined, returns the expired
+ * manual backups.
+ */
 export function findExpiredBackups(
   series: Series,
   ruleId: string | undefined,
@@ -102,8 +105,8 @@ export const latestTest = (series: Series): RestoreTest | undefined =>
     .sort((a, b) => b.at.localeCompare(a.at))[0]
 
 /**
- * Returns the last test result and the time when a size drop was last accepted. They are copied into the next
- * manifest, so that they are not lost when retention deletes older manifests.
+ * Returns the fields to copy into the next manifest: the last test result, and the time when a size drop was
+ * last accepted. Otherwise, these fields would be lost when retention deletes older manifests.
  */
 export function getInheritedFields(series: Series): Pick<BackupManifest, 'earlierTest' | 'sizeAcceptedAt'> {
   const earlierTest = latestTest(series)

@@ -1,5 +1,5 @@
-// Removes unused Docker objects from nodes. Each node's contents are read again just before the removal.
-// Objects are removed one by one, because `docker system prune` could delete an image that a service needs.
+// Removes unused Docker objects from nodes. Each node's objects are listed again just before the removal.
+// They are removed one by one, because `docker system prune` could delete an image that a service needs.
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { SpaceItem, SpacePlan } from '../../../shared/storage/prunePlan.ts'
 import type { ImageInventory } from '../../../shared/model/image.ts'

@@ -32,7 +32,8 @@ export function buildMarkers({ kind, names, audit, events, since }: MarkersInput
     return text === null ? [] : [{ at: Date.parse(event.at), text }]
   })
   const marks: Marker[] = [...audited]
-  // Prefer specific markers, such as an image version, over the generic text.
+  // When markers are close together, keep a specific marker, such as an image version, instead of a generic
+  // one.
   for (const mark of external.toSorted((a, b) => Number(isGeneric(a)) - Number(isGeneric(b)) || a.at - b.at))
     if (!marks.some(({ at }) => Math.abs(at - mark.at) < MERGE_WINDOW_MS)) marks.push(mark)
   return marks.filter(({ at }) => at >= since).toSorted((a, b) => a.at - b.at)

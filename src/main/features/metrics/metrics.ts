@@ -357,7 +357,7 @@ const scaleOrNull = (amount: number | undefined, unit = 1): number | null => (am
 
 interface ResolvedSubject {
   readonly subject: Subject
-  /** The names under which the node, service or stack appears in the audit log. */
+  /** The names that identify the node, service or stack in the audit log. */
   readonly names: readonly string[]
   readonly service: Service | null
   readonly cores: number

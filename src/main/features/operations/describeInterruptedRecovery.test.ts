@@ -9,7 +9,10 @@ import { describeInterruptedRecovery } from './describeInterruptedRecovery.ts'
 
 const restore = { kind: 'swarm.restore', backup: 'b1' } as const
 const folder = '/var/lib/docker/swarm.before-restore-20260131T100000Z'
-/** The journaled steps of a restore that has replaced the swarm data. `state` is the state of the last step. */
+/**
+ * Builds the journal steps for a restore that has already replaced the swarm data. `state` applies to the
+ * last step.
+ */
 const journaledSteps = (
   state: OperationStep['state'],
   backupFolder: string | null = folder,

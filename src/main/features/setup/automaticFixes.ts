@@ -32,9 +32,9 @@ export function repairsOf(
   { repairs }: Pick<SetupChoices, 'repairs'>,
   isNewSwarm = true,
 ): Repair[] {
-  // The fix that restricts the swarm ports is selected by default only if the swarm is new or already
-  // restricts them. In an unrestricted swarm, someone may later add a server with the Docker CLI, and the new
-  // node's firewall rules would silently block that server.
+  // Preselect the fix that restricts the swarm ports only if the swarm is new or its ports are already
+  // restricted. In any other swarm, someone may later add a server with the Docker CLI. The firewall rules
+  // from this fix would silently block that server.
   const restrictsPorts = isNewSwarm || checks.some(({ facts }) => facts?.hasPortRules === true)
   const names = new Map(checks.map(({ machineId, facts }) => [machineId, facts?.hostname ?? machineId]))
   const found = new Map<string, Repair>()

@@ -77,9 +77,8 @@ export interface PlanOptions {
    */
   readonly hasSecretValue: (name: string) => boolean
   /**
-   * Returns true if `data` matches the value that Swarmdeck last deployed, or null if that value is unknown.
-   * If `id` is a secret ID, `data` is the secret's content.
-   * If `id` is a service ID, `data` is the service's registry credentials.
+   * Returns whether `data` matches the value that Swarmdeck last deployed, or null if that value is unknown.
+   * Pass either a secret's ID and content, or a service's ID and registry credentials.
    */
   readonly isSameSecret: (id: string, data: string) => boolean | null
   /** In a rollback, the revision to return to. The plan uses that revision's exact image digests. */

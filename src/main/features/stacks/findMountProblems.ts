@@ -9,9 +9,9 @@ const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
 const OPTIONS = ['VolumeOptions', 'DriverConfig', 'Options']
 
 /**
- * Finds databases that mount a volume on a parent of their data folder. The image declares the data folder
- * itself as a volume, so Docker mounts an anonymous volume there, and the data never reaches the intended
- * volume.
+ * Finds databases whose volume is mounted on a parent of the data folder. The image declares the data folder
+ * itself as a volume, so Docker mounts an anonymous volume there. The data therefore never reaches the
+ * intended volume.
  */
 export function findHiddenDatabaseMounts(
   services: ReadonlyArray<{ readonly name: string; readonly spec: Json; readonly live: unknown }>,

@@ -17,12 +17,11 @@ const TIMEOUT_MS = 12_000
  * existing volume with the requested name is reused. The user can therefore undo a migration by migrating
  * back to the old volume.
  *
+ * `copiedOn` lists the nodes on which data will be copied. Connection errors from other nodes are ignored.
+ *
  * Throws `input.invalid` for the `name` field in these cases:
  * - Any node already has the volume, with different options.
  * - A node in `copiedOn` already has the volume.
- *
- * `copiedOn` lists the nodes on which data will be copied. Connection errors from all other nodes are
- * ignored.
  */
 export async function checkVolumeName(
   requested: VolumeSpec,

@@ -107,8 +107,8 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
 const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
 /**
- * A banner that says why the original manager cannot be used even though it responds, for example because it
- * is locked or was demoted. It appears after Swarmdeck has failed over to another manager.
+ * Shown after Swarmdeck has failed over to another manager. Explains why the original manager cannot be used
+ * even though it responds. For example, it may be locked or demoted.
  */
 function OriginalManagerBanner({
   connectionId,

@@ -23,7 +23,10 @@ import { useBackups, useDemoDisabledReason } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 export type BackupSelection =
-  /** An empty `sources` list selects every volume and database that is not excluded from backups by a label. */
+  /**
+   * An empty `sources` list selects all volumes and databases, except those that a label excludes from
+   * backups.
+   */
   | { readonly kind: 'sources'; readonly sources: readonly DataSource[] }
   | { readonly kind: 'services'; readonly names: readonly string[] }
   | { readonly kind: 'stack'; readonly name: string }

@@ -9,7 +9,10 @@ import { formatPlural } from '../../ui/format.ts'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import classes from './ServiceDiagnosis.module.css'
 
-/** If there are more nodes than this, the table lists the nodes that fail the fewest rules. */
+/**
+ * The maximum number of nodes in the table. In a larger swarm, the table lists the nodes that fail the fewest
+ * rules.
+ */
 const MAX_ROWS = 12
 
 export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {

@@ -209,8 +209,8 @@ const globalJson = z.object({
 })
 
 /**
- * Chooses the tag of the SDK image. The image may lack the exact SDK version that global.json requires. In
- * that case, `replaces` holds the required version, and the build must overwrite it in global.json.
+ * Chooses the tag of the SDK image. If the image may lack the exact SDK version that global.json requires,
+ * `replaces` is set to that version. The build must then change the version in global.json.
  */
 async function chooseSdkImage(
   { read }: AppFolder,

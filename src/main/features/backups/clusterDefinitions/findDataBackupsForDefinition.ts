@@ -23,7 +23,7 @@ interface LinkInput {
 
 /**
  * For each volume and database, chooses the backup that the cluster definition will reference. If this run
- * failed to back up an item, its latest earlier backup is chosen, and the item is still reported as missing.
+ * failed to back up an item, uses that item's most recent backup and still reports the item as missing.
  */
 export function findDataBackupsForDefinition({
   plan,

@@ -19,7 +19,10 @@ export interface ProbeServer {
   /** The address that the other servers will use. */
   readonly address: string
   readonly manager: boolean
-  /** True if the server is in a swarm or joining one, so Docker owns the swarm ports. */
+  /**
+   * True if the server is in a swarm or is joining one. In both cases, Docker is already using the swarm
+   * ports.
+   */
   readonly member: boolean
 }
 

@@ -27,8 +27,8 @@ export const moveActions = {
 
 interface MoveFeatureDeps {
   /**
-   * Provides the dependencies that are used to finish an interrupted move. That recovery is attempted
-   * repeatedly, so the dependencies must not retry a login that a node has rejected.
+   * Provides the dependencies for finishing an interrupted move. Swarmdeck attempts this recovery repeatedly,
+   * so these dependencies must not log in again to a node that has rejected the login.
    */
   readonly tools: GetTools
   /** Stores the progress of each operation, so that the operation can be finished after a crash. */

@@ -1,5 +1,5 @@
-// A task that moves to another node finds its local volumes empty. These rules therefore add a placement
-// constraint that keeps the service on one node, unless its volumes are on a network share.
+// A task that moves to another node starts with empty local volumes. These rules therefore pin the service to
+// one node with a placement constraint. Volumes on a network share need no constraint.
 import { isMap } from 'yaml'
 import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
 import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../yamlNodes.ts'
@@ -121,9 +121,7 @@ function hasSingleReplica(context: RuleContext): boolean {
   return Number(expandVariables(context, replicas.at(-1) ?? '1')) <= 1
 }
 
-/**
- * Whether the user has typed a node name. The user has to type it if there are no known nodes to choose from.
- */
+/** Whether the user has typed a node name. Typing is required if there are no known nodes to choose from. */
 const hasEnteredNode = ({ stack, path }: RuleContext): boolean =>
   (stack.choices[`${path}.${ID_SUFFIX}`]?.text ?? '').trim() !== ''
 
