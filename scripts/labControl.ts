@@ -21,7 +21,10 @@ export interface RunningLab {
 
 export interface LabOptions {
   readonly hosts?: number
-  /** The Debian release of the hosts (`trixie` or `sid`), which sets their Docker version. Defaults to the local system. */
+  /**
+   * The Debian release of the hosts (`trixie` or `sid`), which sets their Docker version. By default, the
+   * hosts run the same system as this computer.
+   */
   readonly suite?: string
   /** The prefix for network names, up to five letters. */
   readonly name: string

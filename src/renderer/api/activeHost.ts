@@ -1,5 +1,5 @@
-// Selects which Swarmdeck instance the window shows. It is either the local instance or the always-on
-// host, an instance that runs on a server. The choice is saved across restarts.
+// Selects the Swarmdeck instance that the window shows: the local instance or the always-on host. The
+// always-on host is an instance that runs on a server. The choice is saved across restarts.
 import { createContext, useContext } from 'react'
 import type { Client } from '../../shared/contract/index.ts'
 import type { AppErrorData } from '../../shared/errors.ts'

@@ -23,9 +23,9 @@ export const backUpData = describeAction(
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * The services that the backup report checks for data that cannot be backed up, such as data in an
-     * unsupported mount or on an unreachable node. This field affects only the report. `sources` selects the
-     * data to back up.
+     * The services to cover in the backup report. The report lists any of their data that cannot be backed
+     * up, such as data in an unsupported mount or on an unreachable node. This field affects only the report.
+     * `sources` selects the data to back up.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,

@@ -34,7 +34,7 @@ export const findStages = (text: string): string[] =>
 
 /**
  * Chooses the Dockerfile stage to build. If the last stage is for development, looks for a production stage
- * instead. An empty string selects the last stage.
+ * instead. Returns an empty string to select the last stage.
  */
 export function defaultStage(stages: readonly string[]): string {
   const isDevStage = /^(?:dev|debug|test|lint|ci)/i.test(stages.at(-1) ?? '')

@@ -103,7 +103,7 @@ export const endpoint = z.discriminatedUnion('kind', [
       path: ['key'],
       message: 'Choose the key file that belongs to the certificate.',
     }),
-  /** The simulated swarm that the app itself runs on a private socket. */
+  /** The simulated swarm. It runs inside Swarmdeck and listens on a private socket. */
   z.object({
     kind: z.literal('demo'),
     nodes: z.number().int().min(1).max(3000).default(5),
@@ -221,7 +221,7 @@ export type AuthPrompt = z.infer<typeof authPrompt>
 export const linkState = z.discriminatedUnion('state', [
   /** Not connected yet, or disconnected by the user. */
   z.object({ state: z.literal('idle') }),
-  /** The first attempt. `step` describes its progress. */
+  /** The first connection attempt. `step` describes its progress. */
   z.object({ state: z.literal('connecting'), since: z.iso.datetime(), step: z.string() }),
   /** The server sent a keyboard-interactive prompt. Respond with `connections.answer`. */
   z.object({ state: z.literal('asking'), since: z.iso.datetime(), ...authPrompt.shape }),

@@ -86,7 +86,7 @@ export const stackSource = z.object({
   kept: z.array(filePath).max(500).optional(),
   /** The ID of a revision whose variables are inherited, unless `env` overrides them. */
   variablesOf: z.string().max(100).optional(),
-  /** Names of variables that are not inherited from the revision in `variablesOf`. */
+  /** Names of variables to skip when inheriting from the `variablesOf` revision. */
   withoutVariables: z.array(z.string()).max(1000).optional(),
   /**
    * The local folder that the files came from, and the user's home folder. These paths become the variables
@@ -134,7 +134,7 @@ export const composeProblem = z.object({
   code: z.string(),
   /** What is wrong and why. */
   message: z.string(),
-  /** What to do; may be empty. */
+  /** How to fix the problem. May be empty. */
   hint: z.string(),
   /** For example, `services.web.ports[0]`. Empty for the file as a whole. */
   path: z.string(),
@@ -187,9 +187,9 @@ export const adaptation = z.object({
   /** A summary of the change to the Compose key, such as `build becomes the image shop_web:1`. */
   title: z.string(),
   reason: z.string(),
-  /** What the user may do about it; may be empty. */
+  /** Suggested next steps for the user. May be empty. */
   hint: z.string(),
-  /** Whether the change is applied. If false, the key stays unchanged. */
+  /** Whether this adaptation is applied. If false, the Compose key stays unchanged. */
   on: z.boolean(),
   switchable: z.boolean(),
   /** The alternatives that the user can choose from, such as local, NFS or CIFS storage for a volume. */

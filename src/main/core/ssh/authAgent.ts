@@ -58,8 +58,8 @@ function parseListedKey(key: ListedKey): ParsedKey[] {
 }
 
 /**
- * Checks which key files are also loaded in the SSH agent. `held` lists the keys that the agent has, in the
- * order of `files`. `others` lists the files whose key the agent does not have.
+ * Checks which key files are also loaded in the SSH agent. In the result, `held` lists the keys that the
+ * agent has, in the order of `files`. `others` lists the files whose key the agent does not have.
  */
 export async function matchAgentKeys(
   files: readonly string[],

@@ -70,8 +70,8 @@ export function getOsUsername(deps: Pick<TransportDeps, 'env'>): string {
 }
 
 /**
- * Whether `homeDir` is the folder that ssh uses for `~`. ssh reads it from the user database and ignores
- * HOME.
+ * Whether `homeDir` is the folder that ssh uses for `~`. ssh ignores HOME and looks up the home folder in the
+ * user database.
  */
 export const isHomeOfAccount = (homeDir: string): boolean => homeDir === accountHome()
 export const accountHome = (): string => osAccount()?.homedir ?? homedir()

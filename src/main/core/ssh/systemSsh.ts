@@ -191,7 +191,7 @@ async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpa
   const marker = randomUUID()
   const lines = [
     '#!/bin/sh',
-    '[ "$SSH_ASKPASS_PROMPT" = none ] && exit', // `none` is a notice to touch the security key.
+    '[ "$SSH_ASKPASS_PROMPT" = none ] && exit', // `none`: a "touch your security key" notice.
     `printf '%s' "${marker}<$1>${marker}" >&2`,
     `exec cat ${shellQuote(pipe)}`,
   ]

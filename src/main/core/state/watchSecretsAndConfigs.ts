@@ -14,7 +14,7 @@ interface Feed {
 
 /** Events arrive in bursts, such as during a stack deploy. */
 const DEBOUNCE_MS = 150
-/** The list is also refreshed this often without an event, so that a failed read is retried. */
+/** The list also refreshes at this interval, even if no event arrives, so that a failed read is retried. */
 const POLL_INTERVAL_MS = 30_000
 
 /**

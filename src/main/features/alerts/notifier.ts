@@ -48,7 +48,7 @@ const SEND_INTERVAL_MS = 1_100
  * succession.
  */
 const GROUP_WAIT_MS = 10_000
-/** The longest that grouping may delay the first alert of a group. */
+/** The maximum time that the first alert of a group waits for further alerts. */
 const MAX_GROUP_WAIT_MS = 30_000
 /** How long to delay a "resolved" message, so that it can be grouped with other resolutions. */
 const RESOLVED_GROUP_WAIT_MS = 2 * 60_000

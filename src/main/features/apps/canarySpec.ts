@@ -17,9 +17,9 @@ import { portKey } from '../../core/proxy/traefikLabels.ts'
 export const canaryName = (app: string): string => `${app}-next`
 
 /**
- * A label on the canary that lists the mount paths that the new version removed, one per line. Promoting the
- * canary normally carries over any mount that only the live service has. The mounts listed in this label are
- * left out, because they were removed on purpose.
+ * The new version may remove mounts. This canary label lists their paths, one per line. Promoting the canary
+ * normally carries over any mount that only the live service has. The listed mounts are left out, because
+ * they were removed on purpose.
  */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 

@@ -92,7 +92,10 @@ export interface Listener {
   readonly port: number
   /** Bound to loopback, so only reachable from inside the container. */
   readonly isLocal: boolean
-  /** The IPv4 address that the port is bound to. Undefined for all interfaces, loopback and IPv6. */
+  /**
+   * The IPv4 address that the port is bound to. Undefined if the port is bound to all interfaces, to loopback
+   * or to an IPv6 address.
+   */
   readonly address?: string
 }
 

@@ -1,4 +1,4 @@
-// Previews how leaving affects the node's tasks, the quorum and the swarm.
+// Previews what happens to a node's tasks, the quorum and the swarm when the node leaves the swarm.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -85,7 +85,10 @@ export async function readRenewContext(
         },
       )
 
-  /** Returns the reason that a node cannot be the helper, or null if it can. */
+  /**
+   * Checks whether a node can act as the helper manager during the address update. Returns null if it can,
+   * and otherwise the reason.
+   */
   async function checkHelper(id: string, isTemporary: boolean): Promise<string | null> {
     const reachability = await checkReachability(tools, id, signal)
     if (reachability.kind === 'failed') return reachability.error.message

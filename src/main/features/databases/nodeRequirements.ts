@@ -1,4 +1,4 @@
-// Checks whether a node can run MongoDB, for the add and upgrade previews.
+// Checks whether a node can run MongoDB. The previews for adding and upgrading a database use this check.
 import { z } from 'zod'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'

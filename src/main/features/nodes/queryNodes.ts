@@ -17,8 +17,8 @@ const MAX_CONCURRENT_NODES = 8
  */
 const YIELD_PAUSE_FACTOR = 5
 /**
- * A hung network share can make Docker stop responding. Swarmdeck checks the node's shares this long before
- * the query times out, so that the timeout error can name the cause.
+ * The time between the check of a node's shares and the query timeout. A hung network share can make Docker
+ * stop responding. Checking the shares first lets the timeout error name the cause.
  */
 const SHARE_CHECK_LEAD_MS = 10_000
 

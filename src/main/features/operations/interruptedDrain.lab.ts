@@ -31,7 +31,7 @@ describe.skipIf(!canStartLab)('an interrupted drain, on the lab', () => {
 
   it('removes the temporary replicas at the next start, and reports the paused node', async () => {
     const flags = ['--constraint', 'node.hostname!=node1', '--stop-grace-period', '100ms']
-    // The drain adds a temporary task and monitors it for this long, which gives the test time to kill
+    // The drain adds a temporary task and monitors it for 60 seconds. That gives the test time to kill
     // Swarmdeck in the middle of the drain.
     const monitor = ['--update-monitor', '60s']
     const image = 'registry.lab:5000/web:1.0'

@@ -65,8 +65,8 @@ export function findPortCycles(services: readonly ServiceUpdate[]): PlanFinding[
 }
 
 /**
- * Returns all services that must release a port before the given service can be updated. This includes the
- * services that those services are waiting for in turn.
+ * Returns all services that must release a port before the given service can be updated, including indirect
+ * dependencies.
  */
 function findDependencies(
   name: string,

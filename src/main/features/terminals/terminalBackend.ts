@@ -29,8 +29,8 @@ export interface Pty {
    */
   readonly ended: Promise<number | null>
   /**
-   * Set only for a program that was started without a shell. A shell prints this information, such as its
-   * PID, at startup, but other programs do not.
+   * Details of the process, such as its PID. Set only for a program that was started without a shell, because
+   * a shell prints these details itself at startup.
    */
   readonly facts?: ShellInfo
   /** Closes the local end. The remote process may keep running. */

@@ -46,7 +46,7 @@ export function rememberPosition(isPush: boolean): void {
   if (isPush || position > maxIndex) sessionStorage.setItem(MAX_INDEX_KEY, String(position))
 }
 
-/** The router's history index. Null if the router did not open this page. */
+/** The router's history index. Null if the router did not create the current history entry. */
 function historyPosition(): number | null {
   const state: unknown = window.history.state
   if (typeof state !== 'object' || state === null || !('idx' in state)) return null

@@ -140,7 +140,7 @@ function DeployCommitDialog({
 
 /**
  * Finds the app version that was built from the commit, so that the app can switch to it. Returns undefined
- * if that version is already running as the current version or as the canary.
+ * if there is no such version, or if it is already the current version or the canary.
  */
 function findSwitchableVersion(app: App, commit: string) {
   const version = findBuiltVersion(app, commit)

@@ -77,7 +77,8 @@ export function withTargets(
   }
   const actions = targets.map((target) => {
     const action = step.actions.find((each) => targetOfAction(each) === target) ?? create(target)
-    // Each drain action lists the step's other nodes, so that tasks do not move to a node that is also draining.
+    // Each drain action gets the step's other nodes in `together`, so that tasks do not move to a node that
+    // is also draining.
     return action.kind === 'node.drain'
       ? { ...action, together: targets.filter((each) => each !== target) }
       : action

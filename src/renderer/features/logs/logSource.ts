@@ -173,8 +173,8 @@ function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (lin
 }
 
 /**
- * A task has probably stopped if its last line is this much older than the newest line in the log.
- * `getResumeTime` ignores such tasks.
+ * The maximum gap between a task's last line and the newest line in the log. If the gap is larger, the task
+ * has probably stopped, and `getResumeTime` ignores it.
  */
 const MAX_CLOCK_SKEW_MS = 300_000
 

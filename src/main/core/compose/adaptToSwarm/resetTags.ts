@@ -92,7 +92,10 @@ function adaptNestedTags(
 const describeOverridden = (definitions: readonly RuleContext[]): string =>
   definitions.length === 0 ? '' : `, overriding ${joinNames(definitions.map(({ file }) => file.path))}`
 
-/** Resolves `!reset` and `!override` in a base service, so that extending services do not inherit the tags. */
+/**
+ * Resolves `!reset` and `!override` in a base service, so that the services that extend it do not inherit the
+ * tags.
+ */
 export function resolveMergeTags(map: YAMLMap): void {
   for (const { key, value } of map.items) {
     const tag = getMergeTag(value)

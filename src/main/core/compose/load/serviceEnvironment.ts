@@ -14,7 +14,10 @@ export interface EnvironmentContext {
   readonly lookup: Lookup
   /** Like `lookup`, but ignores `.env`. */
   readonly lookupGiven: Lookup
-  /** Called for each variable that is listed without a value. Its value comes from the stack's variables. */
+  /**
+   * Called for each variable that is listed by name only. Such a variable takes its value from the stack's
+   * variables.
+   */
   readonly onPassThrough: (name: string, place: ComposeLocation) => void
   readonly problems: Problems
 }

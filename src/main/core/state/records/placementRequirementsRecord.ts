@@ -3,7 +3,10 @@ import { z } from 'zod'
 import type { TaskNeeds } from '../../../../shared/model/service.ts'
 import { list, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 
-/** Totals generic resources by kind. A named resource, such as a GPU with a UUID, counts as one unit. */
+/**
+ * Adds up the generic resources of each kind. A named resource, such as a GPU with a UUID, counts as one
+ * unit.
+ */
 export const genericResources = list(
   z.object({
     DiscreteResourceSpec: z.object({ Kind: text, Value: numberOrZero }).nullish(),

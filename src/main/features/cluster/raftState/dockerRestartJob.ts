@@ -160,8 +160,9 @@ export class DockerRestartJob {
   }
 
   /**
-   * Asks the last job to undo its change, or runs `rollbackJob` if the change is already committed.
-   * Throws `engine.failed` if the rollback fails, or `docker.notRunning` if Docker does not start.
+   * Asks the most recently started job to undo its change. If the change is already committed, runs
+   * `rollbackJob` instead. Throws `engine.failed` if the rollback fails, or `docker.notRunning` if Docker
+   * does not start.
    */
   async *rollBack(rollbackJob: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
     this.#stopRequested = true

@@ -176,7 +176,7 @@ export interface NewAppInput {
 }
 
 export interface SaveDockerfileOption {
-  /** Null if the Dockerfile can be committed. */
+  /** Why the Dockerfile cannot be committed, or null if it can. */
   readonly disabledReason: string | null
 }
 

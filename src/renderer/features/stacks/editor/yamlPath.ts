@@ -8,7 +8,7 @@ export interface YamlPosition {
   readonly at: 'key' | 'value'
   /** The key whose value the cursor is in. Null if the cursor is on a key or a list item. */
   readonly key: string | null
-  /** The text of the key or value before the cursor. */
+  /** The part of the current key or value that is to the left of the cursor. */
   readonly typed: string
   /** The zero-based column where `typed` starts. */
   readonly from: number
