@@ -30,8 +30,9 @@ const scopeMantineReset = {
 }
 
 /**
- * Replaces dockerode's BuildKit and SSH modules with stubs, because Swarmdeck does not use them. The real
- * modules would load gRPC and ssh2 along with dockerode. With the stubs, these libraries load only if needed.
+ * Replaces dockerode's BuildKit and SSH modules with stubs, because Swarmdeck does not use them. Without the
+ * stubs, importing dockerode would also load gRPC and ssh2. With the stubs, those two libraries load only
+ * when other code needs them.
  */
 const withoutUnusedDockerodeModules = {
   name: 'without-unused-dockerode-modules',

@@ -1,5 +1,5 @@
-// Checks that no cell, panel or sticky header covers the center of a visible control. Visits every page and tab of
-// the demo swarm in the smallest window, in which overlaps are most likely.
+// Checks that no cell, panel or sticky header covers the center of a visible control. Visits every page and
+// tab of the demo swarm. Uses the smallest window size, because overlaps are most likely at that size.
 import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { Welcome } from '../pages/welcome.ts'

@@ -79,7 +79,8 @@ export async function typeUnknownKey(page: Page): Promise<void> {
 
 /** Changes the first service's tag, adds a service and opens the plan. */
 export async function planUpdate(page: Page): Promise<void> {
-  // An earlier screenshot may have made these edits already, and the editor keeps its draft across reloads.
+  // The setup for an earlier screenshot may have made these edits already. The editor keeps its draft across
+  // reloads.
   const isTyped = (await page.getByRole('main').locator('.cm-line', { hasText: 'banner:' }).count()) > 0
   if (!isTyped) {
     await moveToLine(page, 4)

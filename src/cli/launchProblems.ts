@@ -26,10 +26,10 @@ export function explainLaunchFailure(electron: string, stderr: string): string |
 }
 
 /**
- * Chromium's sandbox needs either user namespaces or a setuid root helper. AppArmor can be set to allow user
- * namespaces only for programs whose AppArmor profile permits them.
- * The only way to find out whether a profile permits them is to start Electron. This function instead assumes
- * that they are permitted if any profile mentions Electron.
+ * Chromium's sandbox needs either user namespaces or a setuid root helper. AppArmor can block user namespaces
+ * unless a program's profile allows them.
+ * Only starting Electron would show whether its profile allows them. As an approximation, this function
+ * assumes that any profile that mentions Electron allows user namespaces.
  * @param root the file system root, which is `/` except in tests
  */
 export function isSandboxBlocked(electron: string, root: string): boolean {

@@ -106,7 +106,7 @@ export function createCommands({ application, windows, tray, options, dataDir }:
             // macOS does not show the title of a file dialog, so repeat it as the message.
             message: title,
             defaultPath: expandPath(defaultPath || '~'),
-            // SSH keys and Docker's certificates are in hidden folders.
+            // Show hidden files, because SSH keys and Docker's certificates are in hidden folders.
             properties:
               kind === 'file' ? ['openFile', 'showHiddenFiles'] : ['openDirectory', 'createDirectory'],
           })

@@ -66,8 +66,8 @@ export class Lifecycle {
   }
 
   requestClose(window: AppWindow): void {
-    // Do not count other windows that are already closing. The taskbar's "Close all windows" closes every
-    // window at once, so otherwise none of them would count as the last.
+    // Ignore windows that are already closing. The taskbar's "Close all windows" closes every window at once,
+    // and one of them must still count as the last.
     const isLast = this.#deps.windows.all.every((other) => other === window || other.isClosing)
     // On macOS, closing the last window does not quit the app, so no confirmation is needed.
     if (!isLast || process.platform === 'darwin') void window.close()

@@ -26,7 +26,10 @@ function ranksOf(texts: ReadonlySet<string>): ReadonlyMap<string, number> {
   return ranksInOrder([...texts]) ?? ranksInOrder([...texts].sort(byName)) ?? new Map()
 }
 
-/** Numbers the strings in order, giving equal strings the same rank. Returns null if `texts` is not sorted. */
+/**
+ * Gives each string a rank in sort order. Equal strings get the same rank. Returns null if `texts` is not
+ * sorted.
+ */
 function ranksInOrder(texts: readonly string[]): ReadonlyMap<string, number> | null {
   const ranks = new Map<string, number>()
   let rank = 0

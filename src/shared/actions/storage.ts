@@ -161,8 +161,8 @@ export const moveService = describeAction(
           hasMovableData(each) ? { kind: 'service.move', service: each.name, node: '' } : null,
       },
     ],
-    // `resources` is omitted on purpose, which prevents stack-scoped tokens from running this action. A move
-    // also moves every service that shares the volumes, and those services may belong to other stacks.
+    // `resources` is omitted on purpose, so stack-scoped tokens cannot run this action. The action also moves
+    // every service that shares the volumes, and those services may belong to other stacks.
     verb: () => 'Move',
     labels: (action) =>
       onService(

@@ -1,4 +1,5 @@
-// Details of one network. The list is part of the live cluster state, and changes go through actions.
+// Reads the details of one network. The list of all networks comes from the live cluster state, and networks
+// are changed through actions.
 import { z } from 'zod'
 import { network as networkSchema, networkDetails } from '../model/network.ts'
 import { onConnection } from './cluster.ts'

@@ -6,7 +6,7 @@ import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/
 
 /**
  * A label that controls how a volume or service is backed up:
- * - `false` excludes it from backups of all data.
+ * - `false` excludes it when a backup selects all data.
  * - `volume` copies its files.
  * - A database kind, such as `postgres`, forces a database dump.
  */

@@ -66,7 +66,7 @@ const alertCursor = z.object({ id: z.number().int(), since: z.iso.datetime() })
 export type AlertCursor = z.infer<typeof alertCursor>
 
 export const ruleProblem = z.object({
-  /** `unknown` is the fallback for values that another Swarmdeck release stored. */
+  /** `unknown` replaces any unrecognized code that another Swarmdeck release stored. */
   code: z
     .enum([
       'clusterUnreachable',
@@ -139,8 +139,8 @@ export const automationRun = z.object({
   ruleId: z.string(),
   ruleName: z.string(),
   /**
-   * What started the run. `catchUp` makes up for a missed scheduled run. `unknown` means that another
-   * Swarmdeck release stored the run, with a trigger that is missing or not recognized.
+   * What started the run. `catchUp` makes up for a missed scheduled run. `unknown` means that the stored
+   * trigger is missing or unrecognized, because another Swarmdeck release stored the run.
    */
   trigger: z.enum(['schedule', 'catchUp', 'manual', 'alert', 'load', 'commit', 'unknown']).catch('unknown'),
   /** The trigger as display text, such as the text of the alert. */

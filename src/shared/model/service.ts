@@ -217,9 +217,9 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
 /**
- * Marks a regular service that Swarmdeck has run as a job. Before its first run, `isRunOnce` recognizes the
- * service because it has 0 replicas. Running it raises the replica count, so afterward `isRunOnce` relies on
- * this label.
+ * Marks a regular service that Swarmdeck has run as a job. Before the first run, `isRunOnce` recognizes the
+ * service by its replica count of 0. A run raises the replica count, so afterward `isRunOnce` relies on this
+ * label.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 

@@ -28,7 +28,7 @@ const routeFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.hostKeyChanged',
   'nodeLink.otherMachine',
 ])
-/** Authentication errors, after which other credentials may still work. */
+/** After these authentication errors, other credentials may still work. */
 const authFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',
@@ -43,7 +43,7 @@ const NEXT_ROUTE_DELAY_MS = 2500
 
 export interface ReachNodeDeps {
   readonly open: (candidate: RouteCandidate) => Host
-  /** Closes the host of an attempt that failed or was slower than another attempt. */
+  /** Closes the `Host` connection if its attempt failed or another attempt was faster. */
   readonly release: (candidate: RouteCandidate, host: Host) => Promise<void>
   /** Whether this connection method has reached the node before. */
   readonly isVerified: (candidate: RouteCandidate) => boolean

@@ -284,7 +284,10 @@ export class Clusters {
     await Promise.all(toConnect.map(({ id }) => this.#connectQueued(id)))
   }
 
-  /** Like `connectAll`, but also connects manually disconnected clusters for which `shouldConnect` is true. */
+  /**
+   * Like `connectAll`, but also connects a cluster that the user disconnected if `shouldConnect` returns true
+   * for it.
+   */
   connectIncludingDisconnected(shouldConnect: (id: string) => boolean): Promise<void> {
     for (const id of this.#disconnected) if (shouldConnect(id)) this.#setDisconnected(id, false)
     const connecting = this.connectAll()
@@ -320,7 +323,7 @@ export class Clusters {
     this.#notifyListeners()
   }
 
-  /** The id of a saved connection with the same engine and user, or null. */
+  /** Returns the ID of a saved connection that has the same engine and user as `endpoint`, or null. */
   savedAs(endpoint: Endpoint): string | null {
     return this.#list.savedAs(endpoint)
   }

@@ -32,8 +32,8 @@ export const owners = {
    */
   setup: (setupId: string, machineId: string | null): string => `setup:${setupId}:${machineId ?? ''}`,
   /**
-   * The unlock key of a swarm created during setup. The `node:` part keeps this name distinct from the
-   * `setup` names above, which end in a server ID.
+   * The unlock key of a swarm created during setup. The `node:` part prevents a collision with the owner
+   * names that `setup` returns, which end in a server ID.
    */
   setupSwarm: (setupId: string): string => `setup:${setupId}:node:swarm`,
   /** A registry password or token. */
@@ -54,15 +54,15 @@ export const owners = {
   /** The password of a CIFS share profile. */
   share: (profileId: string): string => `share:${profileId}`,
   /**
-   * A stack revision stores two secrets. Hop 0 holds the variables that were supplied with the stack files, and
-   * hop 1 holds the digests of the stack's secrets.
+   * A stack revision stores two secrets, numbered by `hop`. Secret 0 holds the variables that were supplied
+   * with the stack files. Secret 1 holds the digests of the stack's secrets.
    */
   revision: (revisionId: string): string => `revision:${revisionId}`,
   /** A swarm's unlock key. */
   swarm: (swarmId: string): string => `swarm:${swarmId}`,
   /**
-   * Fallback unlock keys that a manager may need in addition to the current key. The secret's hop number
-   * serves as the list index: 0, 1, 2 and so on.
+   * Fallback unlock keys that a manager may need in addition to the current key. Each key is a separate
+   * secret, and `hop` is its position in the list: 0, 1, 2 and so on.
    */
   swarmBeside: (swarmId: string): string => `swarm:${swarmId}:beside`,
   /** The unlock key that a swarm backup requires. */
@@ -151,7 +151,7 @@ export class Secrets {
     }
   }
 
-  /** Lists the owners that start with `prefix` and have a secret. */
+  /** Lists the owner names that start with `prefix`. Owners without a secret are omitted. */
   listOwners(prefix: string): string[] {
     return [...this.#cache]
       .filter(([owner, { size }]) => owner.startsWith(prefix) && size > 0)
@@ -220,7 +220,10 @@ export class Secrets {
     )
   }
 
-  /** Deletes the secrets of all owners with this prefix, for both the desktop app and the browser host. */
+  /**
+   * Deletes the secrets of every owner whose name starts with `prefix`, for both the desktop app and the
+   * browser host.
+   */
   forgetByPrefix(prefix: string): void {
     for (const owner of this.#cache.keys()) if (owner.startsWith(prefix)) this.#cache.delete(owner)
     withStoreErrors('remove the secrets', () =>

@@ -1,4 +1,4 @@
-// Builds the activity event for one or several consecutive unexpected task exits.
+// Builds the activity event for an unexpected task exit. Consecutive exits share one event.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { Exit } from '../../core/state/health/restarts.ts'
 

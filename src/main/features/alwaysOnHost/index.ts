@@ -112,7 +112,8 @@ export function createAlwaysOnFeature(
 
   /** Checks the always-on host. If it responds, resumes one interrupted cluster move. */
   async function watchHost(now: number): Promise<void> {
-    // Skip the check during a move, because a timeout would close the connection that the move is using.
+    // Do not check the host during a cluster move, because a timeout would close the connection that the move
+    // is using.
     if (moves.isRunning || !(await hostWatch.checkIfDue(now)) || moves.isRunning || work.signal.aborted)
       return
     const resumable = handovers.review(hostWatch.status()?.error?.message ?? null)

@@ -37,7 +37,7 @@ export interface VolumeItem {
   readonly volume: Volume
   /** Nodes that can read the volume, in order of preference. Only a network share has more than one. */
   readonly readers: readonly [NodeVolume, ...NodeVolume[]]
-  /** Every volume and node where a running container has this data mounted. */
+  /** Where running containers have this data mounted, as pairs of volume name and node. */
   readonly uses: ReadonlyArray<{ readonly volume: string; readonly on: NodeVolume }>
   readonly services: readonly Service[]
   /**
@@ -338,8 +338,9 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
     // Swarm moved a task off this node, but its data is still here.
     if (withoutData.some(({ node }) => node === nodeId)) return true
     if (running > 0 && running >= desired) return false
-    // The service's data may be on this node if the node has any of its tasks. A service that is scaled to 0
-    // has no tasks, so also include it if one of its volumes was not found on any other node.
+    // The service's data may be on this node if any of the service's tasks is on this node. A service that is
+    // scaled to 0 has no tasks, so also include a service if one of its volumes was not found on any other
+    // node.
     return nodeTasks.length > 0 || local.some((name) => (nodesByVolume.get(name) ?? []).length === 0)
   })
 }

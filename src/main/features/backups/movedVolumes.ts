@@ -18,9 +18,8 @@ const dataIdAt = ({ volume, reference }: RecordedMove['source']): string =>
   dataIdOf({ source: { kind: 'volume', volume, node: reference }, name: volume })
 
 /**
- * Returns a copy of the manifest, updated with the volume and node that the data has since moved to. Rules
- * find backups by name, so the manifest needs the new volume name. It needs the new node because the old node
- * may have been removed.
+ * Returns a copy of the manifest that names the data's current volume and node. The volume name is updated
+ * because rules find backups by name. The node is updated because the old node may have been removed.
  * @param moves oldest first
  */
 export const applyMoves = (

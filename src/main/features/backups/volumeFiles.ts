@@ -46,7 +46,7 @@ interface ArchiveOptions {
 }
 
 /**
- * Yields the output of `read` while a helper container mounts the volume and the given containers are paused.
+ * Mounts the volume in a helper container, pauses the given containers, and yields the output of `read`.
  * Throws `engine.notFound` if the volume does not exist.
  */
 export async function* withMountedVolume(
@@ -100,9 +100,9 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
-    // Falling back to the Docker API is possible only until the first chunk is yielded. The compressor writes
-    // a few bytes even if the Docker CLI fails immediately, and yielding them would rule out the fallback.
-    // `batchChunks` buffers those bytes, so the CLI's error is thrown first.
+    // After the first chunk is yielded, it is too late to fall back to the Docker API. However, the
+    // compressor writes a few bytes even if the Docker CLI fails immediately. `batchChunks` holds those bytes
+    // back, so the CLI's error is thrown before anything is yielded.
     const compressed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'
@@ -219,7 +219,10 @@ export async function putFiles(
 
 const engineResponse = z.object({ status: z.number() })
 
-/** Strips user file names from Docker's extraction error. Also drops `cause`, which could be logged. */
+/**
+ * Removes the names of the user's files from Docker's extraction error. Also drops `cause`, which could be
+ * logged.
+ */
 function withoutFileNames(error: AppError): AppError {
   const status = engineResponse.safeParse(error.details).data?.status
   if (status === undefined) return error

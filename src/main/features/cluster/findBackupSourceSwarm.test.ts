@@ -22,7 +22,7 @@ interface Scenario {
   readonly other?: FakeSwarmOptions | null
   /** Whether both connections point to the same daemon. */
   readonly same?: boolean
-  /** The name of another manager that reports a leader when the current connection queries it. */
+  /** The result of `findManagerWithLeader`: the name of another manager that reports a leader. */
   readonly manager?: string
   readonly lastSwarm?: string
 }

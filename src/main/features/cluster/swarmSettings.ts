@@ -100,7 +100,10 @@ export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpe
   }
 }
 
-/** Preserves the fields of an existing CA that Swarmdeck does not manage, such as its options. */
+/**
+ * If a CA already exists, its other fields (such as its options) are preserved. Swarmdeck does not manage
+ * those fields.
+ */
 function externalCas(
   spec: RawSwarmSpec,
   to: SwarmSettings,

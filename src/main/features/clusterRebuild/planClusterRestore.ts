@@ -35,8 +35,8 @@ interface Inventory {
   readonly backups: readonly StoredBackup[]
   readonly live: LiveSwarm
   /**
-   * Service specs from the backup. `pending` holds the services to create, and `existing` those already in
-   * the swarm.
+   * Service specs from the backup. `pending` lists the services to create. `existing` lists the services that
+   * are already in the swarm.
    */
   readonly pending: readonly RawSpec[]
   readonly existing: readonly RawSpec[]
@@ -162,9 +162,9 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     }
   })
   const swarmId = state.info?.swarmId ?? ''
-  // If a stack is already running, its stack files are normally not restored. The exception is a stack in the
-  // original swarm for which Swarmdeck has no revisions, for example because Swarmdeck runs on a new
-  // computer.
+  // If a stack is already running, its stack files are normally not restored. They are restored anyway if
+  // this is the original swarm and Swarmdeck has no revisions of the stack. That happens, for example, if
+  // Swarmdeck runs on a new computer.
   const lacksFiles = (stack: string): boolean =>
     swarmId === definition.swarmId && tools.stacks.revisions.list(swarmId, stack).length === 0
   const stacks = definition.stacks.filter(

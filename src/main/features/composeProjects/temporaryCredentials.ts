@@ -117,7 +117,8 @@ const DOCKER_CONFIG_DIR = '${DOCKER_CONFIG:-$HOME/.docker}'
  */
 export const temporaryConfigLines: readonly string[] = [
   'swarmdeck_config=$(mktemp -d) || exit 1',
-  // Stopping the script signals its whole process group. The cleanup ignores signals so that `rm` can finish.
+  // When the script is stopped, its whole process group receives the signal. The cleanup ignores signals so
+  // that `rm` can finish.
   `trap 'trap "" HUP INT TERM; rm -rf "$swarmdeck_config"' EXIT; trap 'exit 1' HUP INT TERM`,
   `for f in "${DOCKER_CONFIG_DIR}"/*; do [ "\${f##*/}" = config.json ] || [ ! -e "$f" ] || ln -s "$f" "$swarmdeck_config"; done`,
   '(umask 077; cat > "$swarmdeck_config/config.json") || exit 1',

@@ -1,4 +1,4 @@
-// Builds a cluster's exposure review (its list of security findings) and stores which findings were dismissed.
+// Builds a cluster's exposure review, which lists its security findings. Also records dismissed findings.
 import { z } from 'zod'
 import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'

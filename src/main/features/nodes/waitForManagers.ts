@@ -64,9 +64,9 @@ const selectLaggingSuccessors =
   }
 
 /**
- * Waits until no manager's node object has changed for 5 s, but for at most 10 s.
- * This spaces out promotions. Two promotions in quick succession can block the leader for 90 s ("data store
- * lock held too long", seen with Engine 20.10 on a busy server).
+ * Waits until the managers' node objects have been unchanged for 5 s. Gives up after 10 s. This spaces out
+ * promotions. Two promotions in quick succession can block the leader for 90 s ("data store lock held too
+ * long", seen with Engine 20.10 on a busy server).
  * @param caughtUpIds IDs of managers that are known to be up to date, which are not waited for
  * @param onWait called after each poll with the managers that are still catching up
  */

@@ -26,8 +26,8 @@ export interface OperationJournal {
    */
   setRecovery(id: string, state: object | null): void
   /**
-   * Lists the entries with state saved by `setRecovery`. `isForeign` is true if another running Swarmdeck
-   * process owns the entry.
+   * Lists the entries that have recovery state (see `setRecovery`). `isForeign` is true if another running
+   * Swarmdeck process owns the entry.
    */
   recoveries(): Array<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
   /** Lists the operations left unfinished by Swarmdeck processes that have exited, oldest first. */

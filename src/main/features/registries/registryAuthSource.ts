@@ -4,8 +4,8 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 
 /**
- * Docker's `registryAuthFrom` parameter, which selects the spec to take the credentials from. Null if neither
- * spec uses the new image's registry.
+ * Docker's `registryAuthFrom` parameter. It selects whether the credentials come from the current spec or the
+ * previous spec. Null if neither spec uses the new image's registry.
  */
 export type RegistryAuthSource = 'spec' | 'previous-spec' | null
 

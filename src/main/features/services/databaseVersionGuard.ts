@@ -106,7 +106,7 @@ const VERSIONING_BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
   [/\/mariadb(?:-galera)?$/, MARIADB],
   [/\/percona-xtradb-cluster$/, MYSQL],
   [/\/(?:elasticsearch|opensearch|influxdb|couchdb|keydb)$/, { majorParts: 1, example: 'MAJOR.MINOR.PATCH' }],
-  // Before Neo4j 5, each minor version changed the data format, so it counts as a major version.
+  // Before Neo4j 5, each minor release changed the data format, so those releases count as major versions.
   [/\/neo4j$/, { majorParts: 1, twoPartsBefore: 5, example: '5.26' }],
   [/\/(?:cassandra|scylla|clickhouse(?:-server)?|arangodb)$/, { majorParts: 2, example: 'MAJOR.MINOR' }],
   [/\/cockroach$/, { majorParts: 2, example: 'v25.4.1' }],

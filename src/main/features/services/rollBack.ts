@@ -26,8 +26,9 @@ export async function rollbackService(
   action: RollbackAction,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  // Docker's built-in rollback removes the Placement field if the previous spec has none, and that crashes
-  // managers (see updateServiceSpec.ts). To avoid this, send such a previous spec as a regular update.
+  // If the previous spec has no Placement field, Docker's built-in rollback removes that field from the
+  // service, which crashes managers (see updateServiceSpec.ts). In that case, send the previous spec as a
+  // regular update instead.
   const { Spec: current, PreviousSpec: previousSpec } = await readService(engine, action.service, signal)
   const canUseNativeRollback = !previousSpec || !losesPlacement(current, previousSpec)
   const { before, warnings } = await updateServiceSpec(

@@ -230,7 +230,8 @@ export function LogLines(props: LogLinesProps) {
         else if (event.deltaY > 0 && isAtEnd(event.currentTarget)) onAtEnd(true)
       }}
       onPointerDown={(event) => {
-        // An event on the container itself means that the user grabbed the scrollbar, which pauses follow mode.
+        // A pointer event on the scrolling element itself, not on a row, means that the user grabbed the
+        // scrollbar. That pauses follow mode.
         isUserScrolling.current = event.target === event.currentTarget
         if (isUserScrolling.current) onAtEnd(false)
       }}

@@ -39,7 +39,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const [error, setError] = useState<AppErrorData | null>(null)
   const [isSearching, setSearching] = useState(false)
   const activeTerminal = terminals?.find(({ id }) => id === pageTerminalId) ?? null
-  // If the page's terminal is not in `terminals`, it has either not opened yet or already closed. Remember
+  // If the page's terminal is missing from `terminals`, it is either not open yet or already closed. Remember
   // the ID of the last terminal shown, to tell these two cases apart.
   const [lastShownId, setLastShownId] = useState<string | null>(null)
   if (activeTerminal !== null && activeTerminal.id !== lastShownId) setLastShownId(activeTerminal.id)

@@ -92,7 +92,7 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   const name = fitText(row.name, textWidth - 34, 13, 600, 'middle')
   const status = node === undefined ? null : nodeStatus(node)
   const top = row.y + (isTall ? row.height / 2 - 13 : row.height / 2 - 3)
-  // If one service is selected, show the names of its tasks on this node.
+  // If exactly one service is selected, label this node with the names of that service's tasks.
   const selectedTasks =
     focus !== null && focus.onlyOnNodes === null && focus.chosen.size === 1
       ? tasks.filter(({ serviceId }) => focus.chosen.has(serviceId))

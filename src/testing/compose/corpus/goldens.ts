@@ -25,7 +25,7 @@ export function golden(folder: string, name: string): Recordings {
 
 const goldenPath = (folder: string, name: string): string => join(here, 'goldens', folder, `${name}.json`)
 
-/** The three Docker releases that Swarmdeck is tested with, and the path at which each CLI is expected. */
+/** The three Docker releases that Swarmdeck is tested with, and the expected path of each release's CLI. */
 export const releases = [
   { apiVersion: '1.41', path: '/usr/bin/docker' },
   { apiVersion: '1.45', path: '/var/tmp/lab-base-trixie/usr/bin/docker' },

@@ -46,7 +46,7 @@ export interface Choice {
   readonly text: string | null
 }
 
-/** State shared by all rules, which add files and problems to it. */
+/** State that all rules share. Rules add files and problems to this state. */
 export interface AdaptContext {
   readonly source: StackSource
   readonly stack: string

@@ -357,8 +357,7 @@ function mergeNetworks(
     const before = result[name]
     if (before === undefined || before === null || use === null) setOwn(result, name, use ?? before ?? null)
     else {
-      // The later file replaces the aliases, even if it defines no aliases. Driver options come from the first
-      // file.
+      // The aliases always come from `override`, even if it defines none. Driver options come from `base`.
       setOwn(result, name, {
         ...optionalField('aliases', use.aliases),
         ...optionalField('driver_opts', before.driver_opts),

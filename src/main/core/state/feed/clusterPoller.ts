@@ -24,8 +24,8 @@ const SERVICES_INTERVAL_MS = 1_500
 const NODES_INTERVAL_MS = 4_000
 const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
 /**
- * A poll result stays fresh for this many times as long as the poll took. For example, if a poll took 200 ms,
- * its result is reused for 2 s. This reduces the load on slow swarms.
+ * Multiply a poll's duration by this factor to get how long its result stays fresh. For example, if a poll
+ * took 200 ms, its result is reused for 2 s. This reduces the load on slow swarms.
  */
 const MAX_AGE_FACTOR = 10
 
@@ -176,7 +176,7 @@ export class ClusterPoller {
     return next
   }
 
-  /** Schedules a task poll for services that a node's state change may affect. */
+  /** When a node's state changes, schedules a task poll for the services that may be affected. */
   touchNodes(snapshot: FeedSnapshot, nodes: ReadonlySet<string>, now: number): void {
     for (const task of snapshot.state.tasks.values()) {
       if (task.nodeId !== null && nodes.has(task.nodeId)) this.#scheduler.touch(task.serviceId, now)

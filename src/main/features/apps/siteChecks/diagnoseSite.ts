@@ -193,9 +193,9 @@ export function diagnoseSite(
   }
 
   const { code, certificate: servedCertificate, isPlain404 } = probe
-  // If the domain resolves to an address outside this swarm, either the DNS record is wrong or a router or
-  // load balancer forwards traffic to the swarm. Compare certificates to tell these cases apart. If traffic
-  // is forwarded, the domain serves the same certificate as this swarm's Traefik.
+  // A domain can resolve to an address outside this swarm for two reasons. The DNS record may be wrong, or a
+  // router or load balancer may forward the traffic to the swarm. Compare certificates to tell these cases
+  // apart. If traffic is forwarded, the domain serves the same certificate as this swarm's Traefik.
   const isOtherServer =
     isOtherAddress &&
     (diagnostics.matchesOurCertificate === false ||

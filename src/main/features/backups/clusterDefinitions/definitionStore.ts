@@ -134,8 +134,8 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
      */
     list: async (destination: string, signal: AbortSignal): Promise<DefinitionSummary[]> => {
       const { definitions, sizes, isAllReadable } = await scan(destination, DEFINITIONS_FOLDER, signal)
-      // Do not return early if a manifest is unreadable. The call to `backupStore.list` below reports that
-      // problem to the user.
+      // Return early only if every manifest is readable. Otherwise, continue, so that `backupStore.list`
+      // reports the unreadable manifest to the user.
       if (definitions.length === 0 && isAllReadable) return []
       const backups = (await backupStore.list(destination, signal)).filter(isUsable)
       const existingPaths = new Set([...sizes.keys(), ...backups.map(({ path }) => path)])

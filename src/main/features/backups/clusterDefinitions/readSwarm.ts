@@ -49,7 +49,7 @@ const networkRecord = z.object({
 
 function parseNetwork(raw: unknown): SavedObject {
   const { Id, Options, IPAM, ConfigFrom, ...common } = parseRecord(networkRecord, raw, 'a network')
-  // Omit the VXLAN IDs, because the swarm that the network is restored to assigns its own.
+  // Omit the VXLAN IDs, because Swarm assigns new IDs when the network is restored.
   const { 'com.docker.network.driver.overlay.vxlanid_list': _, ...options } = Options
   const spec = { ...common, ...(ConfigFrom?.Network ? { ConfigFrom } : { Options: options, IPAM }) }
   return { id: Id, name: common.Name, stack: stackOf(common.Labels), spec }

@@ -152,7 +152,8 @@ export class NetworkMonitor {
     const membershipKey = this.#membershipKey(connectionId)
     if (tracked === undefined || membershipKey === null || this.#running.has(connectionId)) return false
     if (membershipKey !== tracked.members) {
-      // Every change to the nodes postpones the test again, so a rolling upgrade triggers only one test.
+      // Every change to the nodes restarts the delay before the test, so a rolling upgrade triggers only one
+      // test.
       const changedAt = tracked.members === '' ? null : now
       this.#tracked.set(connectionId, { ...tracked, members: membershipKey, changedAt })
       return false

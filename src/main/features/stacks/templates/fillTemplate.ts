@@ -120,8 +120,9 @@ const routerName = (stack: string, { service }: Site, index: number): string =>
   `${stack}-${service}${index === 0 ? '' : `-${index + 1}`}`.toLowerCase().replaceAll(/[^a-z0-9-]+/g, '-')
 
 /**
- * Adds the site's Traefik labels and attaches its service to Traefik's network. If a service has multiple
- * routers, each router must name its Traefik service, or Traefik cannot tell which port to use.
+ * Adds the site's Traefik labels and attaches the site's Swarm service to Traefik's network. If the Swarm
+ * service has multiple routers, each router needs a `.service` label. Otherwise, Traefik cannot tell which
+ * port to use.
  */
 function addRoute(
   document: Document,

@@ -53,7 +53,7 @@ async function* resumeServices(move: Move, tools: StepTools, signal: AbortSignal
     move.warnings.add('Someone else changed or removed the service during the move')
     return
   }
-  // Someone may have started a service on the target while Swarmdeck was not running.
+  // Someone may have started a service on the target node while Swarmdeck was not running.
   const runsOnTarget = [...specs].some(
     ([service, spec]) => isOnTarget(spec, service) && replicasOf(spec) !== 0,
   )

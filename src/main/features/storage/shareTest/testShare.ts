@@ -258,7 +258,7 @@ export async function* testShare(
       if (host.simulated !== undefined) return null
       return await findShareFix(containerRunner(host, target, signal), target.options)
     } catch {
-      // The suggestion is optional, so an unreachable node must not fail the test.
+      // Suggesting a fix is optional, so an unreachable node must not fail the test.
       return null
     }
   }

@@ -203,7 +203,7 @@ export const moveScript = [
   'shift 2; done',
 ].join('\n')
 
-/** @param tempNames maps each top-level name to the name that it is first written under */
+/** @param tempNames maps each top-level file or folder name to its temporary name */
 function* entriesOf(
   { files, known: existingFiles, owner, tempPrefix, buffer }: WriteJob,
   tempNames: ReadonlyMap<string, string>,
@@ -212,8 +212,8 @@ function* entriesOf(
   for (const { name, bytes } of files) {
     const topLevelName = firstSegmentOf(name)
     const path = `${tempNames.get(topLevelName) ?? topLevelName}${name.slice(topLevelName.length)}`
-    // Without temporary names, the archive is extracted directly into the destination, and folder entries
-    // would reset the permissions of existing folders. Omit them in that case. Docker still creates any
+    // Without temporary names, the archive is extracted directly into the destination. In that case, omit the
+    // folder entries, because they would reset the permissions of existing folders. Docker still creates any
     // missing folders.
     const segments = tempPrefix === null ? [] : path.split('/').slice(0, -1)
     for (const index of segments.keys()) {

@@ -64,7 +64,7 @@ export function useRepository(source: AppSource): Repository {
   const refs = useQuery({
     queryKey: ['refs', url],
     queryFn: ({ signal }) => client.apps.refs({ url }, { signal }),
-    // List the branches only after the repository has been read successfully. That shows that any required
+    // List the branches only after the repository has been read. A successful read proves that any required
     // credentials are in place.
     enabled: found?.source.url === source.url,
     staleTime: 60_000,
