@@ -1,6 +1,7 @@
-// Compares the downtime of `service.move` with a manual move, which stops the service, copies its data with
-// `tar | ssh tar` and starts it again. The volume holds 1 GB, and 1% of the data changes.
-// Set BENCH_MOVE_MB to try another volume size. Such a run does not overwrite results/move.md.
+// Compares the downtime of `service.move` with that of a manual move. The manual move stops the service,
+// copies its data with `tar | ssh tar` and starts it again. The volume holds 1 GB, and 1% of the data
+// changes.
+// Set BENCH_MOVE_MB to try another volume size. A run with this variable does not overwrite results/move.md.
 import '../src/main/core/platform/v8MemoryFlags.ts'
 import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -24,7 +25,10 @@ const BLOCK_BYTES = 100_000
 const megabytes = Number(process.env['BENCH_MOVE_MB'] ?? RECORDED_MEGABYTES)
 const blocks = (megabytes * 1e6) / BLOCK_BYTES
 
-/** The bandwidth limit applies to all data that node2 and node3 send, so it affects both methods equally. */
+/**
+ * Each bandwidth limit applies to all data that node2 and node3 send, so it affects Swarmdeck and the shell
+ * commands equally.
+ */
 const bandwidthLimits = [
   { name: 'Unlimited', queue: 'noqueue' },
   { name: '1 Gbit/s', queue: 'tbf rate 1gbit burst 1mb latency 50ms' },

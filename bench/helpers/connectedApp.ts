@@ -5,7 +5,7 @@ import { parseHostKey } from '../../src/main/core/ssh/hostKeys.ts'
 import { connectTestApp, type LabApp } from '../../src/testing/lab/labApp.ts'
 import type { BenchLab } from './findLab.ts'
 
-/** @param hosts the number of nodes, starting at node1, whose SSH host keys the application trusts */
+/** @param hosts how many nodes, starting at node1, have a trusted SSH host key */
 export async function connectedApp({ folder, net }: BenchLab, hosts = 1): Promise<LabApp> {
   const keyOf = (node: number): string =>
     readFileSync(join(folder, `node${node}`, 'host_key.pub'), 'utf8').split(' ')[1] ?? ''

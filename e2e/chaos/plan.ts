@@ -1,4 +1,5 @@
-// Generates an endless sequence of test steps. It depends only on the seed, so a run can be replayed.
+// Generates an endless sequence of test steps. The sequence depends only on the seed, so a run can be
+// replayed.
 import { backup } from './actions/backup.ts'
 import { deploy } from './actions/deploy.ts'
 import { drain } from './actions/drain.ts'

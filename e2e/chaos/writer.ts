@@ -1,4 +1,5 @@
-// A client that keeps writing to a workload, wherever it runs, and records every write that was acknowledged.
+// A client that writes to a workload continuously, whichever node the workload runs on. It records every
+// acknowledged write.
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Lab, Task } from './lab.ts'
@@ -22,7 +23,7 @@ export class Writer {
   readonly #finished: Promise<void>
   #attempts = 0
 
-  /** Starts writing at once. */
+  /** The writer starts writing immediately. */
   constructor(lab: Lab, workload: WorkloadName, stepId: string) {
     this.#lab = lab
     this.#workload = workload

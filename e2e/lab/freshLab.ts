@@ -11,11 +11,14 @@ const script = join(import.meta.dirname, 'lab.sh')
 const IN_USE_EXIT_CODE = 3
 const letters = 'abcdefghijklmnopqrstuvwxyz'
 
-/** The test scripts set one of these variables if this machine can run labs. */
+/**
+ * True if this machine can run labs (real test swarms). In that case, the test scripts set one of these
+ * variables.
+ */
 export const canStartLab = 'SWARMDECK_OWN_LABS' in process.env || 'SWARMDECK_LAB' in process.env
 
 export interface FreshLabOptions {
-  /** The number of hosts with this computer's operating system, starting at node1. */
+  /** How many hosts run the same operating system as this computer. They are numbered from node1. */
   readonly hosts: number
   /**
    * Additional hosts, as a map from hostname to operating system image. `bare` has no Docker installed. The

@@ -1,4 +1,5 @@
-// A local SSH server with an unknown host key, for capturing the host key dialog without a lab.
+// A local SSH server with an unknown host key. It lets the screenshot script capture the host key dialog
+// without a test swarm.
 import type { Page } from '@playwright/test'
 import ssh2 from 'ssh2'
 import { Welcome } from '../../e2e/pages/welcome.ts'
@@ -9,7 +10,7 @@ export interface UnknownHost {
   close(): void
 }
 
-/** Generates a new host key and rejects every login. */
+/** Starts an SSH server that has a newly generated host key and rejects every login. */
 export async function startUnknownHost(): Promise<UnknownHost> {
   const { private: key } = keyPair()
   const server = new ssh2.Server({ hostKeys: [key] }, (client) => {
@@ -26,7 +27,7 @@ export async function startUnknownHost(): Promise<UnknownHost> {
   }
 }
 
-/** Tests a connection to the server and waits for the host key dialog. */
+/** Uses the app to test a connection to the server, then waits for the host key dialog. */
 export const openHostKeyDialog =
   ({ port }: UnknownHost) =>
   async (page: Page): Promise<void> => {

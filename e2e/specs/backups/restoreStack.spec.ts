@@ -28,7 +28,7 @@ test('restores a removed stack from its page', async ({ demo }) => {
   await demo.goTo('stacks/auth/history')
   await demo.button('Restore from a backup…').click()
   await dialog.field('auth_db-password').fill('the password', slow)
-  // Removing a stack keeps its volumes, and the restore never overwrites them.
+  // The stack's volumes still exist after the stack is removed, and the restore never overwrites them.
   await expect(dialog.root).toContainText('already has a volume')
   await dialog.root.getByRole('checkbox', { name: /^Continue/ }).check()
   await dialog.confirm('Restore')

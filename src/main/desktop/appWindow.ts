@@ -34,7 +34,7 @@ export class AppWindow {
       if (command === 'browser-forward') this.send({ kind: 'menu', command: 'forward' })
     })
     native.webContents.on('will-prevent-unload', (event) => {
-      // In this event, `preventDefault` lets the page unload: it makes Electron ignore the page's
+      // For this event, `preventDefault` allows the unload, because it makes Electron ignore the page's
       // `beforeunload` handler.
       if (this.#discardsChanges) event.preventDefault()
       else void this.#confirmDiscard()
@@ -57,7 +57,7 @@ export class AppWindow {
     this.native.focus()
   }
 
-  /** Resolves to false if the page has unsaved changes and the user keeps them. */
+  /** Resolves to false if the page has unsaved changes and the user chooses not to discard them. */
   close(): Promise<boolean> {
     if (this.native.isDestroyed()) return Promise.resolve(true)
     return new Promise((resolve) => {

@@ -15,7 +15,7 @@ interface Rectangle extends Size {
 const windowState = z.object({
   bounds: z.object({ x: z.int(), y: z.int(), width: z.int().min(1), height: z.int().min(1) }).nullable(),
   maximized: z.boolean(),
-  /** Whether the user was told that closing the window keeps Swarmdeck running in the tray. */
+  /** Whether the user has been told that Swarmdeck keeps running in the tray after the window closes. */
   trayNoticeShown: z.boolean().default(false),
 })
 type WindowState = z.infer<typeof windowState>
@@ -43,8 +43,8 @@ export function updateWindowState(dataDir: string, changes: Partial<WindowState>
 }
 
 /**
- * Fits the saved bounds into the screen that contains at least a quarter of the window. Returns the default
- * size if no screen does.
+ * Fits the saved bounds into the screen that contains at least a quarter of the window. If there is no such
+ * screen, returns the default size.
  * @param workAreas the work area of each screen, with the primary screen first
  */
 export function fitBounds(saved: Rectangle | null, workAreas: readonly Rectangle[]): Rectangle | Size {

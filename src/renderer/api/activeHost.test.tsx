@@ -3,7 +3,7 @@ import { restoreSelectedHost } from './activeHost.ts'
 
 afterEach(() => localStorage.clear())
 
-/** Windows share local storage, and each has its own session storage. */
+/** All windows share one `localStorage`, but each window has its own `sessionStorage`. */
 function createWindow() {
   const events = new EventTarget()
   const values = new Map<string, string>()

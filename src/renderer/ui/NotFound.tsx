@@ -1,4 +1,5 @@
-// The page for an object that does not exist. Redirects to the list if the user just removed the object.
+// The page for an object that does not exist. If the user just removed the object, this page redirects to the
+// list instead.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link, Navigate } from 'react-router'

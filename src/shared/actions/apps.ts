@@ -110,8 +110,8 @@ export const deployApp = describeAction(
     app: appName,
     source: appSource,
     /**
-     * `context`, `commit`, `subject`, `type` and `dockerfile` come from the response of `apps.look`. The user
-     * may have edited the Dockerfile.
+     * The fields `context`, `commit`, `subject`, `type` and `dockerfile` come from the response of the
+     * `apps.look` API call. The user may have edited `dockerfile` since then.
      */
     context: z.string().min(1),
     commit: z.string().regex(/^[0-9a-f]{7,40}$/),
@@ -184,7 +184,7 @@ export const switchApp = describeAction(
   },
 )
 
-/** Starts another version alongside the current one, without any traffic. */
+/** Starts another version alongside the current one. The new version receives no traffic at first. */
 export const startCanary = describeAction(
   z.object({ kind: z.literal('app.beside'), app: appName, image: z.string().min(1), acceptDataLoss }),
   {

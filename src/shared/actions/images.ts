@@ -9,9 +9,8 @@ export const volumesConfirmation = 'volumes'
 
 /**
  * A wildcard that selects all nodes that are ready when the action runs.
- *
- * There is one exception. If a node alert triggers an automation rule that frees disk space, the wildcard
- * selects only the nodes named in that alert.
+ * Exception: an automation rule can free disk space in response to a node alert. In such a rule, the wildcard
+ * selects only the nodes that the alert names.
  */
 export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>
@@ -26,8 +25,9 @@ export const freeSpace = describeAction(
     /** `untagged` removes only images left over from builds. */
     images: z.enum(['unused', 'untagged', 'none']).default('unused'),
     /**
-     * If true, also removes images that are riskier to delete. These are images that no task is known to have
-     * used, and images that cannot be pulled again from a registry.
+     * If true, also removes two kinds of images that are riskier to delete:
+     * - Images with no record of a task that used them.
+     * - Images that cannot be pulled again from a registry.
      */
     uncertain: z.boolean().default(false),
     buildCache: z.boolean().default(true),
@@ -67,7 +67,7 @@ export const removeImages = describeAction(
     images: z
       .array(
         z.object({
-          /** The digest, or the ID if there is none. */ id: z.string().min(1),
+          /** The image's digest, or its ID if it has no digest. */ id: z.string().min(1),
           name: z.string().min(1),
         }),
       )
@@ -104,7 +104,9 @@ export const pullImage = describeAction(
 export const buildImage = describeAction(
   z.object({
     kind: z.literal('image.build'),
-    /** The build node, or null for the connected engine. */
+    /**
+     * The node to build on. If null, the image is built on the Docker Engine that Swarmdeck is connected to.
+     */
     node: z.string().min(1).nullable().default(null),
     context: z.string().min(1),
     dockerfile: z.string().trim().min(1).default('Dockerfile'),

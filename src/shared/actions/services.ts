@@ -69,8 +69,9 @@ export const changeImage = describeAction(
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     /**
-     * If set, `image` is ignored and the new image is derived from the service's current tag. `build` uses the latest
-     * digest of that tag. `patch` and `minor` also allow a newer patch or minor version.
+     * If set, `image` is ignored and the new image is derived from the service's current tag. The value
+     * `build` selects the latest digest of that tag. The values `patch` and `minor` also allow a newer patch
+     * or minor version.
      */
     newest: z.enum(['build', 'patch', 'minor']).optional(),
     /** Images to skip. An automation rule adds an image here if deploying that image failed or was rolled back. */
@@ -109,13 +110,13 @@ export const changeImage = describeAction(
   },
 )
 
-/** Keeps the last path segment and the tag, which is enough to tell two versions apart. */
+/** Keeps only the last path segment and the tag. They are enough to tell two versions apart. */
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
 /**
- * Returns the existing mounts that the user edited. The equivalent Docker command includes a warning for each
- * of them, because `--mount-add` drops a mount's other options, such as NFS settings. Swarmdeck itself keeps
- * those options.
+ * Returns the existing mounts that the user edited. The Docker command in the preview shows a warning for
+ * each of these mounts: `--mount-add` would drop the mount's other options, such as NFS settings, whereas
+ * Swarmdeck keeps them.
  */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'

@@ -6,9 +6,10 @@ import { isTraefik, readProxySettings } from './proxyService.ts'
 const MAX_DEFAULT_REPLICAS = 3
 
 /**
- * Returns one replica per available node, up to `MAX_DEFAULT_REPLICAS`.
- * An app with volumes gets a single replica, because it is pinned to a node.
- * An app that stores data in files also gets a single replica, because tasks cannot share those files.
+ * Returns one replica per available node, up to `MAX_DEFAULT_REPLICAS`. Two kinds of apps get a single
+ * replica:
+ * - An app with volumes, because it is pinned to a node.
+ * - An app that stores data in files, because tasks cannot share those files.
  */
 export const defaultReplicas = (
   nodes: ReadonlyArray<Pick<SwarmNode, 'state' | 'availability'>>,

@@ -1,4 +1,4 @@
-// Read access to configs. They are changed through actions.
+// Read access to configs. To change a config, use an action.
 import { z } from 'zod'
 import { swarmObject } from '../model/secretOrConfig.ts'
 import { onConnection } from './cluster.ts'
@@ -11,7 +11,10 @@ export const configsContract = {
   list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),
   /** Finds a config by ID or name. Throws `engine.notFound` if it does not exist. */
   get: query(onConfig, swarmObject, { stacks: { ...scopedByField('config'), show: filterObjectUsers } }),
-  /** Emits the full list of configs whenever a config changes, or a service that may use a config changes. */
+  /**
+   * Emits the full list of configs after every change to a config, and after every change to a service that
+   * may use a config.
+   */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),
   read: query(onConfig, z.object({ name: z.string(), base64: z.string() }), {
     stacks: scopedByField('config'),

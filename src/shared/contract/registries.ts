@@ -1,4 +1,4 @@
-// Registry credentials, both those saved in Swarmdeck and those of the local Docker CLI.
+// Registry credentials from two sources: Swarmdeck's own store and the local Docker CLI.
 import { z } from 'zod'
 import { registryLogin, registryServer } from '../model/registry.ts'
 import { command, query } from './defineMethod.ts'

@@ -17,8 +17,8 @@ export const swarmContract = {
   /** Whether the connected engine is outside a swarm, locked, a worker or a manager. Works without a quorum. */
   standing: query(onConnection, connectionTest.pick({ nodeName: true, swarm: true, swarmId: true })),
   /**
-   * Lists the addresses at which other nodes may reach this host, most likely first. The list is empty if
-   * Swarmdeck has no shell access to the host.
+   * Lists the addresses at which other nodes may reach this host, with the best candidate first. The list is
+   * empty if Swarmdeck has no shell access to the host.
    */
   addresses: query(onConnection, z.array(z.string())),
   details: query(onConnection, swarmDetails),
@@ -26,7 +26,9 @@ export const swarmContract = {
   joinToken: query(onConnection.extend({ role: joinRole }), joinToken, { role: 'admin' }),
   /** The key that unlocks managers (GET /swarm/unlockkey). Empty if autolock is off. */
   unlockKey: query(onConnection, z.object({ key: z.string() }), { role: 'admin' }),
-  /** Saves the current unlock key in the secret store, or deletes it. */
+  /**
+   * If `keep` is true, saves the current unlock key in the secret store. Otherwise, deletes the saved key.
+   */
   keepUnlockKey: command(onConnection.extend({ keep: z.boolean() }), z.object({ persistent: z.boolean() }), {
     role: 'admin',
   }),
@@ -40,7 +42,10 @@ export const swarmContract = {
     onConnection,
     z.array(managerDiagnosis.pick({ nodeId: true, name: true, address: true })),
   ),
-  /** All local swarm backups, or only those of one swarm if a connection is given. */
+  /**
+   * Lists the swarm backups stored on this computer. If a connection is given, lists only the backups of its
+   * swarm.
+   */
   backups: query(onConnection.partial(), z.array(backup)),
   /** Streams the archive in base64 chunks of up to 256 KiB. It contains all of the swarm's secrets. */
   readBackup: stream('lossless', z.object({ id: z.string() }), z.string(), { role: 'admin' }),

@@ -31,8 +31,8 @@ const databaseRecordSchema = z.object({
   prefix: z.string(),
   passwordAs,
   /**
-   * The volumes that hold this database's data for other versions of the database server, most recent first.
-   * The user can switch the database to any of these volumes.
+   * The volumes that hold this database's data from other server versions, most recent first. The user can
+   * switch the database to any of these volumes.
    */
   others: z.array(storedData).default([]),
 })
@@ -149,7 +149,8 @@ export function findPinnedNode(
 }
 
 /**
- * Returns the ready, active Linux nodes, with the most free disk space first. Nodes without metrics come last.
+ * Returns the Linux nodes that are ready and active, sorted by free disk space in descending order. Nodes
+ * without metrics come last.
  * @param freeBytes the free disk space by node ID
  */
 export const sortNodesByFreeSpace = (

@@ -1,4 +1,4 @@
-// A preview runs a branch or pull request of an app as a separate app.
+// A preview is a separate app that runs one of its parent app's branches or pull requests.
 import { z } from 'zod'
 
 /** Marks an app as a preview. */
@@ -31,7 +31,7 @@ export const previewSettings = z.object({
     .default([]),
   /** Creates previews for open pull requests, except those from forks. */
   pullRequests: z.boolean().default(false),
-  /** Automatic creation stops once the app has this many previews. */
+  /** The preview limit. Once the app has this many previews, no more are created automatically. */
   most: z
     .number('Enter a number.')
     .int('Enter a whole number.')
@@ -56,10 +56,10 @@ export const previewSettings = z.object({
    */
   withheld: names.default([]),
   sharedData: names.default([]),
-  /** Previews get these secrets and networks, and no others. */
+  /** The only secrets and networks that previews get. */
   secrets: names.default([]),
   networks: names.default([]),
-  /** A command that runs once before each version of a preview. Empty if there is none. */
+  /** The pre-deploy command, which runs once before each deploy of a preview. Empty for no command. */
   before: z
     .string()
     .trim()
@@ -82,7 +82,7 @@ export const previewShares = z.object({
   /** Excludes Traefik's network. */
   networks: z.array(z.string()),
   volumes: z.array(z.string()),
-  /** The pre-deploy command, if the preview and the app use the same one. Otherwise empty. */
+  /** The pre-deploy command that the preview shares with the app. Empty if they do not share a command. */
   before: z.string(),
   /** Resources that the app has but the preview does not. */
   lacks: z.object({
@@ -97,7 +97,7 @@ export type PreviewShares = z.infer<typeof previewShares>
 export const pullRequest = z.object({
   number: z.number().int(),
   title: z.string(),
-  /** The pull request's page. Empty if it is not a web URL. */
+  /** The URL of the pull request's page. Empty if the reported address is not a web URL. */
   url: z.string(),
   by: z.string(),
   branch: z.string(),
@@ -110,7 +110,7 @@ export const pullRequest = z.object({
 })
 export type PullRequest = z.infer<typeof pullRequest>
 
-/** The result of the last check of an app's repository for previews. */
+/** The result of the most recent check for branches and pull requests that need a preview. */
 export const previewReport = z.object({
   /** Errors that occurred during the check. */
   problems: z.array(z.string()),

@@ -18,11 +18,14 @@ export type DefinitionGap = z.infer<typeof definitionGap>
  * passphrase.
  */
 export const definitionManifest = z.object({
-  /** The format of the definition. Definitions from newer releases are listed, but never read or pruned. */
+  /**
+   * The format version of the definition. Swarmdeck lists definitions that have a newer format, but never
+   * reads or prunes them.
+   */
   format: z.number().int(),
   cluster: z.string(),
   swarmId: z.string(),
-  /** Null for the whole cluster. */
+  /** The stack that the definition covers. Null if it covers the whole cluster. */
   stack: z.string().nullable(),
   ruleId: z.string().optional(),
   createdAt: z.iso.datetime(),
@@ -51,7 +54,10 @@ export const definitionSummary = definitionManifest.extend({
   destination: z.string(),
   path: z.string(),
   fileProblem: fileProblem.optional(),
-  /** How many of the data backups and images that this definition refers to are missing from the destination. */
+  /**
+   * The number of data backups and images that this definition needs but that are missing from the
+   * destination.
+   */
   lostCount: z.number().int(),
 })
 export type DefinitionSummary = z.infer<typeof definitionSummary>

@@ -9,7 +9,8 @@ const bytes = z.number().min(0)
  * Why an image must be kept on a node:
  * - `running`: a container uses the image.
  * - `starting`: a task is about to use the image and may still be pulling it.
- * - `present`, `previous`: it is a service's current or previous image, so any node may need it.
+ * - `present`: it is a service's current image, so any node may need it.
+ * - `previous`: it is a service's previous image, so any node may need it for a rollback.
  */
 export const imageUse = z.object({
   kind: z.enum(['running', 'starting', 'present', 'previous']),
@@ -23,7 +24,8 @@ export const stoppedContainer = z.object({
   id: z.string(),
   name: z.string(),
   /**
-   * Null for a standalone container. Unlike a task's container, a standalone container may be started again.
+   * The container's service. Null for a standalone container, which someone may start again. A task's
+   * container is never restarted.
    */
   service: z.string().nullable(),
   /** Null if unknown. */
@@ -55,7 +57,7 @@ export type NodeImage = z.infer<typeof nodeImage>
 
 /** One image, with the information from all nodes combined. */
 export const image = z.object({
-  /** The digest, or the image ID if there is none. */
+  /** The image's digest, or its ID if it has no digest. */
   id: z.string(),
   /** For example, `nginx:1.27`. Falls back to `nginx@sha256:…`, then to the short ID. */
   name: z.string(),
@@ -77,7 +79,7 @@ export const nodeSpace = z.object({
   /** The total for all images, counting shared layers once. */
   imageBytes: bytes,
   containers: z.array(stoppedContainer),
-  /** `idle` entries have not been used for a day. */
+  /** `idle` covers the cache entries that have not been used for a day. */
   buildCache: z.object({ idle: buildCachePart, recent: buildCachePart }),
   /** Local networks with no attached containers. */
   networks: z.array(z.object({ id: z.string(), name: z.string(), createdAt: z.string().nullable() })),

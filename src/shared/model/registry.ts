@@ -10,7 +10,10 @@ const dockerHubHosts: ReadonlySet<string> = new Set([
   'www.docker.com',
 ])
 
-/** Returns the form used in image names. For example, `https://index.docker.io/v1/` becomes `docker.io`. */
+/**
+ * Returns a registry address as it is written in image names. For example, `https://index.docker.io/v1/`
+ * becomes `docker.io`.
+ */
 export function normalizeRegistry(address: string): string {
   const host = address
     .trim()
@@ -44,13 +47,16 @@ export type RegistrySecret = z.infer<typeof registrySecret>
 
 export const registryLogin = z.object({
   /**
-   * The registry, such as `docker.io`. Empty in the placeholder entry that represents a global credential
-   * helper whose registries could not be listed.
+   * The registry, such as `docker.io`. If a global credential helper could not list its registries, it gets
+   * one placeholder entry, and this field is empty.
    */
   server: z.string(),
   /** Empty if only the credential helper knows the username. */
   username: z.string(),
-  /** Saved in Swarmdeck, in Docker's config.json, or in a credential helper configured there. */
+  /**
+   * Where the credentials are stored: in Swarmdeck, in Docker's config.json, or in a credential helper that
+   * config.json names.
+   */
   source: z.enum(['saved', 'dockerConfig', 'helper']),
   /** The name of the credential helper, or the path of config.json. */
   from: z.string(),

@@ -4,7 +4,7 @@
 export interface NamedService {
   readonly name: string
   readonly stack: string | null
-  /** Keyed by network ID. */
+  /** The aliases on each network, by network ID. */
   readonly aliases: Readonly<Record<string, readonly string[]>>
 }
 
@@ -16,8 +16,9 @@ export interface DnsNameConflict {
 }
 
 /**
- * Ignores names that are shared within a single stack, because the stack file must have declared them on purpose.
- * @param idOf resolves a network to its ID, since services can also refer to it by name
+ * Ignores a name if all services that use it are in one stack, because the stack file must have declared the
+ * name on purpose.
+ * @param idOf resolves a network to its ID, because services can also refer to a network by name
  */
 export function findDnsNameConflicts(
   services: Iterable<NamedService>,

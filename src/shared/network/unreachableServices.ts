@@ -8,7 +8,7 @@ export interface UnreachableServices {
   readonly from: string
   /** The names of the services that the source service cannot reach. */
   readonly to: readonly string[]
-  /** Node IDs. */
+  /** `fromNode` and `toNode` are node IDs. */
   readonly fromNode: string
   readonly toNode: string
 }

@@ -30,9 +30,9 @@ const BATCH_SIZE = 2_000
 const cleanItems = new WeakMap<Method, WeakSet<object>>()
 
 /**
- * Like `stripResponse`, but processes a long list in batches so that the event loop is not blocked. If the
- * list is frozen, its items are assumed to be immutable. An item that had no undeclared fields in an earlier
- * call is then not checked again.
+ * Like `stripResponse`, but processes a long list in batches so that the event loop is not blocked. The items
+ * of a frozen list are assumed to be immutable, so an item is skipped if an earlier call found no undeclared
+ * fields in it.
  */
 export async function stripResponseInBatches(
   namedMethod: NamedMethod,

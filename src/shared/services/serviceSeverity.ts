@@ -10,7 +10,7 @@ export function serviceSeverity({
   overdue,
 }: Pick<Service, 'health' | 'mode' | 'running' | 'overdue'>): 'degraded' | 'critical' | null {
   if (health === 'crashLooping') return 'critical'
-  // Having no running tasks is critical even during an update.
+  // A service with no running tasks is critical, even during an update.
   if (!isJob({ mode }) && running === 0 && overdue > 0) return 'critical'
   return health === 'degraded' || health === 'paused' ? 'degraded' : null
 }

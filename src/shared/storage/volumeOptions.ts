@@ -1,4 +1,4 @@
-// Masks passwords in volume driver options. A CIFS mount has its password among the options.
+// Masks passwords in volume driver options, such as the password in a CIFS mount's options.
 type Options = Readonly<Record<string, string>>
 
 // The known mount options: the generic options, and the options of the kernel's CIFS client
@@ -46,14 +46,17 @@ export const maskMountError = (text: string): string => text.replace(passwordInM
 /** Masks `password=` and `pass=` within one option's value. */
 export const maskOptionValue = (value: string, mask = '…'): string =>
   value.replace(passwordInOptions, (match, name: string) => {
-    // The match can include unknown options after the password. They are normally masked too, because a
-    // password can contain commas. If the password is just the placeholder `…` or a variable such as
-    // `${NAME}`, its end is known, so keep the options after it visible.
+    // The match can include unknown options after the password. These options are normally masked too,
+    // because a password can contain commas. They stay visible only if the password is the placeholder `…` or
+    // a variable such as `${NAME}`, because then it is clear where the password ends.
     const rest = /^(?:…|\$+\{\w+\})(,[^,].*)$/s.exec(match.slice(name.length))?.[1] ?? ''
     return `${name}${mask}${maskOptionValue(rest, mask)}`
   })
 
-/** Masks passwords inside option values such as `o`. If an option's name contains "pass", masks its whole value. */
+/**
+ * Masks passwords inside option values, such as the value of the `o` option. If an option's name contains
+ * "pass", masks its whole value.
+ */
 export const maskOptions = (options: Options, mask = '…'): Record<string, string> =>
   Object.fromEntries(
     Object.entries(options).map(([key, value]) => [

@@ -104,7 +104,10 @@ export interface PlacementRule {
   readonly label: string
   /** The text of the placement constraint that this rule checks, if any. */
   readonly constraint?: string
-  /** Returns null if the node meets the rule. Otherwise, returns its actual value (such as `hdd`) and a message. */
+  /**
+   * Returns null if the node meets the rule. Otherwise, returns the node's actual value (such as `hdd`) and a
+   * message.
+   */
   readonly fails: (node: SwarmNode, load: Load) => { readonly has: string; readonly why: string } | null
 }
 
@@ -304,9 +307,9 @@ export function assignTasks(
 
 /**
  * Detects a `start-first` update that would hang because the old tasks still hold the ports or resources that
- * the new task needs.
- * Returns one failure for each node that the old tasks block. Returns null if the old tasks are not the
- * obstacle: either some node can take the new task now, or no node could take it even after they stop.
+ * the new task needs. Returns one failure for each node that the old tasks block.
+ * Returns null if some node can take the new task now. Also returns null if stopping the old tasks would not
+ * help.
  * @param service the new service settings, with the ID of the running service
  */
 export function findStartFirstObstacles(

@@ -51,8 +51,8 @@ export interface ThreeNodes {
   readonly folder: string
   readonly engines: ReadonlyMap<string, FakeEngine>
   /**
-   * Defines what happens when a test connects to each address: it reaches a node, fails with an error, or hangs
-   * (`silent`). A node can require a one-time code.
+   * What a test finds when it connects to each address: a node, an error, or no response (`silent`). A node
+   * can require a one-time code.
    */
   readonly machines: Map<string, { nodeId: string; code?: string } | AppError | 'silent'>
   /** Every host that was opened, in order. */

@@ -1,8 +1,7 @@
 /**
  * Retries `check` until it passes, and returns the elapsed milliseconds. On timeout, throws the last error.
- *
- * @param timeoutMs the default is generous, because the swarm's leader can stall for 90 seconds after a
- *   manager joins if the host is busy
+ * @param timeoutMs The default is generous: on a busy host, the swarm's leader can stall for 90 seconds after
+ * a manager joins.
  */
 export async function eventually(check: () => void | Promise<void>, timeoutMs = 120_000): Promise<number> {
   const startedAt = Date.now()

@@ -14,7 +14,7 @@ type DeployAction = Extract<ActionInput, { kind: 'app.deploy' }>
 export interface LabRepository {
   readonly folder: string
   readonly git: (...args: string[]) => string
-  /** Commits the text that the app serves at /page.txt. */
+  /** Commits `page`, which the app then serves at /page.txt. */
   readonly write: (page: string) => void
   /** `files` maps paths to contents. */
   readonly commit: (message: string, files: Readonly<Record<string, string>>) => void
@@ -24,7 +24,10 @@ export interface LabRepository {
   readonly remove: () => void
 }
 
-/** @param lab a getter, so that the repository can be created before the app has started */
+/**
+ * @param lab a function that returns the lab, so that the repository can be created before the app has
+ * started
+ */
 export function labRepository(
   app: string,
   lab: () => Pick<LabApp, 'context' | 'runToEnd'> & { readonly app: Pick<LabApp['app'], 'handlers'> },

@@ -73,8 +73,8 @@ export async function* runPoller(
     disconnectedSince = null
     last = status
     const { progress, detail, timeoutMs = STALL_TIMEOUT_MS } = status
-    // The stall timer restarts whenever this key changes, so both new progress and a new timeout restart it.
-    // The timeout can change midway: for example, a drain shortens its timeout after the last job finishes.
+    // Restart the stall timer whenever the progress or the timeout changes. The timeout can change midway:
+    // for example, a drain shortens its timeout after the last job finishes.
     if (stall.check(`${progress?.done}/${timeoutMs}`, Date.now()) >= timeoutMs)
       throw stallError(timeoutMs, detail)
     await pause(POLL_INTERVAL_MS, signal)

@@ -15,7 +15,10 @@ const tools = { engine: async () => ({}) as Engine, state: () => emptyClusterSta
 const dockerError = (statusCode: number, message: string): AppError =>
   toAppError({ statusCode, json: { message } }, 'Creating web')
 
-/** Retries `attempt`. Returns null if it is still retrying after `ms`. */
+/**
+ * Runs `attempt` with retries and returns its result or error. Returns null if the retries are still going on
+ * after `ms`.
+ */
 async function resultAfter(ms: number, attempt: () => Promise<string>): Promise<unknown> {
   const stop = new AbortController()
   let end: unknown = null

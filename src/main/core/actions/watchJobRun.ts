@@ -83,9 +83,9 @@ export class JobRun {
     if (last !== undefined) {
       const attempts = failures.filter((task) => getSlotKey(task) === getSlotKey(last)).length
       const failure = `The job failed${attempts > 1 ? ` ${attempts} times, most recently` : ''}${describeExit(last, snapshot)}`
-      // With the restart policy `none`, a failed task is normally not replaced. The exception is a job: when
-      // one of its tasks completes, Docker also replaces its failed tasks. A job's failure is therefore final
-      // only if no task has completed.
+      // With the restart policy `none`, Docker normally does not replace a failed task. But when one task of
+      // a job completes, Docker replaces the job's failed tasks. So a job's failure is final only if no task
+      // has completed.
       const isFinal = service.restart === 'none' && (done.size === 0 || !isJob(service))
       const graceMs = isFinal ? 0 : ABANDONED_AFTER_MS
       if (this.#abandonedSince !== null && nowMs - this.#abandonedSince >= graceMs)
@@ -117,8 +117,8 @@ export class JobRun {
 
   #hasUsedUpRetries(snapshot: JobSnapshot, attempts: number): boolean {
     const maxAttempts = numberOf(restartPolicy(snapshot, 'MaxAttempts'))
-    // MaxAttempts counts restarts, so a job may run MaxAttempts + 1 times. Docker ignores this limit for
-    // global jobs and keeps retrying, but Swarmdeck reports such a job as failed once it exceeds the limit.
+    // MaxAttempts counts restarts, so a job may run MaxAttempts + 1 times. For a global job, Docker ignores
+    // this limit and keeps retrying. Swarmdeck still reports the job as failed once it exceeds the limit.
     if (maxAttempts > 0) return attempts > maxAttempts
     return (
       attempts >= MIN_FAILURES && snapshot.nowMs - (this.#firstFailureAt ?? snapshot.nowMs) >= MIN_RETRY_MS
@@ -130,8 +130,8 @@ const restartPolicy = ({ spec }: JobSnapshot, field: string): unknown =>
   getPath(spec, 'TaskTemplate', 'RestartPolicy', field)
 
 /**
- * Returns how many tasks must complete. For a global job, that is one task for each node that was assigned a
- * task.
+ * Returns how many tasks must complete. A global job needs one completed task on each node that it was
+ * scheduled on.
  */
 function countRuns({ service: { mode }, tasks }: JobSnapshot): number {
   if (mode.kind === 'replicated-job') return mode.total

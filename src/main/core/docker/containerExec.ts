@@ -113,8 +113,8 @@ export async function* execStream(
 }
 
 /**
- * Never rejects. If `input` throws, the stream is destroyed with that error, so the code reading it fails
- * instead.
+ * Never rejects. If `input` throws, this function destroys the stream with that error, so the stream's reader
+ * gets the error.
  */
 async function writeInput(
   stream: Duplex,

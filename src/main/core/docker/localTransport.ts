@@ -27,8 +27,8 @@ export async function openLocalConnection(
         via,
         dial: () => sockets.add(net.connect({ path })),
         bytesRead: sockets.bytesRead,
-        // Each local socket is independent, so there is no underlying connection to lose, as there is with
-        // SSH. The heartbeat detects failures instead.
+        // Unlike SSH channels, local sockets do not share a connection that could be lost. The heartbeat
+        // detects failures instead.
         onLost: () => {},
         close: sockets.destroyAll,
       },

@@ -47,7 +47,7 @@ export class TransportAgent extends http.Agent {
     return this.#upgradedSockets.size > 0 || Object.keys(this.sockets).length > 0
   }
 
-  /** Whether a terminal can take a socket and still leave enough for requests. */
+  /** Whether enough sockets would remain for API requests if another terminal were opened. */
   get hasCapacity(): boolean {
     return this.maxSockets > RESERVED_REQUEST_SOCKETS
   }

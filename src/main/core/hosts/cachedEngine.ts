@@ -10,7 +10,9 @@ const POLL_INTERVAL_MS = 1000
 
 export class CachedEngine {
   readonly #connection: LazyResource<EngineLink>
-  /** Connections that accept no new work but are still used by terminals, builds or pulls. */
+  /**
+   * Connections that accept no new requests, but stay open because terminals, builds or pulls still use them.
+   */
   readonly #draining = new Set<EngineLink>()
 
   constructor(open: (signal: AbortSignal) => Promise<EngineLink>) {
@@ -31,7 +33,10 @@ export class CachedEngine {
     return (await this.#connection.get(signal)).engine
   }
 
-  /** Stops giving the current connection to new callers. Resolves when it has become idle and is closed. */
+  /**
+   * Stops giving the current connection to new callers. Resolves once that connection has become idle and has
+   * been closed.
+   */
   async drain(): Promise<void> {
     const { current } = this.#connection
     if (current) await this.#drain(current)

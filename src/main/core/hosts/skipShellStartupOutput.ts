@@ -6,7 +6,7 @@ export interface ScriptOutput {
   hasStarted(): boolean
   /** Whether /bin/sh started, even if the script did not. */
   reachedShell(): boolean
-  /** Returns sudo's output, which is everything printed after sh starts and before the script starts. */
+  /** Returns sudo's output: everything printed between the start of `sh` and the start of the script. */
   preamble(): string
 }
 

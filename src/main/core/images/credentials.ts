@@ -8,7 +8,7 @@ export interface RegistryAuthConfig {
 }
 
 /**
- * Returns the X-Registry-Auth value for an image's registry, or null if this computer has no credentials for
- * it.
+ * Returns the X-Registry-Auth value for an image's registry. Returns null if this computer has no credentials
+ * for that registry.
  */
 export type RegistryAuthProvider = (image: string) => Promise<string | null>

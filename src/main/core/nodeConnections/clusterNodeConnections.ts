@@ -157,8 +157,8 @@ export class ClusterNodeLinks {
   }
 
   /**
-   * Returns the managers available for failover: all known managers except the one in the connection
-   * settings.
+   * Returns the managers available for failover: all known managers, except the manager that the connection
+   * settings point to.
    */
   otherManagers(): readonly LinkRow[] {
     const saved = this.#getSavedNodeId()
@@ -196,7 +196,10 @@ export class ClusterNodeLinks {
     }
   }
 
-  /** Finds a working connection to each manager in advance, so that Swarmdeck can fail over to any manager. */
+  /**
+   * Finds a working connection to each manager before it is needed, so that Swarmdeck can fail over to any
+   * manager.
+   */
   async verifyManagerRoutes(): Promise<void> {
     const unverified = this.#knownNodes.all().filter(({ manager, way }) => manager && way === null)
     for (const { nodeId } of unverified) {
@@ -208,7 +211,7 @@ export class ClusterNodeLinks {
 
   /**
    * Connects to a manager and checks that Docker responds. Uses the manager's custom endpoint or the route
-   * that worked last time, and returns null if there is neither. Does not verify the node ID, because that
+   * that worked last time. Returns null if the manager has neither. Does not verify the node ID, because that
    * check takes 20 s if the swarm has no leader.
    */
   async #tryKnownRoute(row: LinkRow, signal: AbortSignal): Promise<RouteCandidate | null> {
@@ -288,7 +291,10 @@ export class ClusterNodeLinks {
     this.#nodes.get(this.#knownNodes.get(node).nodeId)?.answer(askId, answers)
   }
 
-  /** Connects to all ready nodes that are not connected yet. Never prompts or retries rejected credentials. */
+  /**
+   * Connects to all ready nodes that are not connected yet. Never prompts the user, and never retries
+   * credentials that were rejected.
+   */
   async connectAll(): Promise<void> {
     const needsConnection = (nodeId: string): boolean => {
       const state = this.#nodes.get(nodeId)?.state
@@ -296,8 +302,8 @@ export class ClusterNodeLinks {
       return (
         state === undefined ||
         state.state === 'untested' ||
-        // Retry every failure except rejected credentials. A node that needed a login prompt may now work,
-        // because it can reuse the SSH session of the cluster connection.
+        // Retry after any failure, unless the node rejected the credentials. A node that previously needed a
+        // login prompt may now connect, because it can reuse the SSH session of the cluster connection.
         (state.state === 'failed' && state.error.code !== 'ssh.authFailed')
       )
     }
@@ -348,7 +354,10 @@ export class ClusterNodeLinks {
     return this.link(row.nodeId)
   }
 
-  /** Like `set`, but takes an SSH host and account. Tries direct SSH first, then SSH through the manager. */
+  /**
+   * Like `set`, but takes an SSH host and account instead of an endpoint. Tries direct SSH first, then SSH
+   * through the manager.
+   */
   async setLogin(name: string, input: SshHop, signal: AbortSignal): Promise<NodeLink> {
     const row = this.#knownNodes.get(name)
     if (this.#simulatedNodeIds.has(row.nodeId))

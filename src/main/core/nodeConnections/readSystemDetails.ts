@@ -143,7 +143,8 @@ ${ipvsCheckScript}`,
     ipvs: getField('ipvs') === null ? null : getField('ipvs') === 'yes',
     uptimeSeconds: number(getField('uptime')?.split(' ')[0]),
     disk: total && free ? { totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 } : null,
-    // `date` rounds down to whole seconds, so its result is 500 ms too early on average. Add that back.
+    // `date` rounds down to whole seconds, so its result is 500 ms too early on average. Add 500 ms to
+    // compensate.
     clockOffsetMs: now === null ? null : Math.round(now * 1000 + 500 - midpoint),
   }
 }

@@ -12,10 +12,10 @@ export interface PrivateFileSpec {
 }
 
 /**
- * Reads the file at `path`. A missing file is created with mode 600.
- * If `path` is null, reads the file that systemd provides through `LoadCredential` instead. Returns null if
- * systemd provides no such file.
- * Error messages are meant to be shown to the user.
+ * Reads the file at `path`, and creates it with mode 600 if it is missing.
+ * If `path` is null, reads the file that systemd provides through `LoadCredential`, or returns null if there
+ * is none.
+ * The error messages are written for the user.
  */
 export function readPrivateFile(
   { option, credential, generate }: PrivateFileSpec,

@@ -152,7 +152,10 @@ const MANAGED_ROUTER_KEYS = ['rule', 'entrypoints', 'middlewares', 'tls', 'tls.c
 const isManagedMiddleware = (app: string, name: string): boolean =>
   ['login', 'headers', 'retry'].some((kind) => name === `${app}-${kind}`)
 
-/** Removes the labels that `routeLabels` writes. `others` lists the middlewares added outside Swarmdeck. */
+/**
+ * Removes the labels that `routeLabels` writes. In the result, `others` lists the middlewares that Swarmdeck
+ * did not add.
+ */
 export function withoutRoute(
   app: string,
   labels: Readonly<Record<string, string>>,

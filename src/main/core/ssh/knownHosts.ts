@@ -9,8 +9,8 @@ export interface KnownHost {
   readonly key: string
   readonly location: string
   /**
-   * True if the entry applies only behind a specific jump host, because other networks may use the same
-   * address. See `toJumpScopedName`.
+   * True if the entry applies only to a server behind a specific jump host. Servers behind other jump hosts
+   * may have the same address. See `toJumpScopedName`.
    */
   readonly isJumpScoped: boolean
 }
@@ -37,7 +37,7 @@ export function parseKnownHosts(text: string, file: string): KnownHost[] {
   })
 }
 
-/** Returns the lowercase host, as `[host]:port` unless the port is 22. */
+/** Returns the host name in lowercase: `host` for port 22, and `[host]:port` for any other port. */
 export function toKnownHostsName(host: string, port: number): string {
   const name = host.replace(/^\[(.*)\]$/, '$1').toLowerCase()
   return port === 22 ? name : `[${name}]:${port}`
@@ -46,8 +46,9 @@ export function toKnownHostsName(host: string, port: number): string {
 const jumpSeparator = '/behind/'
 
 /**
- * Builds a known_hosts name such as `10.0.0.5/behind/bastion`, which tells apart servers that have the same
- * private address behind different jump hosts. The name is not a valid hostname, so ssh ignores it.
+ * Builds a known_hosts name such as `10.0.0.5/behind/bastion`. Servers behind different jump hosts can have
+ * the same private address, and this name distinguishes them. The name is not a valid hostname, so ssh
+ * ignores it.
  * @param jumpHost the known_hosts name of the first jump host
  */
 export const toJumpScopedName = (name: string, jumpHost: string): string =>

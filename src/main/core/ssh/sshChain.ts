@@ -59,8 +59,8 @@ export async function openChain(
       // Logins to jump hosts are throttled, because connections to many servers may use one jump host at once.
       const isJumpHost = at < remaining.length - 1 || hop.proxyCommand !== null
       session = await shared.open(() => (isJumpHost ? throttleLogin(hop, open, attempt) : open()))
-      // A session reused from another connection already has its own tunnel. It does not need our session to
-      // the previous hop, so release that session.
+      // A reused session already has its own tunnel, so release the session that we opened to the previous
+      // hop.
       if (session !== newSession) previous?.release()
     }
   } catch (error) {
@@ -174,7 +174,7 @@ const MAX_CONCURRENT_LOGINS = 4
 const loginSlots = new Map<string, Semaphore>()
 const RETRY_DELAYS_MS = [300, 800, 2000]
 
-/** Limits concurrent logins to a jump host and retries if it drops the connection. */
+/** Limits concurrent logins to a jump host. Retries a login if the jump host drops the connection. */
 async function throttleLogin<T>(
   { host, port, proxyCommand }: RouteHop,
   logInOnce: () => Promise<T>,
@@ -202,7 +202,7 @@ async function throttleLogin<T>(
 
 interface Stream {
   readonly duplex: Duplex
-  /** Returns the error if the ProxyCommand exited. */
+  /** Returns the ProxyCommand's error if the command has exited. */
   readonly failure?: () => Promise<AppError | null>
 }
 
@@ -223,7 +223,10 @@ async function openTransport(
   return { duplex: channel, carrier: channel, failure }
 }
 
-/** Tries ssh2, then the system's ssh for credentials that ssh2 does not support, then interactive prompts. */
+/**
+ * Tries to log in with the ssh2 library. Falls back to the system's ssh for credentials that ssh2 does not
+ * support, and finally to interactive prompts.
+ */
 async function logInWithFallbacks(
   login: HopLogin,
   connect: () => Promise<Stream>,
@@ -245,7 +248,7 @@ async function logInWithFallbacks(
     if (remaining === null || hostKey === null || attempt.signal.aborted) throw error
     const { duplex } = await connect()
     try {
-      // Pause the timeout while the user touches a security key.
+      // Pause the timeout while waiting for the user to touch a security key.
       return await attempt.withTimeoutPaused(() =>
         logInWithSystemSsh({ ...login, ...remaining, hostKey }, duplex, deps, attempt.signal),
       )

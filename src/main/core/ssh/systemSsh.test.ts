@@ -77,7 +77,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   beforeAll(async () => {
     home = mkdtempSync(join(tmpdir(), 'swarmdeck-sshd-'))
     mkdirSync(join(home, '.ssh'))
-    // sshd started by root needs this folder.
+    // sshd needs this folder when it runs as root.
     if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 })
     for (const name of ['ca', 'host', 'corp', 'plain']) keygen('-t', 'ed25519', '-N', '', '-f', name)
     keygen('-s', 'ca', '-I', 'dev', '-n', user, 'corp.pub')
@@ -304,7 +304,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     const withAuth = (auth: unknown) => testConnection(to('bastion', { auth }), { hops: [] }, deps, never)
     writeFileSync(join(home, '.ssh', 'only.pub'), readFileSync(join(home, 'plain.pub')))
     expect(await withAuth({ kind: 'key', path: '~/.ssh/only.pub' })).toMatchObject({ nodeName: 'fake' })
-    expect(await withAuth({ kind: 'agent' })).toMatchObject({ nodeName: 'fake' }) // IdentityFile selects the key.
+    expect(await withAuth({ kind: 'agent' })).toMatchObject({ nodeName: 'fake' }) // The SSH config's IdentityFile selects the agent's key.
     await expect(
       testConnection(
         to('127.0.0.1', { port: ports.get('bastion'), user: 'nobody', auth: { kind: 'agent' } }),
@@ -326,7 +326,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   })
 })
 
-/** Starts a TCP proxy to a local port that can simulate an unplugged cable. */
+/** Starts a TCP proxy that forwards to a local port. The proxy can simulate an unplugged cable. */
 async function startProxy(to: number) {
   const pairs = new Set<readonly [net.Socket, net.Socket]>()
   let isCut = false
@@ -375,7 +375,10 @@ const string = (value: string | Buffer): Buffer => {
   return Buffer.concat([length, Buffer.from(value)])
 }
 
-/** Simulates an agent with a FIDO key that is touched immediately (PROTOCOL.u2f, draft-ietf-sshm-ssh-agent). */
+/**
+ * Simulates an SSH agent that holds a FIDO key. The simulated user touches the key immediately. See
+ * PROTOCOL.u2f and draft-ietf-sshm-ssh-agent.
+ */
 function securityKey() {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519')
   const raw = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url')

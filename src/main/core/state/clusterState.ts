@@ -19,7 +19,7 @@ export interface ClusterState {
   readonly info: ClusterInfo | null
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly services: ReadonlyMap<string, Service>
-  /** Active tasks, plus the latest failed task of each slot that has not recovered. */
+  /** Active tasks. If a slot has not recovered from a failure, its latest failed task is included too. */
   readonly tasks: ReadonlyMap<string, Task>
   readonly networks: ReadonlyMap<string, Network>
   /** Task counts per state, by service id. Includes the stopped tasks in Docker's history. */
@@ -40,7 +40,7 @@ export interface ClusterState {
   readonly goneAddress?: LostAddress | null
   /** Resource shortages detected in the metrics. Empty or missing if metrics are not being collected. */
   readonly pressures?: readonly ResourcePressure[]
-  /** Network paths between nodes that lost all packets in several consecutive network tests. */
+  /** Network paths between nodes on which all packets were lost in several consecutive network tests. */
   readonly brokenRoutes?: readonly BrokenRoute[]
   /** Network shares that services mount. Empty until the background check has found a share. */
   readonly shares?: readonly MountedShare[]
@@ -51,10 +51,9 @@ export interface ClusterState {
 }
 
 /**
- * The time of the last backup, by service ID. Covers services with data on a node's local disk, unless they
- * are excluded from backups.
- * If a service has several volumes, the oldest of their backup times is used. The value is null if any
- * volume has no backup.
+ * The time of the last backup, by service ID. Covers the services that have data on a node's local disk and
+ * are not excluded from backups. For a service with several volumes, the volume that was backed up least
+ * recently counts. The value is null if any volume has no backup.
  */
 export type ServiceBackups = ReadonlyMap<string, string | null>
 

@@ -4,8 +4,9 @@
 const EXPIRED_PATTERN = /certificate \(\d+ - \S+\) not valid after (.+?), and it is currently (.+?): /
 
 /**
- * Describes an expired certificate in one sentence without a period. Returns null for any other error.
- * The sentence includes the node's current time, because a wrong clock may be the real cause.
+ * Describes an expired certificate in one sentence without a final period. The sentence includes the node's
+ * current time, because a wrong clock may be the real cause. Returns null if `error` is not about an expired
+ * certificate.
  * @param error the swarm error from GET /info
  */
 export function describeExpiredCertificate(error: string): string | null {

@@ -10,8 +10,9 @@ const RETRY_INTERVAL_MS = 500
 export const isManagerTimeout = (error: unknown): boolean =>
   error instanceof Error &&
   (/deadline ?exceeded/i.test(error.message) ||
-    // `toSwarmError` wraps Docker's deadline error in a `timeout` error, so check the cause too. Do this only
-    // for the code `timeout`: a failed swarm join also wraps a deadline error, but is not a manager timeout.
+    // `toSwarmError` wraps Docker's deadline error in a `timeout` error, so check the cause too. Skip the
+    // cause for other error codes: a failed swarm join also wraps a deadline error, but is not a manager
+    // timeout.
     (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))
 
 /** Whether the error means that the swarm has no leader or that a request to the managers timed out. */

@@ -12,7 +12,9 @@ export interface EndpointSecrets {
 export interface SplitEndpoint {
   /** All passwords and passphrases are null, so this is safe to save and to send to the renderer. */
   readonly endpoint: Endpoint
-  /** Indexed by hop, with null for a hop without a secret. Empty for non-SSH endpoints. */
+  /**
+   * The secret of each SSH hop, in hop order. Null for a hop without a secret. Empty for non-SSH endpoints.
+   */
   readonly hops: ReadonlyArray<string | null>
   readonly sudo: string | null
 }

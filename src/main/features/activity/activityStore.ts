@@ -27,7 +27,10 @@ export interface NewExits {
 
 /** Every function throws `store.failed` if SQLite fails. */
 export interface ActivityStore {
-  /** Returns the events as stored. If another process has already stored an event, it is not overwritten. */
+  /**
+   * Stores the events and returns their stored versions. Does not overwrite an event that another process has
+   * already stored.
+   */
   add(swarmId: string, events: readonly SwarmEvent[]): SwarmEvent[]
   /** Merges consecutive task exits of a service into one event, and returns the new or updated events. */
   addExits(swarmId: string, exits: readonly NewExits[]): SwarmEvent[]
@@ -38,7 +41,7 @@ export interface ActivityStore {
   /** A service's unexpected task exits. Times use this computer's clock. */
   exitsSince(swarmId: string, serviceId: string, since: number): MetricsHistory['exits']
   markWatched(swarmId: string, since: number, until: number): void
-  /** The time up to which the swarm's activity was recorded, or null if it was never recorded. */
+  /** The time until which Swarmdeck has recorded the swarm's activity. Null if nothing has been recorded. */
   watchedUntil(swarmId: string): number | null
 }
 
@@ -55,7 +58,7 @@ const WRITES_PER_PRUNE = 20_000
 const EXITS_PER_DOWNSAMPLE = 500
 /** Exits that are further apart than this are recorded as separate events. */
 const MAX_SERIES_GAP_MS = 10 * 60_000
-/** If recording is interrupted for less than this, the history does not show a gap. */
+/** The history shows a gap only if recording was interrupted for at least this long. */
 const MIN_GAP_MS = 60_000
 
 const count = z.object({ restarts: z.number(), atLeast: z.boolean() })
@@ -84,8 +87,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
   /** Writes since the last cleanup, by swarm id or service id. */
   const writeCounts = new Map<string, number>()
   const isDue = (id: string, size: number, threshold: number): boolean => {
-    // A missing count starts at the threshold, so the first write always triggers a cleanup. The previous
-    // process may have exited before its next cleanup was due.
+    // If there is no count for this ID yet, start at the threshold, so that the first write triggers a
+    // cleanup. The previous Swarmdeck process may have exited before its next cleanup was due.
     const count = (writeCounts.get(id) ?? threshold) + size
     writeCounts.set(id, count >= threshold ? 0 : count)
     return count >= threshold

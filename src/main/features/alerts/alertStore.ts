@@ -1,4 +1,5 @@
-// Stores alerts, alert rules and channels in the database, which the desktop app and the browser host share.
+// Stores alerts, alert rules and channels in the database. The desktop app and the browser host share this
+// database.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import {
@@ -50,7 +51,7 @@ export interface StoredAlert {
 export interface AlertStore {
   settings(): AlertSettings
   updateSettings(update: (before: AlertSettings) => AlertSettings): void
-  /** Firing alerts by key. */
+  /** Returns the firing alerts, indexed by alert key. */
   listFiring(connectionId: string): Map<string, StoredAlert>
   /**
    * Returns the alerts that were resolved in the last day and whose "resolved" message has not yet reached
@@ -62,7 +63,8 @@ export interface AlertStore {
   /** Alerts that were firing at any time after `since`, oldest first. */
   listHistory(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
   /**
-   * Returns the alerts of one rule that have a higher ID or a later start time than `cursor`, oldest first.
+   * Returns one rule's alerts that come after `cursor`, oldest first. An alert comes after `cursor` if it has
+   * a higher ID or a later start time.
    */
   listAfter(connectionId: string, ruleId: string, cursor: Pick<Alert, 'id' | 'since'>): Alert[]
   /** Counts the firing alerts that are not muted. */
@@ -78,8 +80,8 @@ export interface AlertStore {
   resolve(id: number, now: number, shouldNotify: boolean): void
   mute(ids: readonly number[], until: string | null): void
   /**
-   * Records when a channel was notified of these alerts. Pass null for `at` to clear the record once the
-   * "resolved" message has been sent.
+   * Records when a channel was notified of these alerts. After the "resolved" message has been sent, pass
+   * null for `at` to clear the record.
    */
   markNotified(ids: readonly number[], channelId: string, at: string | null): void
 }
@@ -131,9 +133,9 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // A new installation has no connections yet. Save its default rules now, so that missing settings always
-  // mean an upgraded installation. If the settings are missing, `readSettings` returns the default rules
-  // under their old names, because the existing alert history uses those names.
+  // Save the default rules if this is a new installation, which means that it has no connections yet. Then
+  // only an upgraded installation can lack settings. For such an installation, `readSettings` returns the
+  // default rules under their old names, because its alert history uses those names.
   write(
     'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),

@@ -47,7 +47,7 @@ export function createAlertsFeature(
         const failures = (): readonly Failure[] => {
           if (cached !== null) return cached
           const newest = commits(id)
-          // Build the list of apps only if a commit failed to deploy, because it is not needed otherwise.
+          // The list of apps is needed only if a commit failed to deploy.
           const apps = newest.some(({ problem }) => problem !== null)
             ? appsOf(state.services.values(), state.nodes.values())
             : []

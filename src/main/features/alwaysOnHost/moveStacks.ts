@@ -31,8 +31,8 @@ export interface PlannedStacks {
    */
   readonly repositories: ReadonlyMap<string, string>
   /**
-   * The stacks that are outdated on the always-on host. Maps each stack name to the start time of the newest
-   * revision that the host has.
+   * The stacks that are outdated on the always-on host. Each stack name maps to the time at which the host's
+   * newest revision started to deploy.
    */
   readonly ahead: ReadonlyMap<string, string>
   /** Git servers whose credentials are stored locally but not on the always-on host. */
@@ -41,8 +41,8 @@ export interface PlannedStacks {
 }
 
 /**
- * Determines which revisions and credentials to copy. `rules` includes the rules already on the always-on
- * host.
+ * Determines which revisions and credentials to copy.
+ * @param rules the automation rules, including those that are already on the always-on host
  */
 export async function planStacks(
   { id, swarmId = '' }: Connection,
@@ -178,8 +178,8 @@ function splitIntoBatches(all: readonly TransferredRevision[]): TransferredRevis
 }
 
 /**
- * Tests whether the host can read a stack's repository. Returns the error and a suggested fix, or null on
- * success.
+ * Tests whether the always-on host can read a stack's repository. Returns the error and a suggested fix, or
+ * null on success.
  */
 export async function checkRepositoryAccess(
   stack: string,

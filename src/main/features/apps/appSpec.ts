@@ -30,8 +30,8 @@ import { localImageName } from './distributeImage.ts'
 export type DeployApp = ActionOf<'app.deploy'>
 
 /**
- * Returns the label key for nodes that have a version's image. A placement constraint limits the app's tasks
- * to nodes with this label.
+ * Returns the key of the node label that marks the nodes that have a version's image. A placement constraint
+ * limits the app's tasks to these nodes.
  * Each commit gets its own key. If all versions shared one label, changing its value would make Docker stop
  * the tasks of the previous version.
  */
@@ -60,7 +60,9 @@ export interface AppResources {
   readonly needsProxySetup?: boolean
   /** ID or name of Traefik's network. Null if unknown or not needed. */
   readonly network: string | null
-  /** ID of the network that Traefik used to reach the app before this change, or null. */
+  /**
+   * The ID of the network through which Traefik reached the app before this change. Null if there was none.
+   */
   readonly previousNetwork?: string | null
   /** Null leaves the secrets unchanged. */
   readonly secrets: readonly SecretReference[] | null
@@ -129,7 +131,7 @@ export function updateAppSpec(
     : { ...next, Mode: { ...next.Mode, Replicated: { ...next.Mode.Replicated, Replicas: replicas } } }
 }
 
-/** Throws `input.invalid` for `address.password` if the basic auth user has no password yet. */
+/** Throws `input.invalid` on the field `address.password` if basic auth has a user but no password. */
 export function withSettings(
   baseSpec: RawSpec,
   { app, env, address, domain, memoryLimit, login: newCredentials, labels }: Settings,
@@ -289,8 +291,9 @@ const publishedPortsSchema = z.looseObject({
 })
 
 /**
- * Docker chooses a published port if the spec has none. This function writes the chosen ports into the spec.
- * Otherwise, changing a target port would make Docker choose again, and the app's address would change.
+ * Writes the published ports that Docker chose into the spec. Docker chooses a published port whenever the
+ * spec has none. Without this step, changing a target port would make Docker choose again, and the app's
+ * address would change.
  */
 export function withAssignedPorts({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
   const { Ports: assigned } = publishedPortsSchema.catch({}).parse(endpoint)
@@ -343,8 +346,8 @@ export const labelsOf = (spec: RawSpec): Record<string, string> =>
   z.record(z.string(), z.string()).catch({}).parse(spec['Labels'])
 
 /**
- * Whether an update starts the new task before it stops the old task. This is impossible if a port is
- * published in host mode, because both tasks cannot bind the same port.
+ * Whether an update starts the new task before it stops the old task. If a port is published in host mode,
+ * the old task must stop first, because two tasks cannot bind the same port.
  */
 export const startsFirst = (spec: RawSpec): boolean =>
   updateOrder.parse(spec['UpdateConfig']).Order === 'start-first' &&
@@ -368,7 +371,7 @@ export const describeUpdateOrder = (spec: RawSpec): string =>
     ? 'New tasks will start before the old ones stop.'
     : 'Old tasks will stop before the new ones start, so the app will be briefly unavailable.'
 
-/** Sets the version's image and restricts placement to the nodes that have it. */
+/** Sets the version's image, and restricts placement to the nodes that have that image. */
 export function withVersion(
   spec: RawSpec,
   app: string,

@@ -61,7 +61,7 @@ async function readLiveAndCanary(engine: Engine, app: string, signal: AbortSigna
 export const hasCanary = ({ services }: Pick<ClusterState, 'services'>, app: string): boolean =>
   [...services.values()].some(({ labels }) => readCanaryRecord(labels)?.app === app)
 
-/** The error for a change that is not allowed while a canary is running. */
+/** Creates the error for a change that is not allowed while a canary is running. */
 export const canaryConflictError = (app: string): AppError =>
   new AppError('engine.conflict', `Two versions of ${app} are running.`, {
     hint: 'Replace the old version or remove the new one first.',

@@ -48,15 +48,15 @@ export interface DeployPlan {
   /** The labels that a preview environment inherits from its parent app. Empty for a regular app. */
   readonly labels: Readonly<Record<string, string>>
   /**
-   * The saved build secrets. A preview environment also gets its parent app's secrets, unless it is built
-   * from a fork.
+   * The saved build secrets. A preview environment also gets its parent app's build secrets, unless the
+   * preview is built from a fork.
    */
   readonly storedSecrets: Readonly<Record<string, string>>
 }
 
 /**
- * Adds the name of the built Dockerfile stage to a startup error. Building the wrong stage is a possible
- * cause of the failure.
+ * Adds the Dockerfile stage that was built to the message of a startup error, because the app may have failed
+ * due to a wrong stage.
  */
 export function withStageHint(
   error: AppError,

@@ -55,9 +55,9 @@ function parseCron(input: string): ParsedSchedule {
     throw invalidSchedule(
       'A rule runs at most once a minute. In the seconds field, use a single number from 0 to 59.',
     )
-  // Some cron dialects use the sixth field for the year instead of putting seconds first. This parser would
-  // read every field of such an expression one position off. A `?` in the hour or month position is a sign of
-  // that mistake, so reject the expression.
+  // In some cron dialects, a six-field expression ends with the year instead of starting with the seconds.
+  // This parser would misread every field of such an expression. A `?` in the hour or month position
+  // indicates such a dialect, so reject the expression.
   if (fields[1] === '?' || fields[3] === '?')
     throw invalidSchedule(
       'Use “?” only in the day-of-month or day-of-week field. With six fields, the first field is the seconds.',
@@ -298,13 +298,13 @@ interface Time {
   readonly hour: number
   readonly minute: number
   /**
-   * True if the time could be either am or pm, such as `5`, `5:00` or `11`. False if the time includes am or pm,
-   * or is written in 24-hour format, such as `05:00` or `11:00`.
+   * True for `5`, `5:00` or `11`, which could be either am or pm. False if the time includes am or pm. Also
+   * false for a two-digit hour with minutes, such as `05:00` or `11:00`, which counts as 24-hour format.
    */
   readonly isAmbiguous: boolean
   /**
-   * True if a phrase such as `every night` can turn this time into a pm time. Unlike `isAmbiguous`, this
-   * includes `11:00`, because `every night at 11:00` means 23:00.
+   * True if a phrase such as `every night` can make this a pm time: `every night at 11:00` means 23:00. So
+   * for `11:00`, this field is true although `isAmbiguous` is false.
    */
   readonly mayBePm: boolean
   readonly isPm: boolean
@@ -323,8 +323,9 @@ function parseTime(text: string): Time {
 }
 
 /**
- * Infers am or pm by assuming ascending order: `9 to 5` ends at 17:00, and `1 to 5 pm` starts at 13:00. An hour
- * that follows a 24-hour time is not adjusted, so `22 to 11` ends at 11:00.
+ * Infers am or pm by assuming that the times are in ascending order: `9 to 5` ends at 17:00, and `1 to 5 pm`
+ * starts at 13:00. After a time in 24-hour format, the next hour is taken literally, so `22 to 11` ends at
+ * 11:00.
  */
 function resolveHours(times: readonly Time[]): Time[] {
   const resolved: Time[] = []

@@ -7,8 +7,7 @@ import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
 import { createRuleStore, MAX_RUNS_PER_RULE } from './ruleStore.ts'
 
 /**
- * When a rule is transferred, output is included only for this many recent runs. This keeps the rule small
- * enough for one request.
+ * A rule transfer includes the output of only this many recent runs, so that the rule fits in one request.
  */
 const RUNS_WITH_OUTPUT = 5
 
@@ -44,8 +43,8 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
               'engine.conflict',
               'Another cluster on the host already has a rule with the same ID.',
             )
-          // The transfer may be a retry, and the rule may already have runs on this host. In that case, keep
-          // the existing run history. If the rule is enabled here, also keep its next run time, so that a
+          // The transfer may be a retry, so the rule may already have runs on this host. If it does, keep
+          // that run history. If the rule is enabled on this host, also keep its next run time, so that a
           // finished run is not scheduled again.
           const hasRuns = ruleStore.runs(rule.connectionId, 1, rule.id).length > 0
           const due = hasRuns && existing?.rule.on === true ? existing.nextAt : nextAt && new Date(nextAt)

@@ -218,8 +218,8 @@ async function readOnNode(
       signal,
     )
   } finally {
-    // Closing the source stream unpauses the containers. After a cancellation or a write error, `add` can
-    // return while the stream is still open, so close the stream here and wait for it.
+    // Close the source stream and wait for it, because closing it unpauses the containers. After a
+    // cancellation or a write error, `add` can return while the stream is still open.
     await files.return(undefined)
   }
 }

@@ -16,7 +16,7 @@ export type NewBackup = Pick<
 export interface StoredBackup extends BackupManifest {
   readonly destination: string
   readonly path: string
-  /** Set when listing the destination finds a missing or truncated data file. */
+  /** Set if the backup's data file was missing or truncated when the destination was listed. */
   readonly fileProblem?: FileProblem
 }
 
@@ -71,11 +71,13 @@ export interface ScopedBackups extends BackupAccess {
    */
   add(destination: string, backup: NewBackup, data: BackupData, signal: AbortSignal): Promise<StoredBackup>
   isOwn(backup: Pick<StoredBackup, 'cluster' | 'swarmId'>): boolean
-  /** Like `list`, but only the backups of this swarm. */
+  /** Lists only the backups that belong to this swarm. */
   listOwn(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
   /** Returns the cached backups that have the same source and destination as `backup`, newest first. */
   seriesOf(backup: StoredBackup): StoredBackup[]
-  /** Predicts which backups `prune` could delete after the next backup of each source in `dataIds`. */
+  /**
+   * Predicts which backups `prune` could delete once each data source in `dataIds` has been backed up again.
+   */
   wouldDelete(
     destination: string,
     dataIds: readonly string[],
@@ -88,8 +90,8 @@ export interface ScopedBackups extends BackupAccess {
    */
   prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>
   /**
-   * Records in the manifest whether a restore or restore test succeeded. The error text is not stored. Failures
-   * that the backup did not cause, such as a full disk, are not recorded. Never throws.
+   * Records in the manifest whether a restore or a test restore succeeded, but not the error text. A failure
+   * is recorded only if the backup caused it, so a full disk does not count. Never throws.
    */
   recordLoad(
     backup: BackupRef,

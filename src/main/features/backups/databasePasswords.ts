@@ -13,8 +13,8 @@ export interface DatabaseCredentials {
 const quoteSql = (text: string): string => `'${text.replaceAll(/['\\]/g, '$&$&').replaceAll('\r', '\\r')}'`
 
 /**
- * Appends the SQL statements that change passwords to the dump. They must run in the same database session
- * as the dump, because a new session would need the old password.
+ * Appends SQL statements to the dump that change the passwords. The statements must run in the same database
+ * session as the dump, because a new session would need the old password.
  */
 export async function* appendPasswordChanges(
   kind: DatabaseKind,
@@ -63,7 +63,7 @@ const LOGIN_SCRIPTS: Readonly<Record<DatabaseKind, string>> = {
   mongodb:
     `printf "password: '%s'\\n" "$(sed "s/'/''/g" "$LOGIN_FILE")" | mongodump --config /dev/stdin --username "$LOGIN_USER" ` +
     '--port "${SWARMDECK_PORT:-27017}" --authenticationDatabase admin --db admin --collection none --archive=/dev/null',
-  // There is nothing to check for Redis. Its dumps contain no password, so a restore cannot change it.
+  // Redis needs no check. A Redis dump contains no password, so a restore cannot change the password.
   redis: 'true',
 }
 

@@ -144,7 +144,7 @@ export async function loadDatabase(
 
 /**
  * Selects the environment variables and arguments to copy from the database service to the temporary server.
- * They make the temporary server write data files that the service can read.
+ * With these settings, the temporary server writes data files that the service can read.
  */
 export function serverSettings({ kind, volume, env, args }: NewServer): {
   readonly Env: string[]
@@ -152,7 +152,8 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
   readonly WorkingDir?: string
 } {
   const { inheritedEnv, inheritsArgs, inheritedOptions, folderOption } = databaseTools[kind]
-  // Copy the data folder option only when restoring into a volume. A test can use the image's default folder.
+  // Copy the data folder option only when restoring into a volume. A backup test can use the image's default
+  // folder.
   const names =
     volume === null || folderOption === null ? inheritedOptions : [...inheritedOptions, folderOption]
   const pickOptions = (words: readonly string[]): string[] =>
@@ -177,8 +178,8 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
   // If any argument contains a path or a variable, copy only the known options. The service's paths and
   // variables do not exist in the temporary container.
   const Cmd = inheritsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
-  // The Redis image's entrypoint makes the Redis user the owner of the working directory, but of no other
-  // folder. Use the data folder as the working directory, so that Redis can write to it.
+  // The Redis image's entrypoint changes the owner of only the working directory to the Redis user. Use the
+  // data folder as the working directory, so that Redis can write to it.
   const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
   return {
     Env,

@@ -52,7 +52,9 @@ export interface RestorePlan {
   /** The volume that holds the restored data afterward. */
   readonly volume: string
   readonly isInPlace: boolean
-  /** Set if the target is a share. Unless the restore is in place, the share must be empty. */
+  /**
+   * Set if the restore target is a network share. The share must be empty, except for an in-place restore.
+   */
   readonly share: { readonly address: string; readonly volume: DriverConfig } | null
   /**
    * The temporary database server that the dump is loaded into. Null if the backup contains files instead of a
@@ -61,14 +63,14 @@ export interface RestorePlan {
   readonly server: Omit<NewServer, 'volume'> | null
   /** Where the database's service keeps its data. Null if the service is gone. */
   readonly database: DatabaseStorage | null
-  /** The services that are stopped while the data is replaced, or that move to the new volume. */
+  /** The services that the restore stops while it replaces the data, or switches to the new volume. */
   readonly users: readonly Service[]
   readonly uses: readonly VolumeUse[]
   /** The volume that holds the current data, if it is known. */
   readonly from: string | null
   /** The address of the network share that the services will no longer use after the restore. */
   readonly leftShare: string | null
-  /** Volumes that no running container may use while the data is replaced. */
+  /** No running container may use these volumes while the data is replaced. */
   readonly mounted: ReadonlyArray<{ readonly nodeId: string; readonly volume: string }>
 }
 
@@ -282,8 +284,8 @@ async function planShare(
 const containerState = z.object({ State: z.object({ Status: text }) })
 
 /**
- * Returns false if the container no longer exists or was never started. Such a container has no mounted
- * volumes.
+ * Returns false if the container no longer exists or was never started. In both cases, it has no volumes
+ * mounted.
  */
 export async function hasStarted(
   engine: ActionContext['engine'],
@@ -312,8 +314,8 @@ async function findStandaloneContainers(
 }
 
 /**
- * Throws if a container, a global service or a job uses the volume. The restore can stop and restart only
- * replicated services.
+ * Throws if the volume is used by a standalone container, a global service or a job. The restore can stop and
+ * restart only replicated services.
  */
 function assertStoppable(volume: string, users: readonly Service[], containers: readonly string[]): void {
   const services = users.filter(({ mode }) => mode.kind !== 'replicated').map(({ name }) => name)
@@ -428,9 +430,9 @@ export const toVolumeMove = (
 const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
 
 /**
- * A restore can move services to another node, away from their other volumes. Returns the spec changes to
- * check for this kind of data loss. The specs omit the mount that is being restored, so only the other
- * volumes are checked.
+ * Returns the spec changes to check for data that would be left behind. A restore can move services to
+ * another node, away from their other volumes. The returned specs omit the mount that is being restored, so
+ * only the other volumes are checked.
  */
 export async function getOtherVolumeChanges(
   plan: RestorePlan,
@@ -462,8 +464,8 @@ export async function getOtherVolumeChanges(
 }
 
 /**
- * Returns placement constraints that select only this node. Constraints that exclude the node are dropped. A
- * constraint for the node is added if other nodes would still match.
+ * Returns placement constraints that select only this node. Drops any constraint that excludes the node. If
+ * other nodes would still match, adds a constraint that names the node.
  */
 export function pinConstraints(
   { id, hostname }: SwarmNode,

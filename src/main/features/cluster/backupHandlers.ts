@@ -14,7 +14,10 @@ export interface BackupHandlerDeps {
   readonly audit: Pick<AuditLog, 'add'>
 }
 
-/** 256 KiB after base64 encoding. A multiple of three, so that only the last chunk has padding. */
+/**
+ * A chunk of this size is 256 KiB after base64 encoding. The size is a multiple of three, so that only the
+ * last chunk has padding.
+ */
 const CHUNK_BYTES = 192 * 1024
 
 export function backupHandlers(

@@ -19,7 +19,7 @@ export type LeaveImpact =
   | { readonly kind: 'worker' }
   /** The last manager leaves, which deletes the swarm. */
   | { readonly kind: 'swarm'; readonly workers: number }
-  /** `left` is the number of managers that remain reachable, and `needed` is the quorum size. */
+  /** `left` is the number of reachable managers after this manager leaves. `needed` is the quorum size. */
   | {
       readonly kind: 'manager'
       readonly quorum: boolean

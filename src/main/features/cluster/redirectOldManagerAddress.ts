@@ -19,7 +19,7 @@ const formatRule = ({ told, now }: Addresses): string =>
     `-j DNAT --to-destination ${now}`,
   ].join(' ')
 
-/** Formats the iptables command for display. It is not executed. */
+/** Formats the iptables command for display only. Swarmdeck does not run this text. */
 export const redirectCommand = (verb: 'open' | 'close', addresses: Addresses): string =>
   `${iptablesBinary(addresses.told)} -t nat ${verb === 'open' ? '-I' : '-D'} ${formatRule(addresses)}`
 

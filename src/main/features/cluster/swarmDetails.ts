@@ -14,7 +14,10 @@ import { checkManager } from '../../core/state/records/clusterRecord.ts'
 import { normalizeSwarmDetails } from './swarmRecord.ts'
 import { readUnlockKey } from './unlockKey.ts'
 
-/** Works without quorum. A node that is joining or in an error state counts as a worker. */
+/**
+ * Reads the node's role, even if the swarm has no quorum. A node that is joining or in an error state counts
+ * as a worker.
+ */
 export async function readSwarmRole(
   engine: Engine,
   signal: AbortSignal,
@@ -43,7 +46,10 @@ export async function readSwarmDetails(
   return { ...details, unlockKeyKept: savedKeys.includes(await readUnlockKey(engine, signal)) }
 }
 
-/** Returns the unmasked token and join command, which are secret. Throws as `readSwarmDetails` does. */
+/**
+ * Returns the unmasked token and join command, which are secret. Throws the same errors as
+ * `readSwarmDetails`.
+ */
 export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortSignal): Promise<JoinToken> {
   await assertManager(engine, signal)
   const [token, { address }] = await Promise.all([
@@ -55,10 +61,8 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
 
 /**
  * Returns the address that this manager advertises, or else the address of any known manager.
- *
- * This can differ from the address that `docker swarm join-token` prints. That address comes from the Raft
- * state and is stale after a restore on another server. If it is stale, the result's `old` field describes
- * it.
+ * `docker swarm join-token` may print a different address, because it reads the Raft state, which is stale
+ * after a restore on another server. In that case, the result's `old` field describes the stale address.
  */
 async function readJoinAddress(
   engine: Engine,

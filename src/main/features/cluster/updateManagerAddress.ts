@@ -134,8 +134,8 @@ export function commandsOf({ old, helper, isTemporary }: RenewContext): string[]
   ]
 }
 
-// Docker records a manager's new address when that manager is demoted and then promoted again by another
-// manager. If there is no other manager, a worker is promoted temporarily to do this. An iptables rule on
+// Docker records a manager's new address when another manager demotes it and then promotes it again. If the
+// swarm has no other manager, Swarmdeck temporarily promotes a worker for this purpose. An iptables rule on
 // that worker redirects traffic from the old address to the new address.
 
 /**

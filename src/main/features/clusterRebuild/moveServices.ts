@@ -44,8 +44,9 @@ export const moveStep = (
     const { nodes, services } = steps.state()
     moved.add(before.Name)
     for (const { from, volume, node, backup, services: users } of restores) {
-      // Reassign the volume's backups to the new node only after all of its services have moved. If the
-      // restore is interrupted earlier, the next attempt must still find the backup under the lost node.
+      // Reassign the volume's backups to the new node only after all services that use the volume have moved.
+      // If the restore is interrupted before then, the next attempt must still find the backup under the lost
+      // node.
       if (!users.every((name) => moved.has(name))) continue
       const isUnique = [...nodes.values()].filter(({ hostname }) => hostname === node.hostname).length === 1
       const isOldInUse = [...services.values()].some(

@@ -10,8 +10,8 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { placementOf, type NodeMapping, type OldNode } from './nodeMapping.ts'
 
 /**
- * The cluster, stack or node to restore. Call `plan` once the user has chosen which new node replaces each
- * old node.
+ * The cluster, stack or node to restore. Call `plan` after the user has chosen a replacement for each old
+ * node.
  */
 export interface RebuildSource {
   readonly nodes: ReadonlyArray<OldNode & { readonly data: string[] }>

@@ -20,7 +20,7 @@ interface ServiceCheck {
   /** The volumes that the service must use. */
   readonly restores: readonly VolumeRestore[]
   readonly logins: readonly ChangedCredentials[]
-  /** If true, later steps wait for the result. */
+  /** If true, later steps wait until this check has finished. */
   readonly isBlocking: boolean
   readonly read: ReturnType<typeof createBatchReader>
 }

@@ -1,5 +1,5 @@
-// Before a project is updated, checks which files were uploaded to the host earlier and which variables
-// are set there.
+// Inspects a project on its host before an update: which files were already uploaded, and which variables are
+// set.
 import { dirname, join } from 'node:path/posix'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { projectFolderLine } from './composeScript.ts'
@@ -7,15 +7,15 @@ import type { ComposeCli } from './findCompose.ts'
 import type { ProjectBundle } from './projectBundle.ts'
 
 export interface RemoteProjectState {
-  /** Files from an earlier upload that this upload omits but the project still needs. */
+  /** Files from an earlier upload that the project still needs, although they are not part of this upload. */
   readonly kept: readonly string[]
-  /** Files from an earlier upload that will be removed, unless they were changed on the host. */
+  /** Files from an earlier upload that the update will remove, unless someone changed them on the host. */
   readonly removed: readonly string[]
   /** Variables that are not set anywhere. Compose substitutes an empty string. */
   readonly unset: readonly string[]
 }
 
-/** Reads only file and variable names. No variable value leaves the host. */
+/** Reads only the names of files and variables. No variable value leaves the host. */
 export async function inspectRemoteProject(
   { shell, asRoot, preamble }: Pick<ComposeCli, 'shell' | 'asRoot' | 'preamble'>,
   name: string,

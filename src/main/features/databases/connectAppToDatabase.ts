@@ -93,7 +93,7 @@ interface AttachOptions {
   readonly app: RawService
   readonly name: string
   readonly record: DatabaseRecord
-  /** The previous record, if the database was already assigned to this app. */
+  /** The database's previous record, if the database was already assigned to this app. */
   readonly former?: DatabaseRecord | undefined
   readonly password: (manager: Engine, signal: AbortSignal) => Promise<string>
 }
@@ -123,9 +123,8 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
       return yield* updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal)
-    // The app is already failing (it may need a second database), so Docker may roll this update back. A
-    // rollback restores the previous spec. Apply the update twice, so that the previous spec also has the
-    // database attached.
+    // Apply the update twice, so that the previous spec also has the database attached. The app is already
+    // failing (it may need a second database), so Docker may roll back to the previous spec.
     await updateServiceSpec(engine, app.ID, { apply }, signal)
     await updateServiceSpec(engine, app.ID, { apply }, signal)
     return {

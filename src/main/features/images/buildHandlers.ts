@@ -1,4 +1,4 @@
-// Reads a build context and holds it until a build action uses it.
+// Reads a build context and stores it until a build action uses it.
 import { expandPath } from '../../core/platform/paths.ts'
 import {
   contextFromFiles,

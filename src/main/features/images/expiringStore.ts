@@ -11,7 +11,7 @@ export interface ExpiringStoreOptions {
   readonly now?: () => number
 }
 
-/** Evicts the oldest entry when it is full. */
+/** When the store is full, it evicts the oldest entry. */
 export class ExpiringStore<T> {
   readonly #label: string
   readonly #now: () => number

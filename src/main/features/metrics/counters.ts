@@ -27,10 +27,16 @@ export interface HostCounters {
 export interface TaskCounters {
   readonly taskId: string
   readonly serviceId: string
-  /** When this container was read, in seconds. Differs from `Reading.clock` if containers are read sequentially. */
+  /**
+   * When this container's counters were read, in seconds. Differs from `Reading.clock` if containers are read
+   * one after another.
+   */
   readonly clock: number
   readonly cpuSeconds: number | null
-  /** The number of throttled CPU periods, and the total number of periods in which the container ran. */
+  /**
+   * A pair of counters: the CPU periods in which the container was throttled, and all periods in which it
+   * ran.
+   */
   readonly throttled: TimeUsage | null
   readonly memoryUsed: number | null
   readonly memoryLimit: number | null
@@ -48,8 +54,8 @@ export interface Reading {
   readonly clock: number
   readonly machine: HostCounters
   /**
-   * Iterate only once, because this may be a generator. In a large swarm, an array would keep the counters of
-   * all tasks in memory for too long.
+   * This may be a generator, so iterate only once. An array would keep the counters of all tasks in memory
+   * for too long in a large swarm.
    */
   readonly tasks: Iterable<TaskCounters>
   /** The error that prevented some counters from being read, or null if the reading is complete. */

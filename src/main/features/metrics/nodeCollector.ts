@@ -11,7 +11,7 @@ const MAX_BACKOFF_MS = 60_000
 /** The minimum time between two readings. Rates computed over a shorter interval are too noisy. */
 const MIN_INTERVAL_MS = 900
 const READ_TIMEOUT_MS = 60_000
-/** Long, because connecting may require authenticating to several jump hosts. */
+/** This timeout is long, because connecting may require authenticating to several jump hosts. */
 const OPEN_TIMEOUT_MS = 60_000
 
 export class NodeCollector {
@@ -31,7 +31,7 @@ export class NodeCollector {
     this.#open = open
   }
 
-  /** The last two readings. They are kept while the node cannot be read. */
+  /** The last two readings. They stay available even while the node cannot be read. */
   get span(): ReadingPair | null {
     return this.#span
   }

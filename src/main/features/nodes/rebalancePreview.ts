@@ -120,7 +120,10 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
   ]
 }
 
-/** Returns why a restart would not rebalance the service, or null if it might. */
+/**
+ * Returns the reason why a restart would not rebalance the service. Returns null if a restart might rebalance
+ * it.
+ */
 export function getSkipReason({
   mode,
   health,

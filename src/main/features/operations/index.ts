@@ -21,7 +21,7 @@ interface OperationsFeatureDeps {
   readonly actionTable: () => ActionTable
   readonly tools: GetTools
   readonly previewTools: GetTools
-  /** Receives the operations that a previous process left unfinished. */
+  /** Called with the operations that a previous Swarmdeck process left unfinished. */
   readonly onInterrupted: (interrupted: readonly UnfinishedOperation[]) => void
 }
 

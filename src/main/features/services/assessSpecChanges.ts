@@ -1,5 +1,5 @@
-// Checks whether changes to service specs would put data at risk in the current cluster. The results are
-// shown in previews and are used to block unsafe actions.
+// Checks whether changes to service specs would put data at risk in the current cluster. Previews show the
+// results, and actions use them to block unsafe changes.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -31,9 +31,9 @@ export async function assessChanges(
   const nodes = await readNodes(context)
   const deps = createAssessmentDeps(context, nodes)
   const assessments = await assessData(changes, deps, context.signal)
-  // A pinned service gets a constraint that keeps it on the nodes that have its data. If those nodes cannot
-  // hold all replicas, the constraint would leave the extra replicas pending. Such a service cannot be
-  // pinned, so assess its risks again without the constraint.
+  // Pinning adds a constraint that keeps a service on the nodes that have its data. If those nodes cannot
+  // hold all replicas, the extra replicas would stay pending. Such a service cannot be pinned, so assess its
+  // risks again without the constraint.
   const unpinnable = assessments.filter(
     ({ change: { isPinned, after }, location }) =>
       isPinned === true && (replicaCount(after) ?? 0) > maxTasksPerNode(after) * location.nodes.length,

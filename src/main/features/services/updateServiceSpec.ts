@@ -76,8 +76,8 @@ export async function updateServiceSpec(
 
 /**
  * Sets Placement to `{}` if an update would remove the field. An empty Placement means the same as a missing
- * one, but avoids a SwarmKit bug. If a task has a Placement and its service does not, nodeMatches
- * dereferences a nil pointer and the managers crash repeatedly.
+ * one, but avoids a SwarmKit bug: if a task has a Placement and its service does not, SwarmKit's
+ * `nodeMatches` dereferences a nil pointer. The managers then crash repeatedly.
  */
 const preservePlacement = (before: RawSpec, after: RawSpec): RawSpec =>
   losesPlacement(before, after) ? { ...after, TaskTemplate: { ...after.TaskTemplate, Placement: {} } } : after
@@ -88,7 +88,7 @@ export const losesPlacement = (before: RawSpec, after: RawSpec): boolean =>
 /** Returns true if Swarm rejected an update because the object changed after it was read. */
 export const isOutOfSequence = (error: unknown): boolean => /out of sequence/i.test(getDockerMessage(error))
 
-/** The error for a value that has changed since the caller read it. */
+/** Creates the error to throw if a value has changed since the caller read it. */
 export function staleValueError(
   subject: string,
   was: unknown,

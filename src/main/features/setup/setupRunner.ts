@@ -64,9 +64,8 @@ export class SetupRunner implements MachineSetup {
   }
 
   /**
-   * Runs the setup. Every action must belong to a saved connection, so for a new swarm, a connection to the
-   * first server is saved beforehand.
-   * Throws `setup.notReady` or `setup.running`.
+   * Runs the setup. For a new swarm, it first saves a connection to the first server, because every action
+   * must belong to a saved connection. Throws `setup.notReady` or `setup.running`.
    */
   async run(skippedIds: readonly string[], caller: Caller): Promise<Operation> {
     this.#state.assertNotRunning()
@@ -107,7 +106,7 @@ export class SetupRunner implements MachineSetup {
     const { spec: planned, repairs } = this.#plan(skippedIds)
     const spec = { ...planned, connection: planned.connection ?? { id: connectionId, added: false } }
     this.#assertMachinesAvailable(spec)
-    // Before the setup has finished, the servers are not in use yet, so it is safe to stop their tasks.
+    // Until the setup has finished, the servers are not in use, so it is safe to stop their tasks.
     const mayStopTasks = this.#state.document.ended !== 'done'
     this.#start({ scene: spec, connectionId, isUndoing: false })
     const rootAccess = new Map(
@@ -179,8 +178,8 @@ export class SetupRunner implements MachineSetup {
   #start(patch: Partial<SetupDocument>): void {
     this.#checks.checker.stop()
     this.#state.isRunning = true
-    // Record the run as `stopped` before it begins. If the process is killed during the run, the stored state
-    // is then already correct.
+    // Record the run as `stopped` before it begins, so that the stored state is correct if the process is
+    // killed during the run.
     this.#state.write({ ...patch, ended: 'stopped', operation: this.#operation('') })
     this.#state.notify()
   }

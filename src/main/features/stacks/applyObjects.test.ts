@@ -36,7 +36,10 @@ it.each([
 
 describe('creating a network whose name is taken', () => {
   const message = 'network with name shop_report already exists'
-  /** @param existing the swarm network with that name, or null if only a node-local network has it */
+  /**
+   * @param existing the existing swarm network with the same name. Null if only a node-local network has that
+   * name.
+   */
   async function tryCreate(existing: object | null): Promise<unknown> {
     const fake = await fakeEngine(({ method }) => {
       if (method === 'POST') return { status: 409, body: { message } }

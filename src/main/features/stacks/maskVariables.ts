@@ -58,8 +58,8 @@ export function maskFields(values: readonly string[], fields: readonly PlanField
       text === null ? null : maskText(values, text),
     )
     if (before === undefined || after === undefined) return field
-    // If the new value has more masked secrets than the old value, hide the whole old value. The old value
-    // may contain a secret that Swarmdeck does not know, for example from a deploy with the Docker CLI.
+    // Hide the whole old value if fewer secrets were masked in it than in the new value. The old value may
+    // contain a secret that Swarmdeck does not know, such as a secret deployed with the Docker CLI.
     const now =
       before !== null && countNewMasks(field.now, before) < countNewMasks(field.after, after)
         ? MASKED_VALUE

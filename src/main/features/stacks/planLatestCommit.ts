@@ -112,8 +112,8 @@ export async function renameChangedObjects(
 }
 
 /**
- * Plans a deploy of the newest files. The plan prunes services only if the new files drop a service from the
- * last deploy. A service that was added to the stack manually does not trigger pruning.
+ * Plans a deploy of the newest files. The plan prunes services only if the last deploy had a service that the
+ * new files no longer define. A service that was added to the stack manually does not trigger pruning.
  */
 export async function planNewest(
   context: PlanContext,

@@ -17,7 +17,7 @@ import { findDesiredVolumes, type DesiredVolume } from './desiredVolumes.ts'
 export interface VolumePlanContext {
   readonly stack: string
   readonly wanted: readonly DesiredService[]
-  /** Services of the stack that are not in the files and will not be pruned. */
+  /** The stack's services that are not in the stack files but will not be pruned. */
   readonly orphans: readonly LiveService[]
   /** All current services of the stack. */
   readonly live: readonly LiveService[]

@@ -50,7 +50,7 @@ export const withImages = (requests: StackRequests, images: ReadonlyMap<string, 
 })
 
 /**
- * Finds tags that may point to a different image than when the revision was deployed.
+ * Finds image tags that may have been moved to another image since the revision was deployed.
  * @param digests hashes of the field values in the new plan
  */
 export function findMovedTags(

@@ -7,11 +7,9 @@ import type { LiveService } from './readLiveSwarm.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 
 /**
- * Returns true if the deploy should leave the service's registry credentials unchanged. The service's
- * credentials may be newer than the ones saved in Swarmdeck, for example if CI set them.
- *
- * Always returns true if the registry rejected the saved credentials. Otherwise, returns false (the deploy
- * sends the saved credentials) in any of these cases:
+ * Returns true if the deploy should leave the service's registry credentials unchanged. They may be newer
+ * than the credentials saved in Swarmdeck, for example if CI set them.
+ * The deploy sends the saved credentials only if the registry has not rejected them and one of these applies:
  * - The registry accepted the saved credentials during the image lookup.
  * - The image comes from a different repository than before.
  * - The service is new.
@@ -32,9 +30,9 @@ export function keepsCredentials(
 }
 
 /**
- * If an update sends no registry credentials, Docker can reuse the credentials from the service's current or
- * previous spec. Returns the spec whose image is in the same registry as the new image, or null if there is
- * no such spec.
+ * If an update sends no registry credentials, Docker can reuse those of the service's current or previous
+ * spec. This function picks whichever of the two specs uses the same registry as the new image. Returns null
+ * if neither does.
  */
 export const getCredentialSource = (
   { spec, imageBefore = '' }: LiveService,
@@ -42,8 +40,9 @@ export const getCredentialSource = (
 ): RegistryAuthSource => getRegistryAuthSource(image, imageOf(spec), imageBefore)
 
 /**
- * Returns true if the saved registry credentials are known to differ from those last sent for the service.
- * The service then needs an update, so that nodes can still pull its image after a password change.
+ * Returns true if the saved registry credentials are known to differ from the credentials that Swarmdeck last
+ * sent with the service. The service then needs an update, so that nodes can still pull its image after a
+ * password change.
  */
 export function hasNewerCredentials(
   live: LiveService | null,

@@ -268,11 +268,13 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
       code: 'stack.blocked',
     })
 
-    // Docker never returns a secret's value. Swarmdeck detects the change with a fingerprint from the deploy.
+    // Docker never returns a secret's value, so Swarmdeck detects the change by using the fingerprint that
+    // the deploy recorded.
     const known = await plan(stackFile(), { files: { 'key.txt': 'another' } })
     expect(known.findings[0]).toMatchObject({ code: 'plan.dataChanged', newName: { name: 'labst_key_v2' } })
 
-    // If the secret was created outside Swarmdeck, Docker reports the conflict before any service is changed.
+    // For a secret that was created outside Swarmdeck, Docker reports the conflict before the deploy changes
+    // any service.
     await clean()
     deployByCli(stack, { 'stack.yml': stackFile(), 'key.txt': 'hush', 'motd.txt': 'hello' })
     const secret = await deploy(stackFile({ version: '2.0' }), { files: { 'key.txt': 'another' } })

@@ -189,7 +189,7 @@ async function waitForExit(
   }
 }
 
-/** Verifies that a service starts with the new volume after being stopped for the migration. */
+/** Verifies that a service that was stopped for the migration starts again with the new volume. */
 const checkMigratedServiceStep = ({ id, name }: StoppedService): Step => ({
   title: `Check ${name}`,
   async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {

@@ -68,8 +68,8 @@ export async function pinService(
 }
 
 /**
- * Removes a temporary placement constraint. Does nothing if an unfinished service move still needs the
- * constraint. In that case, `releaseLater` removes it after the move.
+ * Removes a temporary placement constraint. If an unfinished service move still needs the constraint, this
+ * function does nothing, and `releaseLater` removes the constraint after the move.
  */
 export async function removePin(
   engine: Engine,
@@ -128,8 +128,8 @@ export async function checkPin(
   if (update === 'updating' || update === 'rollback_started')
     return { state: 'waiting', reason: 'its update is still running' }
 
-  // Ignore a pinned node if the service's constraints now exclude that node. In that case, the service was
-  // moved on purpose, for example by a restore.
+  // Ignore a node that the service was pinned to if the service's constraints now exclude that node. In that
+  // case, the service was moved on purpose, for example by a restore.
   const expectedNodeIds = pin.nodes.filter((id) => {
     const node = nodes.get(id)
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))

@@ -5,7 +5,10 @@ import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
-/** The details that a shell reports at startup, in a hidden escape sequence called the handshake. */
+/**
+ * The details that a shell reports at startup. The shell sends them in the handshake, which is a hidden
+ * escape sequence.
+ */
 export interface ShellInfo {
   readonly pid: string
   /** The process start time. It distinguishes the shell from a later process that reuses its PID. */
@@ -25,7 +28,7 @@ export interface ShellInfo {
  */
 const START_SCRIPT = [
   'm=$1; w=$2',
-  // A TTY opened by the ssh command has no size or modes set.
+  // When the ssh command opens a TTY, it sets neither the size nor the terminal modes.
   'stty sane 2>/dev/null; stty iutf8 2>/dev/null; stty rows $3 cols $4 2>/dev/null',
   'TERM=xterm-256color; export TERM',
   // Without a UTF-8 locale, shells interpret letters such as ü as editing commands.
@@ -78,10 +81,11 @@ export const hangUpScript = (info: ShellInfo): string =>
 
 /**
  * Returns a script that stops a command and its descendants with SIGTERM, then with SIGKILL after about 5 s.
- * The script finds the processes that have `mark` in their environment, then adds every process whose parent
- * or session leader it has already found. It prints `stopped`, `survived` or `none` (no process found).
- * @param onNode set this if the script runs on the node instead of in the container. `pid` is the command's
- * PID on the node. `container` is used to verify that the PID has not been reused.
+ * The script starts with the processes that have `mark` in their environment. It then adds each process whose
+ * parent or session leader is already on the list. It prints `stopped`, `survived` or `none` (no process
+ * found).
+ * @param onNode set this if the script runs on the node instead of in the container. `onNode.pid` is the
+ * command's PID on the node. `onNode.container` lets the script verify that the PID has not been reused.
  */
 export const stopCommandScript = (
   mark: string,

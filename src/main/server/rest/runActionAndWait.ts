@@ -75,8 +75,8 @@ export async function runAction(request: RestRequest, action: ActionInput, secon
 }
 
 /**
- * Waits until the operation finishes or the time is up. Throws `OperationError` if the operation finished
- * without success, or if it is still running and `isDeadline` is set.
+ * Waits until the operation finishes or the wait times out. Throws `OperationError` if the operation did not
+ * succeed. A timeout throws only if `isDeadline` is set.
  * @param toErrorData builds the `data` of the error response
  */
 export async function waitForOperation(

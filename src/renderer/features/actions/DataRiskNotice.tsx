@@ -24,8 +24,8 @@ export function useDataConsent(
   previewRisks: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // The risks that the user has fixed by adding a placement constraint. The preview is refreshed after such a
-  // fix, but the last error still lists the risk, so it must be filtered out.
+  // The risks that the user has fixed by adding a placement constraint. Such a fix refreshes the preview, but
+  // the last error still lists the risk. This list is used to hide those risks.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const errorRisks = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),
@@ -34,7 +34,7 @@ export function useDataConsent(
     ...new Map([...(previewRisks ?? []), ...errorRisks].map((risk) => [risk.text, risk])).values(),
   ]
   const key = risks.map(({ text }) => text).join('\n')
-  // Store which risks were accepted instead of a boolean, so that the user must confirm again if the risks
+  // Store the accepted risks themselves, not just a boolean, so that the user must confirm again if the risks
   // change.
   const [acceptedKey, setAcceptedKey] = useState<string | null>(null)
   const isAccepted = key !== '' && acceptedKey === key

@@ -1,5 +1,5 @@
-// Removes the `from` field, which makes an action fail if someone else has changed the value. This lets the
-// user run the action anyway after seeing the conflict.
+// Removes an action's `from` field. That field makes the action fail if someone else has changed the value.
+// Without it, the user can run the action anyway after seeing the conflict.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
 export function withoutPreconditions<A extends ActionInput>(

@@ -2,7 +2,10 @@
 // a reload. A chunk can fail if Swarmdeck is updated while a page is open. It can also fail after a network
 // change, which aborts all requests, even to localhost.
 
-/** Matches the messages of Chromium, Firefox and Safari, and Vite's message for stylesheets. */
+/**
+ * Matches the chunk load errors of Chromium, Firefox and Safari, and Vite's error for a stylesheet that
+ * failed to load.
+ */
 const chunkErrorPattern =
   /dynamically imported module|importing a module script failed|unable to preload css/i
 const STORAGE_KEY = 'swarmdeck.loadedAnewAt'

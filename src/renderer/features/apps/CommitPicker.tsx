@@ -1,4 +1,4 @@
-// Picks a commit by searching the branch's recent commits or entering a branch, tag or hash.
+// Lets the user pick a commit: either search the branch's recent commits, or enter a branch, tag or hash.
 import { Combobox, TextInput, useCombobox } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useEffect } from 'react'

@@ -40,7 +40,7 @@ export function UnlockKeyDialog({ connectionId, action, control }: UnlockKeyDial
 
 interface NewKeyProps {
   readonly connectionId: string
-  /** The operation as it was when it started. The component subscribes to later updates. */
+  /** A snapshot of the operation from when it started. The component subscribes to later updates. */
   readonly operation: Operation
   readonly control: DialogControl
 }

@@ -79,7 +79,7 @@ export function expandHop(hop: HopForm): ExpandedHop {
   const parsed = /[@:\s]/.test(hop.host.trim()) ? parseAddress(hop.host) : null
   if (parsed === null || typeof parsed === 'string') return { hop, jump: [] }
   const { host, user, port, keyPath } = parsed
-  // Leave the form unchanged if parsing found only a host, as with a bare IPv6 address.
+  // Leave the form unchanged if the input is just a host, such as a bare IPv6 address.
   if (host === hop.host && user === null && port === null && keyPath === null) return { hop, jump: [] }
   const key = parsed.keyPath === null ? {} : ({ auth: 'key', keyPath: parsed.keyPath, secret: '' } as const)
   return { hop: { ...hop, ...addressOf(parsed, hop), ...key }, jump: parsed.jump.map(jumpOf) }

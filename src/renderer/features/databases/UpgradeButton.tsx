@@ -1,5 +1,5 @@
-// Swarmdeck rejects an image update that would change a database's major version. This button appears with
-// that error and opens the upgrade dialog.
+// A button that opens the database upgrade dialog. It appears next to the error when Swarmdeck rejects an
+// image update that would change a database's major version.
 import { Button } from '@mantine/core'
 import { z } from 'zod'
 import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'

@@ -364,7 +364,7 @@ function Items({ title, note, items, sign }: ItemsProps) {
 const withoutRegistry = (name: string): string => name.replace(/^[^/]*[.:][^/]*\/(?=.)/, '')
 
 /**
- * Combines containers that are removed or kept for the same reason into one row, because individual container
+ * Shows one row for all containers that have the same reason to be removed or kept. Individual container
  * names are not useful here.
  */
 function groupContainers(items: readonly SpaceItem[]): readonly SpaceItem[] {

@@ -13,8 +13,8 @@ export interface LogRange {
 
 export const DEFAULT_RANGE: LogRange = { tail: 500, since: null }
 /**
- * A log that combines several services is limited by time instead of line count, because services log at
- * very different rates.
+ * The default range for the combined log of several services. It limits by time instead of line count,
+ * because services log at very different rates.
  */
 export const DEFAULT_COMBINED_RANGE: LogRange = { tail: 'all', since: '15m' }
 export const allLines: LogRange = { tail: 'all', since: null }

@@ -34,7 +34,7 @@ export interface ChartsInput {
   readonly kind: MetricsSubject['kind']
   /** Shows a single line for the total instead of a line per task or service. */
   readonly isSum: boolean
-  /** Breaks a service down by node instead of by task. */
+  /** If true, a service's chart shows one series per node instead of one per task. */
   readonly isByNode?: boolean
   /** A node's memory and disk size in bytes. Null if unknown. */
   readonly memoryTotal: number | null
@@ -49,8 +49,8 @@ export function filterToSeries(history: MetricsHistory, name: string): MetricsHi
 }
 
 /**
- * The maximum number of lines per chart. If there are more series, the smallest series are drawn as one shaded
- * band that spans their lowest and highest values.
+ * The maximum number of lines per chart. If there are more series, the smallest ones are combined into a
+ * shaded band. The band spans their lowest and highest values.
  */
 const MAX_LINES = 6
 
@@ -141,7 +141,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
 interface ChartSeries extends Pick<ChartView, 'lines' | 'band' | 'breakdown' | 'total'> {}
 
 interface ViewInput extends ChartSeries, Pick<ChartView, 'id' | 'title' | 'note' | 'format'> {
-  /** Rounds the highest data value up to get the maximum of the y-axis. */
+  /** Computes the maximum of the y-axis by rounding up the highest data value. */
   readonly round?: (highest: number) => number
   readonly scaleText?: (value: number) => string
   readonly capacity?: number | null

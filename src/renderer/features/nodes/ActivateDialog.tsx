@@ -1,5 +1,5 @@
-// A dialog that activates nodes, then offers to rebalance services. The offer is a notification, because a
-// second dialog would open right under the pointer and could be confirmed by accident.
+// A dialog that activates nodes. Afterward, a notification offers to rebalance services. A second dialog
+// would open right under the pointer, so the user could confirm it by accident.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { useState } from 'react'

@@ -1,4 +1,5 @@
-// The Machine tab: the direct connection to a node, and the system information read through it.
+// The Machine tab. It shows the direct connection to a node and the system information that was read over
+// that connection.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'

@@ -1,4 +1,4 @@
-// The label editor must send only the user's own changes if someone else edits the labels at the same time.
+// If someone else edits the labels at the same time, the label editor must send only the user's own changes.
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'

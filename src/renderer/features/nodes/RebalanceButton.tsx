@@ -9,13 +9,13 @@ import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 
 /**
- * With more services than this, the task distribution is checked only when the button is clicked. Checking
- * on every cluster update would be too slow.
+ * If the cluster has more services than this, the task distribution is checked only when the user clicks the
+ * button. Checking on every cluster update would be too slow.
  */
 const MAX_LIVE_CHECK_SERVICES = 500
 /**
- * The maximum number of services in one rebalance action. If more are unbalanced, the services with the most
- * tasks to move are chosen.
+ * The maximum number of services in one rebalance action. If more services are unbalanced, the action takes
+ * those that have the most tasks to move.
  */
 const MAX_SERVICES_PER_ACTION = 500
 const balancedMessage = 'Already balanced'

@@ -13,7 +13,10 @@ export interface LabelEdit {
   readonly discard: () => void
 }
 
-/** @param liveLabels the node's current labels. Once they include the user's changes, the draft is discarded. */
+/**
+ * @param liveLabels the node's current labels. The draft is discarded once these labels include the user's
+ * changes.
+ */
 export function useLabelEdit(liveLabels: Labels): LabelEdit {
   const [edit, setEdit] = useState<Pick<LabelEdit, 'pairs' | 'from'> | null>(null)
   const [previousLabels, setPreviousLabels] = useState(liveLabels)

@@ -84,7 +84,10 @@ function LoadedSetup({ store, state, setup }: LoadedSetupProps) {
   )
 }
 
-/** Redirects to the cluster. If a new swarm uses autolock, first shows the unlock key for the user to save. */
+/**
+ * Redirects to the cluster. If the setup created a swarm with autolock on, this page first shows the unlock
+ * key so that the user can save it.
+ */
 function FinishedSetup({ setup: { id, kind, connectionId, choices } }: { readonly setup: Setup }) {
   const navigate = useNavigate()
   if (connectionId === null) return <Navigate to={address.welcome} replace />

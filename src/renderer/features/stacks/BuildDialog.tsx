@@ -206,7 +206,8 @@ function ConfirmBuild({
       },
     ]
   }, [form, stagedContext])
-  // Build arguments often contain passwords, so the query cache stores this copy of the action without them.
+  // The query cache stores this copy of the action. The copy omits the build arguments, because they often
+  // contain passwords.
   const redactedActions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'image.build', context: stagedContext.id, image: form.image.trim() }],
     [form, stagedContext],

@@ -295,8 +295,8 @@ function suppressQueryReplies({ parser }: Xterm): void {
 }
 
 /**
- * Reports an error to the user. Ignores errors from a terminal that is already closed. Also ignores a lost
- * connection to the backend, which a banner already reports.
+ * Reports an error to the user, except in two cases: the terminal is already closed, or the connection to the
+ * backend was lost. A banner already reports a lost connection.
  */
 function reportUnexpectedError(error: unknown): void {
   const isExpected =

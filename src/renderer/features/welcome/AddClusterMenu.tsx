@@ -1,4 +1,4 @@
-// The "Add cluster" menu. The start page shows it when clusters are displayed as a list instead of cards.
+// The "Add cluster" menu. The start page shows this menu in list view, but not in card view.
 import { Button, Menu, Modal } from '@mantine/core'
 import {
   IconDeviceDesktopSearch,

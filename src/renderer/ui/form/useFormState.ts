@@ -31,7 +31,10 @@ interface FormOptions<Values> {
    * Enter submits the form without blurring the field.
    */
   readonly normalize?: NoInfer<(values: Values) => Values>
-  /** Converts a request error to field errors. Return null to report the error for the whole form, in `failure`. */
+  /**
+   * Converts a request error to field errors. If this returns null, the error applies to the whole form and
+   * is stored in `failure`.
+   */
   readonly toFieldErrors?: (error: AppErrorData, values: NoInfer<Values>) => FieldErrors | null
 }
 

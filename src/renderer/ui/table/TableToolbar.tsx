@@ -26,7 +26,7 @@ export interface TableToolbarProps<Row> {
   readonly end: ReactNode
 }
 
-/** The number of filter buttons that a button group shows in a narrow toolbar. */
+/** How many buttons of a filter group stay visible when the toolbar is narrow. */
 const DEFAULT_NARROW_OPTIONS = 3
 
 /**

@@ -3,7 +3,7 @@ import { useCallback, useMemo, useState } from 'react'
 import { z } from 'zod'
 import type { Column } from './column.ts'
 
-/** Maps a column ID to true if hidden. */
+/** Maps each column ID to whether the column is hidden. */
 type ColumnOverrides = Readonly<Record<string, boolean>>
 
 /** Returns the IDs of the hidden columns, and a function that shows or hides a column. */

@@ -49,7 +49,10 @@ export function outcomeOf(source: StackSource, apiVersion: string): Outcome {
   }
 }
 
-/** Builds the requests with the same format and IDs as `recordingEngine`, so that they can be compared. */
+/**
+ * Builds the requests with the same format and IDs that `recordingEngine` uses, so that tests can compare the
+ * two sets of requests.
+ */
 function requestsOf(desired: ReturnType<typeof stackRequests>): readonly RecordedRequest[] {
   const post = (kind: string, body: Json): RecordedRequest => ({
     method: 'POST',

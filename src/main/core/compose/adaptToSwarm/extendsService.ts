@@ -20,7 +20,9 @@ import {
   ensureMap,
 } from './yamlNodes.ts'
 
-/** For these keys, the lists of the base and the extending service are concatenated instead of replaced. */
+/**
+ * For these keys, the extending service's list is added to the base service's list instead of replacing it.
+ */
 const concatenatedKeys = new Set([
   'ports',
   'expose',
@@ -91,7 +93,10 @@ function resolveService(
   return node
 }
 
-/** Copies a service definition from any of the stack's files, even a file that only `extends` refers to. */
+/**
+ * Copies a service definition from any of the stack's files, including files that are referenced only by
+ * `extends`.
+ */
 function copyService(stack: AdaptContext, path: string, service: string): YAMLMap | null {
   const file = stack.yaml(path)
   if (file === null) return null
@@ -114,7 +119,10 @@ function parseExtends(
   return service === null ? null : { service, file: file === null ? currentFile : joinPath(folder, file) }
 }
 
-/** Copies the settings of `base` into `child`. Mappings and some lists are merged. Otherwise, `child` wins. */
+/**
+ * Copies the settings of `base` into `child`. Mappings and some lists are merged. For any other setting, the
+ * value in `child` wins.
+ */
 function inherit(child: YAMLMap, base: YAMLMap): void {
   for (const pair of base.items) {
     const key = keyOf(pair.key)

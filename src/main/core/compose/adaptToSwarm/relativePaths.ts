@@ -6,8 +6,8 @@ import { splitMount } from './service/parseMount.ts'
 import { pairOf, seqIn, textIn, textOf, plainScalar } from './yamlNodes.ts'
 
 /**
- * Returns the folder that this file's paths are relative to: `from` before the files are merged, and `to`
- * afterward.
+ * Returns the folder that this file's paths are relative to, both before the files are merged (`from`) and
+ * after (`to`).
  */
 export function foldersOf({ file, stack }: RuleContext): readonly [from: string, to: string] {
   const to = folderOf(stack.source.compose[0] ?? '')

@@ -112,7 +112,7 @@ function credentialConfig(context: ConvertContext, service: ComposeService): str
   const key = nonEmpty(service.credential_spec?.config)
   if (key === undefined) return null
   const name = resolveObjectName(context, service, 'config', key, ['credential_spec', 'config'])
-  // The Docker CLI looks up the config by its key in the file and ignores its `name`.
+  // The Docker CLI looks up the config by its key in the Compose file. It ignores the config's `name` field.
   if (name !== null && name !== key && name !== scopedName(context.stack, key)) {
     context.report(
       ['services', service.name, 'credential_spec', 'config'],
@@ -175,8 +175,8 @@ const isJsonObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /**
- * Returns `spec` with its secret and config IDs filled in, ready to send.
- * Names missing from `ids` keep an empty ID, so check for missing objects first.
+ * Returns `spec` with its secret and config IDs filled in, ready to send. If a name is not in `ids`, its ID
+ * stays empty, so check for missing objects first.
  */
 export function withObjectIds(spec: Json, ids: ObjectIds): Json {
   const template = spec['TaskTemplate']

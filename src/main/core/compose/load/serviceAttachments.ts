@@ -232,9 +232,9 @@ interface Range {
 }
 
 /**
- * Parses a port mapping. Like the Docker CLI, expands port ranges and sorts the ports as strings. The
- * result's `address` is the host IP in the mapping, which Swarm ignores. `address` is null if the mapping has
- * a wildcard IP or no IP.
+ * Parses a port mapping. Like the Docker CLI, it expands port ranges and sorts the ports as strings.
+ * The returned `address` is the mapping's host IP, which Swarm ignores. It is null for a wildcard IP or no
+ * IP.
  */
 export function parsePorts(text: string): ParsedPorts {
   const [front = '', protocolText = ''] = text.split('/')

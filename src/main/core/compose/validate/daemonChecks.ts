@@ -1,5 +1,6 @@
-// Finds settings that the CLI accepts but the daemon rejects halfway through a deploy (verified on Engine 20.10
-// and 28.5). These are only warnings, because the file is valid and `docker stack deploy` does not check them.
+// Finds settings that the Docker CLI accepts but that make the daemon fail halfway through a deploy (verified
+// on Engine 20.10 and 28.5). They produce only warnings, because the file is valid and `docker stack deploy`
+// does not check these settings.
 import { joinWithOr } from '../../../../shared/compose/schemaShapes.ts'
 import { constraint } from '../../../../shared/model/serviceSpec.ts'
 import { isImageId } from '../../docker/imageReference.ts'

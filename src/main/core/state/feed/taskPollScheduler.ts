@@ -8,7 +8,7 @@ import { MAX_BATCHED_SERVICES } from '../read/tasksByService.ts'
 
 /** After a change, a service is included in every poll for this long. */
 const FAST_POLL_PERIOD_MS = 5_000
-/** The longest poll interval for an unstable service whose tasks are not changing. */
+/** The longest poll interval for a service that is unstable but whose tasks have stopped changing. */
 const MAX_UNSTABLE_INTERVAL_MS = 4_000
 /**
  * Limits the size of a poll if many services are unhealthy. The `- 1` leaves room for the one stable service
@@ -38,7 +38,7 @@ export class TaskPollScheduler {
     entry.readAt = Math.min(entry.readAt, now - FAST_POLL_PERIOD_MS)
   }
 
-  /** Includes a watched service in every poll. Each call needs a matching `release`. */
+  /** Includes a watched service in every poll. Each call to `hold` needs a matching call to `release`. */
   hold(id: string): void {
     this.#watchCounts.set(id, (this.#watchCounts.get(id) ?? 0) + 1)
   }

@@ -52,6 +52,8 @@ export async function inspectNode(engine: Engine, reference: string, signal: Abo
   return raw
 }
 
-/** Whether `reference` is a short form of the ID. Requires 8 characters, to avoid accidental matches. */
+/**
+ * Whether `reference` is a short form of the ID. Requires at least 8 characters, to avoid accidental matches.
+ */
 export const isIdPrefix = (id: string, reference: string): boolean =>
   reference.length >= 8 && id.startsWith(reference)

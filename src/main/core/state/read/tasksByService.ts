@@ -81,8 +81,8 @@ export async function tasksByService(
 }
 
 /**
- * Requests tasks in batches of IDs. Docker rejects a whole batch if one ID no longer exists. Such a batch is
- * split in half and retried until only the missing ID is left out.
+ * Requests tasks in batches of IDs. Docker rejects a whole batch if one ID no longer exists. A rejected batch
+ * is split in half repeatedly, until the missing ID is isolated and can be skipped.
  */
 async function* inBatches(
   engine: Engine,

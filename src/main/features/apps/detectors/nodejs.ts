@@ -356,8 +356,8 @@ async function detectPackageManager(
           : `npm install -g --force @yarnpkg/cli-dist@${versionOf('yarn') ?? '4'}`,
       install,
       installOne: (member) => (canFocus ? `yarn workspaces focus ${member} ${name}`.trimEnd() : install),
-      // Yarn 2 and later may load packages from their cache at runtime. That cache must be part of the image,
-      // so it is not listed as a build cache.
+      // Yarn 2 and later may load packages from the Yarn cache at runtime. That cache must be part of the
+      // image, so it is not listed as a build cache.
       caches: isClassic ? ['/usr/local/share/.cache/yarn'] : [],
     }
   }
@@ -396,8 +396,8 @@ async function findStartCommand(
     (name) =>
       scripts[name] !== undefined &&
       !devServerCommands.test(scripts[name]) &&
-      // For a static site, the start script usually starts only a preview server. Use such a site's script
-      // only if it runs a server file.
+      // A static site's start script usually starts only a preview server. So for a static site, use the
+      // script only if it runs a server file.
       (framework?.pages === undefined || runsFile.test(scripts[name])),
   )
   if (script !== undefined) {

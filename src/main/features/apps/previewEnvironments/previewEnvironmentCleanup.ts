@@ -32,9 +32,9 @@ export function findPreviewVolumes(
 }
 
 /**
- * Creates a step that keeps a removed preview from being recreated until its branch gets a new commit. The
- * step sets a label on the parent app. Returns null if the preview would not be recreated automatically
- * anyway.
+ * Creates a step that prevents Swarmdeck from recreating a removed preview until its branch gets a new
+ * commit. The step sets a label on the parent app. Returns null if the preview would not be recreated
+ * automatically anyway.
  */
 export function createDismissStep(
   { labels }: Service,

@@ -37,8 +37,8 @@ const isOk = (code: number | null): boolean => code !== null && code < 500
 const isServerError = (code: number | null): code is number => code !== null && code >= 500
 
 /**
- * Finds the sites that work now, and returns a function that checks them again after the deploy. Call this
- * before the deploy changes anything. Returns undefined if no site works.
+ * Finds the sites that currently work, and returns a function that checks them again after the deploy.
+ * Returns undefined if no site works. Call this before the deploy changes anything.
  */
 export async function guardDeploy(
   deps: DeployGuardDeps,

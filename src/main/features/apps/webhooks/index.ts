@@ -1,5 +1,6 @@
-// Receives Git webhooks (one per cluster) and saves each delivery to the database. The commit poller, which
-// may run in another process, then checks that repository immediately.
+// Receives Git webhook requests and saves each delivery to the database. Each cluster has one webhook. The
+// commit poller, which may run in another process, then immediately checks the repository that sent the
+// delivery.
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'

@@ -17,8 +17,8 @@ import { findImage } from './saveImages.ts'
 import { finishRequest } from '../../../core/docker/finishRequestAfterAbort.ts'
 
 /**
- * The image of the temporary service that reads secrets. Never use an application's image for this, because
- * it would get access to the secrets of other stacks.
+ * The image of the temporary service that reads secrets. Never use an application's image here: the
+ * application's code would get access to the secrets of other stacks.
  */
 export const READER_IMAGE = 'busybox:stable'
 const READER_LIFETIME_SECONDS = 900
@@ -191,7 +191,7 @@ const removeService = (engine: Engine, reference: string, signal: AbortSignal): 
 
 const readerRecord = z.object({ ID: z.string(), CreatedAt: text, Spec: z.object({ Labels: labelMap }) })
 
-/** Removes temporary services that were left behind by Swarmdeck processes that are no longer running. */
+/** Removes the temporary services that a Swarmdeck process left behind when it exited. */
 export async function removeAbandonedReaders(engine: Engine, signal: AbortSignal): Promise<void> {
   const about = 'temporary services'
   const query = { filters: { label: [scratchLabel] } }

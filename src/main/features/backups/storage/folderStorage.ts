@@ -91,7 +91,10 @@ export function createFolderStorage(root: string): BackupStorage {
   }
 }
 
-/** Creates one level at a time, because a recursive `mkdir` loops forever on file systems such as /proc. */
+/**
+ * Creates the folders one level at a time, because a recursive `mkdir` loops forever on file systems such as
+ * /proc.
+ */
 async function makeFolders(root: string, names: readonly string[]): Promise<void> {
   for (const index of names.keys())
     await mkdir(join(root, ...names.slice(0, index + 1))).catch((error: unknown) => {

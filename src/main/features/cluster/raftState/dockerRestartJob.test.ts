@@ -35,7 +35,7 @@ function machine(...lines: readonly string[]) {
   return {
     down: new DockerRestartJob('node2', (signal) => host.shell(signal)),
     asked: () => stopRequests,
-    /** Sets the status lines reported after a stop request. */
+    /** Sets the status lines that the fake host reports after it receives a stop request. */
     afterStop: (...next: readonly string[]) => {
       onStop = next
     },

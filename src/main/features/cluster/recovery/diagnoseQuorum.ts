@@ -24,7 +24,7 @@ export interface RecoveryDeps {
   readonly backups: Pick<ClusterTools['backups'], 'list'>
 }
 
-/** Short, because a swarm that has a leader responds immediately. */
+/** This timeout can be short, because a swarm that has a leader responds immediately. */
 const QUORUM_TIMEOUT_MS = 8000
 
 /**
@@ -240,8 +240,8 @@ export interface ManagerRef {
 /** Long enough to try several routes to the manager, one after another. */
 const CONNECT_TIMEOUT_MS = 15_000
 /**
- * A manager that does not respond within this time is still reported as running, because Docker can take up
- * to 20 s to respond while it looks for a leader.
+ * Docker can take up to 20 s to respond while it looks for a leader. So a manager that exceeds this timeout
+ * is still reported as running.
  */
 const RESPONSE_TIMEOUT_MS = 5000
 
@@ -341,8 +341,8 @@ export function inferStateFromError(error: AppError): Pick<ProbedManager, 'state
     return { state: 'engineDown', detail: 'The node is reachable, but Docker is not responding' }
   }
   if (code === 'nodeLink.otherMachine') {
-    // A locked or failed node does not report its node ID. The connection check then raises
-    // `nodeLink.otherMachine` even for the right node, so check for these two states first.
+    // A locked or failed node does not report its node ID, so the connection check throws
+    // `nodeLink.otherMachine` even if it reached the right node. Handle locked and failed nodes first.
     if (details?.['state'] === 'locked') {
       return { state: 'locked', detail: 'A manager at this address is waiting for the unlock key' }
     }

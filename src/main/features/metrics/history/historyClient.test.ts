@@ -1,4 +1,4 @@
-// Tests the history with a real worker and file.
+// Tests the metrics history with a real worker thread and a real database file.
 import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -7,7 +7,7 @@ import { startProber, type Prober } from './prober.ts'
 export interface StartedProbers {
   readonly probers: ReadonlyMap<string, Prober>
   readonly hosts: ReadonlyMap<string, Host>
-  /** Maps the ID of each node on which the probe script could not start to the error message. */
+  /** The nodes on which the probe script could not start. Maps each node ID to the error message. */
   readonly failed: ReadonlyMap<string, string>
 }
 

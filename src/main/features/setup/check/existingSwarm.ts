@@ -46,8 +46,8 @@ export const memberNodeId = (id: string): string | null => (id.startsWith('node:
 
 /**
  * Reads /info, /swarm and /nodes from the connected manager, then inspects each node that Swarmdeck can
- * connect to. Throws connection errors and `swarm.*`.
- * @param excludedNodeIds nodes that this setup added
+ * connect to. Throws connection errors and `swarm.*` errors.
+ * @param excludedNodeIds the nodes to skip because this setup added them
  */
 export async function readExistingSwarm(
   engine: Engine,

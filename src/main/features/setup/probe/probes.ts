@@ -39,8 +39,9 @@ export interface Probes {
   ): Promise<InspectionResult>
   /**
    * Compares servers to find duplicate engine IDs or hostnames, clock skew, address conflicts and membership
-   * in another swarm. Does not contact the servers. Returns the findings by server ID. Each of these findings
-   * replaces any finding on the same topic from `machine`, which checks one server at a time.
+   * in another swarm. Does not contact the servers. Returns the findings by server ID.
+   * If the single-server check (`machine`) has a finding on the same topic, the finding from this comparison
+   * replaces it.
    */
   compare(
     checks: readonly MachineCheck[],

@@ -18,7 +18,7 @@ interface Killed {
   readonly machines: FakeMachines
   readonly id: string
   readonly wasKilled: boolean
-  /** Swarmdeck after a restart with the same data folder. */
+  /** The Swarmdeck instance that starts after the crash and uses the same data folder. */
   readonly next: FakeSetupApp
 }
 

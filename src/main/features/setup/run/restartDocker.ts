@@ -1,4 +1,4 @@
-// Restarts Docker on servers whose overlay networking is broken, because nothing else fixes it.
+// Restarts Docker on servers whose overlay networking is broken. A restart is the only fix.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -62,9 +62,9 @@ export async function repairOverlayNetworking(context: RunContext): Promise<stri
 }
 
 /**
- * Restarts Docker until the server is back in the swarm with working overlay networking.
- * Throws `docker.notRunning` if Docker does not start, `engine.failed` if restarts do not help, and `timeout` if
- * the node does not become ready.
+ * Restarts Docker, repeatedly if necessary, until the server is back in the swarm with working overlay
+ * networking. Throws `docker.notRunning` if Docker does not start, `engine.failed` if restarts do not help,
+ * and `timeout` if the node does not become ready.
  * @returns false if Docker was not restarted, because stopping it is unsafe or the init system is unknown
  */
 export const restartDocker = (context: RunContext, machine: MachineSpec): Promise<boolean> =>
@@ -103,8 +103,8 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
 }
 
 /**
- * Collects the information that is needed to restart Docker on the server. Throws `engine.conflict` if the
- * restart would stop running containers. Swarm tasks are exempt if `mayStopTasks` is set.
+ * Collects the information needed to restart Docker on the server. Throws `engine.conflict` if the restart
+ * would stop running containers. If `mayStopTasks` is set, Swarm tasks do not count as such containers.
  */
 async function inspectForRestart(
   { tools, signal, mayStopTasks }: RunContext,

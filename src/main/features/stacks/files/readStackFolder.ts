@@ -87,8 +87,8 @@ export async function readStackFolder(
     }
   }
   const source = { files: reader.files(), compose, env: {}, profiles: [] }
-  // Record the folder as the origin only for a local folder. If `root` is set, the files come from a
-  // temporary Git clone.
+  // Record the folder as the origin only if the files come from a local folder. If `root` is set, they come
+  // from a temporary Git clone instead.
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
 
@@ -98,9 +98,9 @@ const overridesOf = (main: string): string[] =>
     : []
 
 /**
- * Returns the first Compose file with a standard name, plus its override file. If there is none, it falls
- * back to the folder's only YAML file.
- * @param root the root of the clone, or null for a local folder
+ * Returns the first Compose file with a standard name, plus its override file. If no file has a standard
+ * name, falls back to the folder's only YAML file.
+ * @param root the root of the Git clone, or null for a local folder
  */
 async function findComposeFiles(folder: string, root: string | null): Promise<string[]> {
   const names = await readdir(folder).catch((cause: unknown) => {
@@ -126,7 +126,9 @@ async function findComposeFiles(folder: string, root: string | null): Promise<st
   )
 }
 
-/** `details.choices` lists Compose files from the whole repository for the user to choose from. */
+/**
+ * In the error, `details.choices` lists all Compose files in the repository, so that the user can choose one.
+ */
 async function composeFileNotFoundError(directory: string, root: string): Promise<AppError> {
   const all = await readdir(root, { recursive: true, withFileTypes: true })
   const yaml = all
@@ -189,10 +191,10 @@ class StackFileReader {
   }
 
   /**
-   * Reads a file if it exists inside the root folder. Other files are skipped, and the Compose loader later
-   * reports them as missing. The `role` changes this in two cases:
-   * - `compose`: a file outside the root folder throws an error.
-   * - `mount`: the path may be a folder, and content that is too large for a config is skipped.
+   * Reads a file if it exists inside the root folder. Otherwise skips the file, and the Compose loader later
+   * reports it as missing. Two values of `role` behave differently:
+   * - `compose`: throws if the file is outside the root folder.
+   * - `mount`: accepts a folder, and skips content that is too large for a config.
    */
   async readOptional(path: string, role: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()

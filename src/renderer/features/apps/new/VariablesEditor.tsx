@@ -159,8 +159,8 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
         {kinds.map((each) => (
           <Menu.Item
             key={each}
-            // For the `secret` kind, the field holds the name of an existing secret instead of a value. Clear
-            // the field when switching to or from that kind.
+            // If the kind is `secret`, the field holds the name of an existing secret instead of a value. So
+            // clear the field when the user switches to or from `secret`.
             onClick={() =>
               onChange({
                 ...variable,

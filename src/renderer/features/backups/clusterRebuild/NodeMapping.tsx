@@ -9,7 +9,7 @@ import classes from './Rebuild.module.css'
 interface NodeMappingProps {
   readonly connectionId: string
   readonly oldNodes: RebuildProposal['nodes']
-  /** Maps the `key` of each node in the backup to the ID of the node that replaces it in this cluster. */
+  /** Maps each node in the backup (by `key`) to its replacement in this cluster (by node ID). */
   readonly mapping: ReadonlyMap<string, string>
   readonly onChange: (key: string, nodeId: string) => void
 }

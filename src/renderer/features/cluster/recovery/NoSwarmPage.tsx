@@ -182,7 +182,10 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
   )
 }
 
-/** The form component requires an action even while the input is invalid. This one is never previewed or run. */
+/**
+ * The form component requires an action even while the input is invalid. This placeholder is never previewed
+ * or run.
+ */
 const placeholderAction: ActionInput = { kind: 'swarm.leave' }
 
 export interface JoinForm {
@@ -217,8 +220,8 @@ export function validateJoinForm(form: JoinForm): Validated<ActionInput> {
     availability: form.availability,
     ...(form.advertiseAddr.trim() === '' ? {} : { advertiseAddr: form.advertiseAddr }),
   }
-  // A masked token (`SWMTKN-1-…`) cannot be used to join. The action schema does not reject it, because the
-  // same schema parses stored operations, whose tokens are masked.
+  // Reject a masked token (`SWMTKN-1-…`) here, because it cannot be used to join. The action schema must
+  // accept masked tokens, because it also parses stored operations, whose tokens are masked.
   if (form.joinToken.includes('…')) {
     return { errors: { joinToken: 'This token is masked. Paste the full token.' } }
   }

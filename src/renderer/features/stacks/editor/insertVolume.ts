@@ -153,8 +153,8 @@ export const withMount = (text: string, service: string, volume: string, target:
       to: serviceBlock.end,
       indent: serviceBlock.child,
     })
-    // If the service may inherit its mounts, leave the service unchanged. A new `volumes` key would replace
-    // the inherited mounts.
+    // Leave the service unchanged if it may inherit its mounts, because a new `volumes` key would replace
+    // them.
     if (mounts === null && mayHaveMounts(text, service)) return lines
     if (mounts === null)
       return insertLines(lines, serviceBlock.end, [

@@ -20,7 +20,10 @@ export function adaptLifecycle(context: RuleContext): void {
   adaptScale(context)
 }
 
-/** Records `service_completed_successfully` dependencies before `depends_on` is removed. */
+/**
+ * Records which services are dependencies with the condition `service_completed_successfully`. This must
+ * happen before `depends_on` is removed.
+ */
 export function recordOneOffServices({ node, stack }: RuleContext): void {
   for (const { name, condition } of parseDependencies(plainOf(valueOf(node, 'depends_on'))))
     if (condition === 'service_completed_successfully') stack.runOnce.add(name)

@@ -1,5 +1,5 @@
-// Stack files do not support `include`, so the included files are added to the list of files to merge. Their
-// relative paths and variables keep their meaning.
+// Stack files do not support `include`, so the included files are added to the list of files to merge.
+// Relative paths and variables in those files still resolve to the same values.
 import { isMap, isSeq, visit } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
@@ -97,8 +97,8 @@ export function inlineIncludedVariables(context: RuleContext): void {
 }
 
 /**
- * Rewrites a variable reference as `${NAME:-value}`. Replacing the reference with the plain value would not
- * work, because the loader converts a string to a number or boolean only if the string contains a variable.
+ * Rewrites a variable reference as `${NAME:-value}`. Substituting the plain value would lose its type: the
+ * loader converts a string to a number or boolean only if the string contains a variable.
  */
 function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)

@@ -18,7 +18,10 @@ export interface BlockedRoute {
   readonly rules: Pick<FirewallRules, 'os' | 'prefixLength'>
 }
 
-/** If more peers than this are blocked and all are in the node's subnet, the port is opened to the whole subnet. */
+/**
+ * The maximum number of peers that a fix lists individually. If more peers are blocked and all are in the
+ * node's subnet, the fix opens the port to the whole subnet.
+ */
 const MAX_LISTED_PEERS = 4
 
 /**
