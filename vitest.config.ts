@@ -17,7 +17,10 @@ const posixOnly = [
   'src/main/features/storage/{copyScript,shareTest/testScript}.test.ts',
 ]
 
-/** For tests on real Docker: a swarm leader can take 90 seconds for an operation that is usually instant. */
+/**
+ * Timeouts for tests on real Docker. An operation that is usually instant can take 90 seconds on the swarm
+ * leader.
+ */
 const labTimeouts = { testTimeout: 300_000, hookTimeout: 300_000 }
 
 export default defineConfig({

@@ -74,8 +74,8 @@ createInterface({ input: hostProcess.stdout }).on('line', (line) => {
 })
 
 /**
- * Prints the URL to open in a browser. To find the start page, it asks the browser host where `/` redirects
- * to.
+ * Prints the URL to open in a browser. The start page is found by requesting `/` from the browser host and
+ * reading the redirect.
  */
 async function printUrl(): Promise<void> {
   const { headers } = await fetch(host, { redirect: 'manual' })

@@ -1,5 +1,5 @@
-// Takes screenshots of the setup wizard. The wizard checks four servers, of which one has no Docker and another
-// has a blocked port. It then creates a swarm from the three servers that have Docker.
+// Takes screenshots of the setup wizard. The wizard checks four servers: one of them has no Docker, and
+// another has a blocked port. The wizard then creates a swarm from the three servers that have Docker.
 import { SetupPages } from '../../e2e/pages/setupPages.ts'
 import { waitForRender } from './takeScreenshot.ts'
 import { goTo, longWait, type LabContext } from './labContext.ts'
@@ -39,7 +39,7 @@ export async function captureSetup({ page, machines, camera }: LabContext): Prom
   await page.getByRole('button', { name: 'Remove node4' }).click(longWait)
   await page.getByRole('button', { name: 'Check 3 servers' }).click()
 
-  // To stop the setup midway, block one server from reaching the manager and then power it off.
+  // To stop the setup midway, block one server's traffic to the manager, then power off that server.
   await machines.exec('node3', 'iptables', '-A', 'OUTPUT', '-p', 'tcp', '--dport', '2377', '-j', 'DROP')
   await setup.run()
   await setup.step('node3', /^Join/).getByRole('img', { name: 'Running' }).waitFor(longWait)

@@ -98,7 +98,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** The address at which other computers are most likely to reach this one. */
+/** The address that other computers are most likely to use to reach this computer. */
 function guessExternalAddress(): string {
   const all = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
   return all.find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? hostname()

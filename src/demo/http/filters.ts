@@ -9,7 +9,7 @@ export interface Filters {
   values(key: string): readonly string[] | null
   /** True if any of the filter's values matches, or if the request does not use this filter. */
   some(key: string, matches: (value: string) => boolean): boolean
-  /** True if `labels` matches all of the filter's values, each of which is `name` or `name=value`. */
+  /** True if `labels` matches every value of the filter. A value has the form `name` or `name=value`. */
   labels(key: string, labels: Readonly<Record<string, string>>): boolean
 }
 

@@ -8,7 +8,10 @@ export interface ServiceEventFields {
   readonly update: string | null
 }
 
-/** Returns the fields that service events report. Call this before a change, to get `before` for the event. */
+/**
+ * Returns the fields that service events report. Call this before changing the service, and pass the result
+ * to the event as `before`.
+ */
 export function getEventFields(service: DemoService): ServiceEventFields {
   const { Mode, TaskTemplate } = service.Spec
   return {

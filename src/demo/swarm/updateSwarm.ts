@@ -10,7 +10,7 @@ export interface Rotations {
   readonly unlockKey: boolean
 }
 
-/** The delays that a CA rotation uses to renew the node certificates one at a time. */
+/** A CA rotation renews the node certificates one at a time, with these delays. */
 const renewal = { initialDelayMs: 800, perNodeMs: 400, maxTotalMs: 8000, finalDelayMs: 900 }
 const HOUR_NS = 3600e9
 
@@ -46,7 +46,7 @@ function check({ CAConfig }: SwarmSpec): void {
     if (!['cfssl', ''].includes(Protocol)) throw new DockerApiError(400, `invalid protocol: "${Protocol}"`)
 }
 
-/** As in Docker, an external CA without a certificate defaults to the swarm's root certificate. */
+/** As in Docker, if an external CA has no certificate, the swarm's root certificate is used. */
 function withDefaultCaCertificates(spec: SwarmSpec, root: string): SwarmSpec {
   const externals = spec.CAConfig?.ExternalCAs
   if (!externals || externals.length === 0) return spec

@@ -70,8 +70,8 @@ export function useClusterSelect<T>(
 }
 
 /**
- * Creates a function that keeps a value's identity stable. If its argument equals the previous value, it
- * returns the previous object, so that React skips a render.
+ * Creates a function that keeps a value's identity stable. Given a value equal to the previous one, the
+ * function returns the previous object, so that React skips a render.
  */
 function createStabilizer<T>(isEqual: (a: T, b: T) => boolean): (value: T) => T {
   let previous: { readonly value: T } | null = null

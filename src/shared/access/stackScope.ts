@@ -65,9 +65,8 @@ export function canUseResource(
 }
 
 /**
- * Returns the objects whose `stack` field determines access to a resource. These "owners" are the services
- * that use the resource, plus the resource itself if it belongs to a stack. Access checks compare each
- * owner's `stack` with the token's stacks.
+ * Returns a resource's owners: the services that use the resource, plus the resource itself if it belongs to
+ * a stack. Access checks compare each owner's `stack` field with the token's stacks.
  */
 export const ownersOf = (
   resource: { readonly stack: string | null },

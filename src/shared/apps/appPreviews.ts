@@ -124,8 +124,8 @@ export function previewNames(
           ([key, rule]) => key.endsWith('.rule') && rule.includes(`\`${plain.domain}\``),
         )),
   )
-  // Avoid names that end in `-next` or `-http`. Another preview adds these suffixes to its own name for its
-  // canary and its HTTP router, so the names could collide.
+  // Avoid names that end in `-next` or `-http`. A preview's canary and HTTP router are named with these
+  // suffixes, so such a name could collide with another preview.
   const isValid = plain.name.length <= MAX_NAME_LENGTH && !/-(?:next|http|)$/.test(plain.name)
   if (isValid && !isTaken) return plain
   const short = truncate(slug, MAX_NAME_LENGTH - prefix.length - 7)
@@ -156,7 +156,10 @@ const guessDataVariables = (env: Readonly<Record<string, string>>): string[] =>
       : [],
   )
 
-/** Finds variables that appear to point to the app's databases. Sharing them with a preview triggers a warning. */
+/**
+ * Finds variables that appear to point to the app's databases. The user is warned before these variables are
+ * shared with a preview.
+ */
 export function dataVariables(
   app: string,
   env: Readonly<Record<string, string>>,

@@ -23,7 +23,7 @@ export const heldContext = z.object({
   /** Pass this as the context of `image.build`. Valid for an hour. */
   id: z.string(),
   files: z.number().int(),
-  /** The total size of all files before they are sent. */
+  /** The total size of all files in the build context. */
   bytes: z.number().int(),
   /** The number of files that the ignore file excludes. */
   ignored: z.number().int(),

@@ -12,8 +12,8 @@ export const imagesContract = {
    */
   read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), imageInventory),
   /**
-   * Finds newer versions of these images, using the saved registry credentials. Emits after each registry response.
-   * Only tags that look like version numbers are checked, at most once a day.
+   * Finds newer versions of these images, using the saved registry credentials. Emits after each registry
+   * response. Only tags that look like version numbers are checked. Each is checked at most once a day.
    */
   newer: stream(
     'latest',

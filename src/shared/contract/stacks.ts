@@ -1,5 +1,5 @@
-// A stack is the set of services that share a com.docker.stack.namespace label. This covers live stacks and
-// their files, plans and revisions.
+// The API for live stacks and their files, plans and revisions. A stack is the set of services that share a
+// com.docker.stack.namespace label.
 import { z } from 'zod'
 import { repositoryCommit } from '../model/app.ts'
 import { service, serviceHealth } from '../model/service.ts'
@@ -39,8 +39,8 @@ export type StackSummary = z.infer<typeof stackSummary>
 const onStack = onConnection.extend({ stack: z.string().min(1) })
 
 /**
- * Stack files can inherit their variables from an earlier revision (`variablesOf`). Returns that revision, if
- * any, as a resource that the caller must have access to.
+ * `variablesOf` names an earlier revision from which the stack files inherit their variables. Returns that
+ * revision, if any, as a resource for the access check.
  */
 const variablesIn = ({ source: { variablesOf } }: { readonly source: StackSource }) =>
   variablesOf === undefined ? [] : toStackResources('revision', variablesOf)
@@ -176,7 +176,10 @@ export const stacksContract = {
   newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {
     stacks: scopedByField('stack'),
   }),
-  /** Stacks that Swarmdeck deployed and that no longer exist, most recent first, with their last revision. */
+  /**
+   * Lists removed stacks that Swarmdeck had deployed, most recent first. Each entry includes the stack's last
+   * revision.
+   */
   removed: query(
     onConnection,
     z.array(stackRevision.pick({ stack: true, number: true, at: true, who: true })),
@@ -206,7 +209,7 @@ export const stacksContract = {
       },
     },
   ),
-  /** Reads Compose files and the files they reference from a path on the computer that runs Swarmdeck. */
+  /** Reads Compose files and their referenced files. `path` is on the computer that runs Swarmdeck. */
   readFolder: query(z.object({ path: z.string().trim().min(1) }), stackSource, { role: 'admin' }),
   /**
    * Like `readFolder`, but reads from a temporary clone made with the local Git. `git.*` errors are passed

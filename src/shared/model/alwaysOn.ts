@@ -54,7 +54,7 @@ export const alwaysOnMove = z.object({
    * them.
    */
   alertRules: z.array(z.string()),
-  /** Alert rules that are not overwritten, because they were edited on the always-on host. */
+  /** Alert rules that were edited on the always-on host. The move does not overwrite them. */
   keptAlertRules: z.array(z.string()),
   /** Whether any channel will be notified if a rule fails on the host. */
   notifies: z.boolean(),

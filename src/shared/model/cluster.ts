@@ -135,9 +135,9 @@ export const clusterStatistics = z.object({
 export type ClusterStatistics = z.infer<typeof clusterStatistics>
 
 /**
- * An incremental update to a cluster's state. If `reset` is true, the client must discard all earlier state.
- * This happens on the first update and after a reconnect. While `link.state` is not `connected`, the UI marks
- * the data as out of date.
+ * An incremental update to a cluster's state. `reset` is true on the first update and after a reconnect. The
+ * client must then discard all earlier state. While `link.state` is not `connected`, the UI marks the data as
+ * out of date.
  */
 export const clusterChange = z.object({
   reset: z.boolean(),

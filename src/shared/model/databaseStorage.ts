@@ -24,8 +24,8 @@ export const databaseStorage = z.object({
   /** The target of `mount`, or the path where a volume must be mounted. */
   mountAt: z.string(),
   /**
-   * A mount that covers a parent of the data folder, but is hidden by an anonymous volume that Docker mounts
-   * at a deeper path. The database writes to the anonymous volume, so its files never reach this mount.
+   * A mount on a parent of the data folder that never receives the database's files. Docker mounts an
+   * anonymous volume at a deeper path, and the database writes to that volume instead.
    */
   hiddenMount: dataMount.nullable(),
   /** If `mount` is null, explains why and names the path to mount. */

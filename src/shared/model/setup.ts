@@ -29,8 +29,8 @@ export type Repair = z.infer<typeof repair>
 
 export const restrictRemedyId = 'firewall.restrict'
 /**
- * Whether a fix restricts the swarm ports. That fix needs the network test, so it runs after the servers have
- * joined. All other fixes run before they join.
+ * Whether this is the fix that restricts the swarm ports. It needs the network test, so it runs after the
+ * servers have joined. All other fixes run before the servers join.
  */
 export const isPortRestriction = ({ id }: Pick<Repair, 'id'>): boolean => id.endsWith(`/${restrictRemedyId}`)
 

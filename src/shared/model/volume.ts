@@ -57,7 +57,10 @@ export type VolumeFailure = z.infer<typeof volumeFailure>
 export const failedMount = volumeFailure.extend({ volume: z.string() })
 export type FailedMount = z.infer<typeof failedMount>
 
-/** The volumes that have the same name across nodes. An anonymous volume's name is 64 hexadecimal digits. */
+/**
+ * Groups the volumes that share a name on different nodes. An anonymous volume's name is 64 hexadecimal
+ * digits.
+ */
 export const volume = z.object({
   name: z.string(),
   anonymous: z.boolean(),

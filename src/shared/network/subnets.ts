@@ -22,7 +22,7 @@ export function parseSubnet(text: string): Range | null {
   return { version: parsed.version, first, last: first + span - 1n, prefix }
 }
 
-/** Docker requires a subnet to be written with its first address. */
+/** Docker requires the address in a subnet to be the network address, as in 10.0.0.0/24. */
 export function isNetworkAddress(text: string): boolean {
   const parsed = parseAddress(text.split('/', 1)[0] ?? '')
   const range = parseSubnet(text)

@@ -7,7 +7,7 @@ export interface PruneOptions {
   /** `untagged` removes only images left over from builds. */
   readonly images: 'unused' | 'untagged' | 'none'
   /**
-   * If true, also removes images that are riskier to delete: images with no record of use by a task, and images
+   * If true, also removes two riskier kinds of image: images that no task is known to have used, and images
    * that are not in any registry.
    */
   readonly uncertain: boolean

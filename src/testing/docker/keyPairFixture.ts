@@ -7,9 +7,9 @@ interface KeyPair {
 }
 
 /**
- * Generates an ed25519 or ECDSA P-256 key pair in OpenSSH format. A passphrase encrypts only ed25519 keys.
- * About one in 150 ed25519 keys that ssh2 1.17.0 generates is unreadable, even by ssh2, so this retries
- * until the key can be parsed.
+ * Generates an ed25519 or ECDSA P-256 key pair in OpenSSH format. The passphrase applies only to ed25519
+ * keys. ssh2 1.17.0 cannot read about one in 150 of the ed25519 keys that it generates, so this function
+ * retries until the key can be parsed.
  */
 export function keyPair(type: 'ed25519' | 'ecdsa' = 'ed25519', passphrase?: string): KeyPair {
   for (;;) {

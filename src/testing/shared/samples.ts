@@ -117,7 +117,7 @@ export const sampleConnection = (overrides: Partial<Connection> = {}): Connectio
   ...overrides,
 })
 
-/** By default, a service restart that is in progress. */
+/** Builds a sample operation. The default is a service restart in progress. */
 export const sampleOperation = (overrides: Partial<Operation> = {}): Operation => ({
   id: 'o1',
   connectionId: 'c1',

@@ -53,9 +53,9 @@ type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
 }
 
 /**
- * If this returns true, the caller must load all of the service's tasks into `ServiceSnapshot.tried`, not
- * only the tasks with the current spec. The failure is explained from the task that failed, and that task may
- * have a different spec.
+ * If this returns true, the caller must load all of the service's tasks into `ServiceSnapshot.tried`,
+ * including tasks with other specs. The failure message comes from the failed task, which may not have the
+ * current spec.
  */
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
@@ -126,8 +126,8 @@ export class ServiceConvergence {
   }
 
   /**
-   * Explains why the new version did not start. If Docker's update status message mentions a task, the reason
-   * comes from that task. Otherwise, it comes from the most recently failed task.
+   * Explains why the new version did not start. Uses the task that Docker's update status message mentions,
+   * or else the most recently failed task.
    */
   #causeOf({ service, tried, nodes }: ServiceSnapshot): string | null {
     if (this.#cause !== null) return this.#cause
@@ -242,7 +242,10 @@ export class ServiceConvergence {
   }
 }
 
-/** Names the down nodes that have unfinished tasks. A rolling update waits forever for such tasks. */
+/**
+ * Returns the names of nodes that are down and have unfinished tasks. A rolling update waits forever for such
+ * tasks.
+ */
 const findDownNodes = ({ tasks, nodes }: ServiceSnapshot): string | null =>
   describeDownNodes(
     tasks.filter(({ phase }) => phase !== 'complete' && phase !== 'failed'),
@@ -259,8 +262,8 @@ function describeStall(snapshot: ServiceSnapshot, { why, settled }: TaskCounts):
   if (stopping.length > 0) return `the tasks are not stopping${onNodes(stopping, nodes)}`
   if (service.update.state !== 'updating' && service.update.state !== 'rollback_started')
     return settled || tasks.length > 0 ? 'the tasks keep stopping' : 'the tasks are not starting'
-  // Report all down nodes, not only the nodes of `tasks`. That list has only tasks with the new spec, but the
-  // update may be waiting for an old task on another node.
+  // Report all nodes that are down. `tasks` holds only tasks with the new spec, but the update may be waiting
+  // for an old task on another node.
   const down = describeDownNodes(
     [...nodes.keys()].map((nodeId) => ({ nodeId })),
     nodes,

@@ -32,9 +32,8 @@ export class EngineConnection {
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
   /**
-   * When the current connection attempt started. After the computer wakes up, an attempt that has been
-   * running for too long is restarted. This field is set to null once the server prompts the user, so that a
-   * restart does not show the prompt again.
+   * The start time of the current connection attempt. When the computer wakes up, an attempt that is too old
+   * is restarted. Set to null once the server prompts the user, because restarting would repeat the prompt.
    */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
@@ -309,7 +308,8 @@ export class EngineConnection {
   }
 
   /**
-   * Returns the time at which `state` was entered, or the current time if the connection is in another state.
+   * If the connection is in `state`, returns the time at which it entered that state. Otherwise returns the
+   * current time.
    */
   #since(state: 'connecting' | 'reconnecting' | 'failed'): string {
     return this.#state.state === state ? this.#state.since : now()

@@ -21,7 +21,7 @@ export interface ReadRequest {
 }
 
 /**
- * Must exceed 20 s. After a manager starts, it waits up to 20 s for a leader before it responds with a "no
+ * Must exceed 20 s. A manager that has just started waits up to 20 s for a leader before returning a "no
  * leader" error.
  */
 const DEFAULT_TIMEOUT_MS = 25_000
@@ -94,7 +94,8 @@ export async function requestItems(
 }
 
 /**
- * Sends a GET request and returns the body as a stream. The caller must destroy the stream or abort.
+ * Sends a GET request and returns the body as a stream. The caller must destroy the stream or abort the
+ * signal.
  * @throws the same errors as `requestJson` if the request fails before the response starts
  */
 export async function requestStream(

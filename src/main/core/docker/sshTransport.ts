@@ -96,7 +96,7 @@ export class SshLink {
 
   /**
    * Starts a command, which counts toward sshd's MaxSessions limit (10 by default) until its channel closes.
-   * sshd is slow to release closed sessions, so if it refuses the command, this retries for two seconds.
+   * A refused command is retried for two seconds, because sshd is slow to release closed sessions.
    */
   async exec(command: string, signal: AbortSignal): Promise<Channel> {
     return this.#track(await retryWhileRefused(() => this.#session.client.exec(command, signal), signal))

@@ -161,8 +161,8 @@ export async function runGit(
 }
 
 /**
- * Suggests a fix for an SSH failure. Swarmdeck suppresses SSH prompts, so each hint includes a command that
- * the user can run in a terminal to answer them.
+ * Suggests a fix for an SSH failure. Swarmdeck suppresses SSH prompts, so each hint includes a terminal
+ * command that lets the user answer the prompt.
  */
 function getSshHint(stderr: string, url: string): { hint?: string } {
   const testCommand = `git ls-remote ${shellQuote(redactUrl(url))}`

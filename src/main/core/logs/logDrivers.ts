@@ -63,8 +63,8 @@ export async function getDefaultDriver(
 }
 
 /**
- * Docker can read logs back from these drivers. For other drivers, it reads from a local cache (dual
- * logging), which requires Docker 20.10 or later.
+ * Docker can read logs back from these drivers. For other drivers, Docker reads from a local cache (dual
+ * logging), which requires version 20.10 or later.
  */
 const READABLE_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'journald'])
 const supportsDualLogging = (version: string): boolean => {

@@ -12,8 +12,8 @@ export const endingWithParent = { [MARKER_VARIABLE]: '1' }
 let parentWatch
 
 /**
- * Sends SIGTERM to this process when its parent exits or is killed, so that it is not orphaned. Does nothing
- * unless the parent is npm, npx or Swarmdeck, because a process started from a shell may be a background job
+ * Sends SIGTERM to this process when its parent exits or is killed, so that the process is not orphaned.
+ * Applies only if the parent is npm, npx or Swarmdeck. A process started from a shell may be a background job
  * that should outlive the shell.
  */
 export function endWithParent() {
@@ -42,7 +42,7 @@ export function stopWatchingParent() {
 export async function runInstead(command, args, { onStart, ...options } = {}) {
   const env = { ...(options.env ?? process.env), ...endingWithParent }
   const child = spawn(command, args, { stdio: 'inherit', ...options, env })
-  // Do not forward Ctrl-C from a terminal, which already sends it to the whole process group.
+  // Do not forward Ctrl-C from a terminal, because the terminal already signals the whole process group.
   const forwardSignal = (signal) => {
     if (signal !== 'SIGINT' || !process.stdin.isTTY) child.kill(signal)
   }

@@ -32,9 +32,8 @@ export interface HostKeyRecord {
   /** Algorithms of known keys come first, so that the server presents a key that can be verified. */
   readonly algorithms: readonly ServerHostKeyAlgorithm[]
   /**
-   * Whether another saved connection has pinned a fingerprint for this host. If so, a key that does not match
-   * may still be genuine: a server has one host key of each type, and the pinned fingerprint may be for
-   * another type.
+   * Whether another saved connection has pinned a fingerprint for this host. A key that differs from that pin
+   * may still be genuine, because a server has one host key per key type and the pin may be for another type.
    */
   readonly isPinnedElsewhere: boolean
 }
@@ -64,10 +63,10 @@ export interface HostKeyTarget {
 /**
  * Reads the entries for one host from the user, system and Swarmdeck known_hosts files. Missing files count
  * as empty.
- * @param otherPins the fingerprints that other saved connections trust for this host. A key with one of these
- * fingerprints is trusted. A mismatch does not cause a "host key changed" error.
- * @param files the known_hosts files that the SSH config sets for this host. If given, a key in the default
- * files is still trusted, but a mismatch there does not cause a "host key changed" error.
+ * @param otherPins the fingerprints that other saved connections trust for this host. A matching key is
+ * trusted, but a mismatch does not cause a "host key changed" error.
+ * @param files the known_hosts files that the SSH config sets for this host. If given, the default files are
+ * treated like `otherPins`: a matching key is trusted, but a mismatch is not an error.
  */
 export async function readHostKeyRecord(
   target: HostKeyTarget,
@@ -98,8 +97,8 @@ export function buildHostKeyRecord(
   const matching = entries.filter(
     (entry) => entry.matches(name) || (jumpScopedName !== null && entry.matches(jumpScopedName)),
   )
-  // When connecting to a port other than 22, ssh also trusts known_hosts entries for the bare host name, so
-  // do the same. If such an entry has a different key, it does not cause a "host key changed" error.
+  // For a port other than 22, OpenSSH also trusts known_hosts entries that have no port, so do the same. A
+  // different key in such an entry does not cause a "host key changed" error.
   const portlessEntries =
     port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
   const types = [...matching, ...portlessEntries]
@@ -132,11 +131,9 @@ export function buildHostKeyRecord(
 
 /**
  * Returns null if the server's key is trusted, and an error otherwise.
- *
- * `target.pinned` is the fingerprint saved with the connection. A key with that fingerprint is trusted,
- * unless known_hosts revokes it or lists a different key. A key with any other fingerprint is reported as
- * changed.
- *
+ * `target.pinned` is the fingerprint saved with the connection:
+ * - A matching key is trusted, unless known_hosts revokes it or lists a different key.
+ * - Any other key is reported as changed.
  * The error's details contain `fingerprint`, `key` (`type base64`), `keyType`, `host` and `port`. They may
  * also contain `gate` (the jump host) and `places` (the conflicting known_hosts lines).
  */
@@ -236,7 +233,8 @@ export async function trustHostKey(
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
   const isAddressTaken = direct?.verdict(key).kind === 'changed'
   const names = [...(isAddressTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]
-  // ssh ignores entries that are limited to a jump host, so they go in Swarmdeck's known_hosts file.
+  // OpenSSH ignores entries that apply only behind a jump host, so save those entries in Swarmdeck's own
+  // known_hosts file.
   const folder = trust.remember === 'user' && !isAddressTaken ? join(deps.homeDir, '.ssh') : deps.dataDir
   await append(folder, `${names.join(',')} ${key.type} ${key.base64}\n`)
 }

@@ -39,7 +39,8 @@ export class ClusterHandle {
     connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
     others: OtherManagers & {
       /**
-       * Returns the manager's advertised IP address if the host no longer has it. Otherwise returns null.
+       * Returns the manager's advertised IP address if that address is no longer assigned to the host.
+       * Otherwise returns null.
        */
       goneAddress(signal: AbortSignal): Promise<LostAddress | null>
     },

@@ -3,8 +3,8 @@
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 
 /**
- * How long a swarm error is attributed to a Docker restart. While the daemon stops, it can report "not in a
- * swarm" for up to 15 s. While it starts, it briefly reports "not a manager".
+ * For this long, swarm errors are assumed to be caused by a Docker restart. A stopping daemon can report "not
+ * in a swarm" for up to 15 s. A starting daemon briefly reports "not a manager".
  */
 export const RESTART_GRACE_MS = 16_000
 

@@ -56,8 +56,8 @@ export const failoverTiming = {
    */
   stableMs: 15_000,
   /**
-   * Upper limit for the `stableMs` delay. The delay doubles each time the saved manager fails again within
-   * `flapWindowMs` after a switch back to it.
+   * Upper limit for the `stableMs` delay. That delay doubles whenever Swarmdeck switches back to the saved
+   * manager and the manager fails again within `flapWindowMs`.
    */
   maxStableMs: 300_000,
   flapWindowMs: 600_000,
@@ -205,8 +205,8 @@ export class SwarmConnection {
         this.#onSavedLost(Date.parse(state.lastLiveAt), state.error)
         break
       case 'failed':
-        // `nextTryAt` is null if the connection is not retried automatically, for example because it needs a
-        // key or password. Do not fail over in that case, because the user must see the error.
+        // `nextTryAt` is null if there is no automatic retry, for example because the connection needs a key
+        // or password. Do not fail over in that case, because the user must see the error.
         if (state.nextTryAt !== null)
           this.#onSavedLost(state.lastLiveAt === null ? null : Date.parse(state.lastLiveAt), state.error)
         else this.#endSearch()
@@ -260,7 +260,10 @@ export class SwarmConnection {
     }
   }
 
-  /** Connects to another manager and switches to it, unless the saved manager has recovered by then. */
+  /**
+   * Connects to another manager and switches to it. Does not switch if the saved manager recovers in the
+   * meantime.
+   */
   async #switchTo(manager: FallbackManager, signal: AbortSignal): Promise<boolean> {
     const link = this.#deps.open(manager.endpoint, manager.secrets)
     try {

@@ -75,7 +75,7 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
       return { ...sessionSecrets(NO_KEYRING), open, ...weak }
     }
   } catch {
-    // Treat a failure as unavailable encryption.
+    // Any error means that encryption is unavailable.
   }
   return sessionSecrets(platform === 'linux' ? NO_KEYRING : 'This account’s keychain cannot be used.')
 }

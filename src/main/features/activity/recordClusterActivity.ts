@@ -32,8 +32,8 @@ export interface ContainerExit {
 }
 
 /**
- * How long to collect the Docker events that belong to one change. Keep this short: the change is described
- * from the service's PreviousSpec, which the next change overwrites.
+ * How long to collect the Docker events that belong to one change. Keep this short. The change's description
+ * comes from the service's PreviousSpec, and the next change overwrites that field.
  */
 const EVENT_BATCH_MS = 100
 /** Delays recording a task exit, to leave time to detect whether a node restart caused it. */
@@ -343,8 +343,8 @@ const shouldRecord = ({ type, action, attributes }: SwarmEvent): boolean =>
 const isStatusAttribute = (key: string): boolean => key === 'name' || key.startsWith('updatestate.')
 
 /**
- * Converts the event time to this computer's clock. The id of a remove event omits the time, because each
- * manager reports a different time for it.
+ * Converts the event time to this computer's clock. For a `remove` event, also replaces the ID with one that
+ * contains no time, because each manager reports a different time for the same removal.
  */
 function toStoredEvent(event: SwarmEvent, clockSkewMs: number): SwarmEvent {
   const id = event.action === 'remove' ? `${event.type}-remove-${event.actorId}` : event.id

@@ -7,7 +7,7 @@ import { auditEntryResources, type AuditEntry } from '../../../shared/model/audi
 import type { StackResources } from '../../../shared/access/stackScope.ts'
 
 export interface Failure {
-  /** A key that is the same for repeated failures of one target. */
+  /** Identifies the target, so that repeated failures of the same target share a key. */
   readonly about: string
   readonly what: Extract<AlertRule['when'], { kind: 'failed' }>['what']
   readonly target: string
@@ -17,7 +17,7 @@ export interface Failure {
   readonly stack?: string
   /** Links the alert to the Backups page. */
   readonly isBackup?: boolean
-  /** A suggested fix, for failures that have no page to link to. */
+  /** A suggested fix. Used if the alert has no page to link to. */
   readonly remedy?: string
   /** The automation rule that failed. */
   readonly rule?: { readonly id: string; readonly name: string }

@@ -49,8 +49,8 @@ const handoverState = z.object({
       /** The id of an identical rule on the always-on host, which is reused instead of creating a copy. */
       twinId: z.string().optional(),
       /**
-       * True if this rule overwrites a rule with the same ID on the always-on host. The ID was on the host
-       * before the transfer, so finding it there does not prove that the transfer succeeded.
+       * True if the always-on host already had a rule with this ID, which the transfer overwrites. In that
+       * case, finding the ID on the host does not prove that the transfer succeeded.
        */
       replaces: z.boolean(),
     }),
@@ -91,7 +91,7 @@ export async function readRules(
   try {
     for await (const current of client.automation.watch({ connectionId })) return current
   } catch (error) {
-    // Removing a cluster removes its rules.
+    // The cluster was removed, and its rules were removed with it.
     if (error instanceof AppError && error.code === 'connection.notFound')
       return { rules: [], followsLabels: false }
     throw error

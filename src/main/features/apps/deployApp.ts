@@ -303,9 +303,8 @@ function claimCommit(
         },
       )
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(claim) } }
-    // A manual deploy can name a commit that auto-deploy must skip, which is recorded here. An automatic
-    // deploy clears that record. The skipped commit can then be deployed again if the branch is later reset
-    // to it.
+    // Record the commit that auto-deploy must skip, if a manual deploy names one. An automatic deploy clears
+    // the record, so the skipped commit can be deployed again if the branch is later reset to it.
     return withSkipped(claimed, manual?.skipped)
   }
   return updateServiceSpec(engine, service, { apply }, signal)

@@ -1,7 +1,7 @@
-// Distributes a built image to the nodes. If the app has no registry, Swarmdeck acts as one: the build node
-// pushes the image through an SSH tunnel to a registry embedded in Swarmdeck, and the other nodes pull their
-// missing layers from there. The service refers to the image by digest, so Docker uses the local copy and
-// does not try to pull it again after the tunnel closes.
+// Distributes a built image to the nodes. If the app has no registry, Swarmdeck's embedded registry is used.
+// The build node pushes the image to it through an SSH tunnel, and the other nodes pull their missing layers
+// from it. The service refers to the image by digest, so Docker uses the local copy and does not pull again
+// after the tunnel closes.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -277,8 +277,8 @@ async function openTunnelPort(
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
       // SSH reports the same error for a busy port and for disabled forwarding, so check whether the port is
-      // in use. One check is not enough, because the port may have become free between the refusal and the
-      // check. Assume that forwarding is disabled only if the port is found free after two refusals in a row.
+      // in use. A busy port can become free between the refusal and the check. Conclude that forwarding is
+      // disabled only if two checks in a row find the port free.
       refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
       return undefined

@@ -223,7 +223,7 @@ export class CommitWatch {
     return recent
   }
 
-  /** Returns the reason that this commit's deploy could not start, or null. */
+  /** Returns why the deploy of this commit could not start, or null. */
   #findRejectionReason(connectionId: string, app: App, commit: string): string | null {
     const rejection = this.#rejected.get(keyOf(connectionId, app))
     return rejection?.commit === commit ? rejection.why : null

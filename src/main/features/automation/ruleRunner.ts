@@ -102,7 +102,7 @@ export class Runner {
     this.#deps.ruleStore.setProblem(id, problem === null ? null : { ...problem, since })
   }
 
-  /** Returns the reason that a due run cannot start yet, or null if it can start. */
+  /** Returns why the rule cannot start a run that is due, or null if the run can start. */
   blocker(rule: AutomationRule): Problem | null {
     if (!this.#deps.isConnected(rule.connectionId)) return CLUSTER_UNREACHABLE
     if (rule.overlap === 'wait' && this.isBusy(rule))

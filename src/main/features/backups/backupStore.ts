@@ -54,7 +54,7 @@ const FILE_EXTENSIONS: Readonly<Record<DataKind, string>> = {
   mongodb: 'archive',
   redis: 'rdb',
 }
-/** A data file older than this that has no manifest is a leftover of an interrupted backup. */
+/** After this long, a data file without a manifest counts as a leftover from an interrupted backup. */
 const LEFTOVER_AGE_MS = 24 * 60 * 60_000
 const PARALLEL_READS = 8
 /**
@@ -391,8 +391,8 @@ const toSafeName = (name: string): string =>
 const manifestPathOf = (path: string): string => path.replace(/\.[^/]*$/, '.json')
 
 /**
- * Lists the file names in the error's hint, not in its message. Alerts display the message, and the files
- * may belong to another cluster.
+ * The file names go in the error's hint. They must stay out of the message, because alerts display it and the
+ * files may belong to another cluster.
  */
 const unreadableManifestsError = (paths: readonly string[]): AppError =>
   new AppError(

@@ -141,8 +141,8 @@ export function databaseError(
 }
 
 /**
- * Creates the error for a dump that could not be loaded. If the cause is a problem with the node, the code is
- * `operation.failed`. The usual code, `host.commandFailed`, would mark the backup itself as unrestorable.
+ * Creates the error for a dump that could not be loaded. The code is normally `host.commandFailed`, which
+ * marks the backup as unrestorable. If the node caused the failure, the code is `operation.failed` instead.
  */
 export function loadError(summary: string, failure: ToolFailure, fallbackHint: string): AppError {
   const error = databaseError(summary, failure, fallbackHint)

@@ -60,7 +60,10 @@ export async function* readData(
 /** More ids than this would not fit into the request URL. */
 const MAX_FILTER_IDS = 50
 
-/** Plans a backup. If it includes only running databases, the slow listing of every node's volumes is skipped. */
+/**
+ * Plans a backup. If the backup includes only running databases, skips listing the volumes on every node,
+ * which is slow.
+ */
 export async function readPlan(
   action: BackupAction,
   { engine, tools, signal }: ActionContext<BackupTools>,

@@ -1,5 +1,5 @@
-// Provides access to the stored backups for one caller. New backups are tagged with the swarm and the
-// automation rule. An access token that is limited to this cluster can access only this swarm's backups.
+// Gives one caller access to the stored backups. New backups are tagged with the swarm and the automation
+// rule. If the caller's token is limited to this cluster, only this swarm's backups are available.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { retentionPolicy, type RetentionPolicy } from '../../../shared/model/backup.ts'
@@ -78,8 +78,8 @@ export function createScopedBackups(
       return [...new Set(dataIds)].flatMap((dataId) => {
         const series = byData.get(dataId) ?? []
         if (series[0] === undefined) return []
-        // Predict the worst case, in which retention deletes the most backups: the next backup is healthy and
-        // has the same size as the newest backup.
+        // Assume that the next backup is healthy and as large as the newest backup. That is the worst case,
+        // because retention then deletes the most backups.
         const { tested: _, fileProblem: __, empty: ___, ...newest } = series[0]
         const next = { ...newest, dataId, ruleId, createdAt: now().toISOString() }
         return findExpiredBackups([next, ...series], ruleId, keep, now())

@@ -1,5 +1,5 @@
 // After each new backup, runs a restore test if one is due, and then applies the retention policy. The test
-// comes first, so that no older backup is deleted if the new backup cannot be restored.
+// comes first, so that older backups are kept if the new backup cannot be restored.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -12,9 +12,9 @@ import type { BackupTools } from './backupTools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 /**
- * A restore test becomes due this much early. Without the margin, a weekly test of daily backups would run
- * only every eight days. For example, if a test finishes on Monday at 02:10, less than a week has passed when
- * the next Monday's backup starts at 02:00.
+ * Subtracted from the restore test interval. Without this margin, a weekly test of daily backups would run
+ * only every eight days. For example, a test finishes on Monday at 02:10. When the next Monday's backup
+ * starts at 02:00, less than a week has passed.
  */
 const TEST_MARGIN_MS = DAY_MS / 4
 

@@ -12,7 +12,9 @@ import type { ClusterTools } from './clusterTools.ts'
 
 export type RestoreAction = ActionOf<'swarm.restore'>
 
-/** Prefers the given key to the saved one. Throws `input.invalid` if a required key is missing. */
+/**
+ * Returns the given unlock key, or else the saved key. Throws `input.invalid` if a required key is missing.
+ */
 export function resolveBackupKey(
   backup: Pick<Backup, 'id' | 'autolock' | 'swarmId'>,
   given: string | undefined,

@@ -22,7 +22,7 @@ export interface SurvivingManager {
   readonly outside: boolean
 }
 
-/** A swarm with a leader responds immediately. Without one, the request takes up to 20 s to fail. */
+/** A swarm with a leader responds immediately. Without a leader, the request takes up to 20 s to fail. */
 const QUORUM_TIMEOUT_MS = 8000
 
 /**
@@ -73,10 +73,10 @@ export async function readSurvivor(
   }
   const machine = await inspectDisk(engine, connectedHost, signal)
   if (state === 'error' && !manager && !machine.expired) throw notManagerError(name)
-  // A manager with an expired certificate keeps working until Docker restarts, but cannot rejoin the swarm
-  // after that. With an expired certificate, Docker must therefore be started outside the swarm in two cases:
+  // A manager with an expired certificate keeps working until Docker restarts, and then cannot rejoin the
+  // swarm. So if the certificate has expired, start Docker outside the swarm in these cases:
   // - The manager has already dropped out of the swarm.
-  // - Autolock is on, because decrypting the node key requires a Docker restart.
+  // - Autolock is on. Decrypting the node key requires a Docker restart.
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { standing: membership, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)

@@ -81,8 +81,8 @@ export async function createProjectBundle(
     for (const { dockerfile, args } of builds)
       images.push(...findBaseImages(await readDockerfile(context, dockerfile).catch(() => ''), args))
     for (const entry of context.entries) entries.set(entry.path, toUnpackableEntry(entry))
-    // `source.files` includes small bind-mounted files even if .dockerignore excludes them. Leave those files
-    // out of the upload.
+    // `source.files` can contain small bind-mounted files that .dockerignore excludes. Do not upload those
+    // files.
     const isIgnored = (path: string): boolean =>
       !entries.has(path) &&
       writableFolders.some(
@@ -129,8 +129,8 @@ export async function createProjectBundle(
 
 /**
  * Finds the paths and images that the Compose files refer to. Referenced files are uploaded even if
- * .dockerignore excludes them. However, .dockerignore still applies to folders that are mounted writable,
- * because they may contain data that containers wrote on this computer.
+ * .dockerignore excludes them. Writable mounted folders are the exception: they may contain data from local
+ * containers, so .dockerignore still applies.
  */
 function findReferences(source: StackSource): {
   needed: string[]
@@ -211,7 +211,10 @@ interface Mount {
   readonly isWritable: boolean
 }
 
-/** Returns relative bind mounts only. Never throws, because Compose reports invalid files itself. */
+/**
+ * Returns relative bind mounts only. Does not throw for an invalid file, because Compose reports the error
+ * later.
+ */
 function mountsOf(text: string, lookup: Lookup): Mount[] {
   // On the host, PWD is the project folder.
   const interpolate = (value: unknown): string =>
@@ -252,7 +255,10 @@ interface Build {
   readonly args: Readonly<Record<string, string>>
 }
 
-/** Lists the images and builds of a Compose file. Never throws, because Compose reports invalid files itself. */
+/**
+ * Lists the images and builds of a Compose file. Does not throw for an invalid file, because Compose reports
+ * the error later.
+ */
 function findImageSources(text: string, lookup: Lookup): ImageSources {
   const interpolate = (value: unknown): string =>
     typeof value === 'string' || typeof value === 'number' ? substitute(String(value), lookup).text : ''

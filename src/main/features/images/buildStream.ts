@@ -99,7 +99,8 @@ export async function runBuild(
     if (signal.aborted) throw new AppError('cancelled', 'The build was stopped.', { cause: error })
     if (error instanceof AppError) throw error
     const appError = toSwarmError(error, `the build of ${image}`)
-    // Docker rejects an invalid Dockerfile before the first step.
+    // If the Dockerfile is invalid, Docker rejects the request before any step runs. Report that as a build
+    // error.
     throw appError.code === 'engine.invalid' || /dockerfile/i.test(appError.message)
       ? buildError(appError.message, progress.failed, node)
       : appError

@@ -24,7 +24,7 @@ const find = (name: string): string | null =>
   spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout.trim() || null
 const awks = ['mawk', 'gawk', 'busybox'].filter((name) => find(name) !== null)
 
-/** Runs the script as on a node, but against the fake trees. */
+/** Runs the script the same way as on a node, but against the fake /proc and /sys trees. */
 function runReader(
   awk: string,
   commands: readonly string[],

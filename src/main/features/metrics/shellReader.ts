@@ -32,7 +32,8 @@ export async function openShellReader(host: Host, signal: AbortSignal): Promise<
   const session = new ScriptSession(shell, readerScript((isUp && info.DockerRootDir) || '/var/lib/docker'))
   try {
     const [, name, kernel] = (await session.readLine(signal)).split(' ')
-    // The Docker socket may belong to another host or a VM. This shell would then report metrics of the wrong machine.
+    // The Docker socket may belong to another host or a VM. In that case, the shell would report metrics for
+    // the wrong machine.
     if (isUp && (name !== info.Name || kernel !== info.KernelVersion))
       throw new AppError(
         'nodeLink.otherMachine',

@@ -68,9 +68,9 @@ export function readWorkload(context: NodeContext): Work<Workload> {
     const stableIds = ids.filter((id) => state.services.get(id)?.health !== 'crashLooping')
     const expected = new Map(stableIds.map((id) => [id, countRunning(id)]))
     if (isUnfinished(node) && node.availability === 'drain') {
-      // If an earlier attempt already drained the node, there are no tasks left on it to count. Assume that
-      // it ran one task of each service that is allowed on the node and is either global or has a pending
-      // task.
+      // If an earlier attempt already drained the node, it has no tasks left to count, so estimate them.
+      // Assume one task for each service that is global or has a pending task. Skip jobs and services that
+      // are not allowed on the node.
       const pendingServiceIds = new Set(
         drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
       )
@@ -150,8 +150,8 @@ export async function* emptyNode(context: NodeContext, { moves, tasks, nodes, ex
   }
   if (stopSignal.aborted) return
   // Earlier drains may have moved all replicas of a service to this node. To avoid downtime, start extra
-  // replicas before draining it. Skip services with only one replica, because running a second task may be
-  // unsafe for them.
+  // replicas before draining the node. Skip single-replica services, because it may be unsafe to run two of
+  // their tasks at once.
   const { follow } = yield* request(context, (engine, signal) =>
     drainNode(
       engine,

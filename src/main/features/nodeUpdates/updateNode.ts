@@ -61,8 +61,8 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
     yield logProgress(`Downloading the updates for ${hostname}`)
     yield* server.download(pending, heldPackages, stopSignal)
   }
-  // Record which connections between nodes are already broken, so that they are not blamed on the update.
-  // Skip this when resuming, because the earlier attempt may have broken them.
+  // Record the node-to-node connections that are already broken, so that they are not blamed on the update.
+  // Skip this when resuming, because the earlier attempt may have caused the failures.
   if (!isResumed) yield* recordBrokenRoutes(context)
   yield* waitForQuorum(context, stopSignal)
 

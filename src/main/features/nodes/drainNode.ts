@@ -91,7 +91,7 @@ export async function drainNode(
 }
 
 /**
- * If Swarmdeck quits after pausing the node but before draining it, makes the node active again.
+ * Makes the node active again if Swarmdeck quits between pausing and draining it.
  * @param node the node as it was before the operation
  */
 export function unpauseOnQuit(node: SwarmNode): Pick<AcceptedAction, 'leftovers' | 'revertOnQuit'> {
@@ -122,7 +122,7 @@ export function unpauseOnQuit(node: SwarmNode): Pick<AcceptedAction, 'leftovers'
  */
 export interface NodeOperationStatus {
   summary: string
-  /** True if Swarmdeck could not send the node the request to leave the swarm. */
+  /** True if Swarmdeck could not ask the node to leave the swarm. */
   leaveSkipped?: boolean
   /** The node's address now belongs to another server, or the server rejoined as a new node. */
   replaced?: boolean
@@ -131,7 +131,8 @@ export interface NodeOperationStatus {
 }
 
 /**
- * Throws `engine.conflict` if someone else has changed the availability, so that it no longer matches `from`.
+ * Throws `engine.conflict` if the node's availability no longer matches `from`, which means that someone else
+ * changed it.
  */
 async function setAvailability(
   engine: Engine,
@@ -145,8 +146,8 @@ async function setAvailability(
     id,
     (raw) => {
       const current = raw.Spec.Availability ?? 'active'
-      // The node may already have the new availability, if an earlier request succeeded but its response was
-      // lost. That is not a conflict.
+      // An earlier request may have set the new availability even though its response was lost. That is not a
+      // conflict.
       if (current !== from && current !== availability) {
         throw staleValueError(`The availability of ${hostnameOf(raw)}`, from, current)
       }

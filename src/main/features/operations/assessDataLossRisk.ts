@@ -68,9 +68,9 @@ export async function assessDataLossRisk(
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestartedServices(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // Assess the current specs instead of the new ones, so that the check also covers a volume that the action
-  // unmounts. The restart could move the service to another node. If the user later mounted that volume
-  // again, it would be empty on the new node.
+  // Assess the current specs, because the new specs omit a volume that the action unmounts. That volume is
+  // still at risk: if the restart moves the service to another node, mounting the volume again gives the
+  // service an empty one.
   return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 
@@ -106,8 +106,8 @@ const isNodeAction = (action: Action): action is NodeAction =>
 
 async function findServiceChanges(action: ServiceAction, context: AssessmentContext): Promise<SpecChange[]> {
   const { engine, state, signal } = context
-  // When an automation rule updates the image, there may turn out to be no new image. Skip the assessment
-  // here. The action calls `guardData` itself if it finds that the image changes.
+  // An image update by an automation rule may find no new image, so skip the assessment here. If the image
+  // does change, the action calls `guardData` itself.
   if (action.kind === 'service.image' && context.tools.caller.ruleId !== undefined) return []
   const cachedService =
     state?.services.get(action.service) ??
@@ -161,8 +161,8 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const before = await readNodes(context)
   const node = await getNode(engine, action.node, signal)
   const changed = await predictNode(action, node, context)
-  // Other nodes that are drained at the same time cannot take over tasks, so treat them as paused. The
-  // services on those nodes are assessed separately, when each node is drained.
+  // The other nodes in this batch are also being drained, so they cannot take over tasks. Treat them as
+  // paused. Their own services are assessed separately, when each node is drained.
   const batchNodes = new Set('together' in action ? action.together : [])
   const others = new Map(
     [...before].map(([id, each]) => {
@@ -173,9 +173,8 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
   const servicesOnNode = new Set(tasks.map(({ serviceId }) => serviceId))
-  // When a node is removed, also include services that have no task on it but may be waiting for it to come
-  // back. The location of their data must be recorded now, because Docker deletes the node's task history
-  // with the node.
+  // If a node is being removed, also include services that have no task on the node but may be waiting for it
+  // to return. Record the location of their data now, because removing a node also deletes its task history.
   const mayWaitForNode = ({ running, desired, constraints }: Service): boolean =>
     action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
   const affected = servicesWithData.filter(

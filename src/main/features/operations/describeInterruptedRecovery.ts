@@ -34,7 +34,7 @@ export function describeInterruptedRecovery({
     const detail = `${name} is either unchanged or will roll back automatically within a few minutes`
     if (folder === null) return { detail, log: [] }
     // If the restored swarm has only one manager, the node elects itself leader without waiting for
-    // Swarmdeck. After that, it no longer rolls back.
+    // Swarmdeck. Once the node is the leader, the restore is no longer rolled back.
     return {
       detail: `${detail}. If the node becomes the leader of the restored swarm before then, it will not roll back`,
       log: [
@@ -67,8 +67,8 @@ export function describeInterruptedRecovery({
 }
 
 /**
- * Returns the commands that move the previous swarm data in `folder` back into place. They are safe to run
- * after an automatic rollback, because they leave the swarm directory unchanged if `folder` no longer exists.
+ * Returns the commands that restore the previous swarm data from `folder`. The commands do nothing to the
+ * swarm directory if `folder` no longer exists, so they are safe to run after an automatic rollback.
  */
 function getRollbackCommands(folder: string | null): string[] {
   if (folder === null) return ['docker swarm leave --force']

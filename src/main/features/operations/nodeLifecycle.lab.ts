@@ -39,7 +39,7 @@ function createService(name: string, ...flags: string[]): void {
   docker('service', 'create', '--detach', '--name', name, ...quick, ...flags, image('web:1.0'))
 }
 
-/** Runs one task on node3 that ignores SIGTERM. */
+/** Creates a service on node3 with one task, which ignores SIGTERM. */
 function createSlowStoppingService(name: string, seconds: number): void {
   const placement = ['--constraint', 'node.hostname==node3', '--stop-grace-period', `${seconds}s`]
   const script = "trap '' TERM; while :; do sleep 1; done"
@@ -89,10 +89,9 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
     const reachable = expect.stringMatching(/^(?:Leader|Reachable)$/)
     /**
      * Makes the `wanted` nodes managers and all others workers.
-     *
-     * On a busy host, any manager can become the leader. Use `mayLead` to limit which nodes may lead. If it
-     * returns false for the current leader, that node is demoted briefly to force a new election.
      * @param via the node to send the commands to, which must stay a manager
+     * @param mayLead whether a node may be the leader. On a busy host, any manager can win the election. If
+     * the leader is not allowed, it is demoted briefly to force a new election.
      */
     const setManagers = (
       wanted: readonly string[],
@@ -142,8 +141,8 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
 
     it('refuses a demotion while another manager is down, although Docker would allow it', async () => {
       for (const node of ['node2', 'node3']) await lab.runToEnd({ kind: 'node.role', node, role: 'manager' })
-      // Wait until node3 has received the Raft member list. If it is killed earlier, it never counts toward
-      // the quorum.
+      // Wait until node3 has received the Raft member list. If node3 is killed before that, it never counts
+      // toward the quorum.
       await eventually(() => expect(managersSeenBy(3)).toMatchObject({ node1: 'Leader' }))
       labScript('kill', 'node3')
       try {

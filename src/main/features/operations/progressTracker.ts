@@ -158,12 +158,12 @@ export class ProgressTracker {
   }
 
   /**
-   * Finds a later operation on the same service or stack. This shows whether a newer change came from
-   * Swarmdeck or from another tool.
+   * Finds a later operation on the same service or stack. The result tells the caller whether the newer
+   * change came from Swarmdeck or from another tool.
    */
   async #findSuperseding(id: string): Promise<Operation | null> {
-    // Wait briefly, because the newer operation may not be in the list yet. An operation is added only after
-    // Docker responds to its request, but a poll can see its effect before that.
+    // Wait briefly, because the newer operation may not be in the list yet. An operation is listed only after
+    // Docker responds to its request, but a poll can see the operation's effect earlier.
     await pause(RESPONSE_GRACE_MS)
     const { connectionId, target } = this.#list.get(id)
     const all = this.#list.all()

@@ -110,7 +110,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
       `docker swarm init --advertise-addr ${lab.address('node1')} --default-addr-pool 10.90.0.0/16 --default-addr-pool-mask-length 26 --autolock`,
     ])
     const end = await expectConverged('node1', init)
-    // Retry, because the node becomes ready only shortly after it becomes the leader.
+    // Retry, because the node becomes the leader first and is ready a moment later.
     await eventually(async () => expect((await health('node1')).overall).toBe('healthy'))
     const id = await docker('node1', 'info', '--format', '{{.Swarm.Cluster.ID}}')
     expect(end.target).toMatchObject({ kind: 'cluster', id })

@@ -57,11 +57,8 @@ export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<reado
 
 /**
  * Plans an update for every service that uses any version of the secret or config.
- *
- * If the action names the same object as both the old and the new version, it means "move every service to
- * this version". The plan then covers all objects with the same base name, even those that no rotation
- * created.
- *
+ * If the action's old and new versions are the same object, the plan moves every service to that version. It
+ * then covers all objects with the same base name, even objects that were not created by a rotation.
  * Throws `engine.notFound` if the object does not exist, and `input.invalid` if it cannot be rotated.
  * @param all all secrets or all configs in the swarm, depending on the action
  */
@@ -91,9 +88,8 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
   }
   const hasSameOrigin = (each: SwarmObject): boolean => getOriginalName(each) === getOriginalName(from)
   const rest = sameBaseObjects.filter(({ name }) => name !== to)
-  // The first `action.keep` versions in this list are kept, and the rest may be removed. A version that
-  // services use now sorts before any unused version, even a newer one. Those services will need it if they
-  // roll back after the rotation.
+  // The first `action.keep` versions in this list are kept, and the rest may be removed. Versions in use come
+  // before unused versions, even newer ones, because services need them to roll back after the rotation.
   const oldVersions = rest
     .filter((each) => hasSameOrigin(each) || existing === from)
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))

@@ -34,7 +34,8 @@ export function getAssignedPorts(
 ): PublishedPort[] {
   const ports = listOf(getPath(spec, 'EndpointSpec', 'Ports'))
   if (ports.length !== endpointPorts.length) return []
-  // A target port can be published twice: once on an explicit port and once on an assigned port.
+  // The same target port can be published twice: on a port that the spec sets, and on a port that Docker
+  // assigned.
   const explicit = new Set(publishedPorts(service, spec).map(({ port }) => port))
   return ports.flatMap((each) => {
     if (numberOf(getPath(each, 'PublishedPort')) !== 0 || isHost(each)) return []

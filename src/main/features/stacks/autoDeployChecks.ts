@@ -49,8 +49,8 @@ export function checkUnattendedPlan(
   for (const service of services) {
     const { name, live, spec, lookupError } = service
     const image = imageOf(spec)
-    // A failed registry lookup is not an error if the service already runs this image and the image has no
-    // digest. Such an image may exist only on the nodes.
+    // Ignore a failed registry lookup if the service already runs this image without a digest. Such an image
+    // may exist only on the nodes.
     const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
     if (lookupError !== undefined && !isLocalImage)
       // Unlike `stack.blocked`, this error code makes the automation rule retry the deploy.
@@ -122,8 +122,8 @@ function repeatsEarlierRollback(
     (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
   )
   if (history[index]?.revision.outcome !== 'rolledBack') return false
-  // A revision is marked as rolled back even if only one of the stack's services was rolled back. If this
-  // service still runs the image and settings from that revision, then a different service was rolled back.
+  // A revision is marked as rolled back if any of its services was rolled back. If this service still runs
+  // that revision's image and settings, the rollback must have been for a different service.
   if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
   const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
   return baseline === undefined || !matches(baseline)

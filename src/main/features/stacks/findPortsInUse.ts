@@ -1,4 +1,4 @@
-// Finds ports that a stack publishes but that a container on a node already uses. Swarm does not check for
+// Checks whether a container on a node already uses a port that the stack publishes. Swarm does not check for
 // this conflict. In host mode, the task would fail on that node. In ingress mode, the service would take over
 // the container's traffic.
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -17,8 +17,8 @@ export interface PortCheckContext {
 }
 
 /**
- * Returns one warning for each pair of a port and the service or container that already uses it. The warning
- * lists the affected nodes.
+ * Warns about ports that another service or container already uses. Each warning covers one port and one
+ * service or container, and lists the affected nodes.
  */
 export function findPortsInUse({
   wanted,
@@ -49,8 +49,8 @@ export function findPortsInUse({
 }
 
 /**
- * If another service already uses an ingress port, that is not reported here. Swarm itself rejects such a
- * deploy, and a separate check reports it as an error.
+ * Does not report an ingress port that another service already uses. Swarm rejects such a deploy, and a
+ * separate check reports the conflict as an error.
  */
 const isConflict = (
   { service }: PortBinding,

@@ -25,8 +25,8 @@ const stackObject = (name: string, more = {}) => ({
 })
 
 /**
- * @param users the names of services outside the `shop` stack that use the stack's `key` secret and
- * `front` network
+ * @param users the names of services outside the `shop` stack. Each uses that stack's `key` secret and
+ * `front` network.
  */
 async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs = ['motd']) {
   const uses = {

@@ -2,7 +2,10 @@
 // stores an encrypted, salted hash for each secret ID.
 import { createHmac, randomBytes } from 'node:crypto'
 
-/** Each key is either a secret's ID, or the ID of a service whose registry credentials were fingerprinted. */
+/**
+ * Fingerprints by secret ID. The fingerprint of a service's registry credentials is stored under the service
+ * ID.
+ */
 export type SecretFingerprints = Readonly<Record<string, string>>
 
 /** @param data the base64-encoded value, as it is sent to Docker */

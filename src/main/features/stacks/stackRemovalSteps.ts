@@ -211,7 +211,10 @@ function rethrowUnlessInUse(error: unknown): AppError {
   throw error
 }
 
-/** How long to retry removing a volume. It stays in use until Docker has finished removing its containers. */
+/**
+ * How long to retry removing a volume. A volume stays in use until Docker has finished removing the
+ * containers that mount it.
+ */
 const VOLUME_TIMEOUT_MS = 30_000
 
 export interface VolumeToRemove {

@@ -25,7 +25,7 @@ const shells = [
   { name: 'busybox', words: ['busybox', 'sh'] },
 ].filter(({ words: [program = '', ...rest] }) => spawnSync(program, [...rest, '-c', 'true']).status === 0)
 
-/** These tests need root, both to chown files and to drop that capability. */
+/** These tests need root to chown files, and to drop the CAP_CHOWN capability. */
 const canChown = process.getuid?.() === 0 && spawnSync('setpriv', ['true']).status === 0
 
 describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...rest] }) => {

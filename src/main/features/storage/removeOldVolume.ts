@@ -19,8 +19,8 @@ export const removeOldVolumeStep = (
   title: `Remove ${volume} from ${node.hostname}`,
   async *run(cluster: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     for (let attempt = 1; ; attempt += 1) {
-      // Before each attempt, check that no service mounts the volume. A redeploy may have mounted it again, and
-      // that service would then get an empty volume.
+      // Before each attempt, check that no service mounts the volume. A redeploy may have mounted it again.
+      // Removing it would then leave the redeployed service with an empty volume.
       const checkUnmounted = (engine: Engine, requestSignal: AbortSignal) =>
         assertNotMounted(engine, [volume], requestSignal)
       if ((yield* retryRequest(cluster, signal, checkUnmounted)) === null) return { state: 'stopped' }

@@ -7,8 +7,8 @@ import { appInfoQuery } from '../../api/queries.ts'
 import { Banner } from './Banner.tsx'
 
 /**
- * The sessionStorage key that records that the banner was dismissed. The backend reports the deleted
- * passwords until it restarts, so the banner would otherwise reappear after every page reload.
+ * This sessionStorage key is set when the user dismisses the banner. Without it, the banner would reappear
+ * after every page reload, because the backend reports the deleted passwords until it restarts.
  */
 const DISMISSED_KEY = 'swarmdeck.deletedPasswords'
 

@@ -54,7 +54,7 @@ const OVERLAP_OPTIONS = [
   { value: 'wait', label: 'Run as soon as the previous run has finished' },
 ] as const
 
-/** Triggers that are only valid for a rule with a single action of the given `kind`. */
+/** Each of these triggers is valid only if the rule has exactly one action, of the listed `kind`. */
 const SINGLE_ACTION_TRIGGERS = [
   {
     value: 'load',
@@ -81,9 +81,8 @@ const findCompatibleTriggers = (actions: RuleStep['actions']) =>
 const isValidStep = (step: RuleStep): boolean => Object.keys(validateStep(step)).length === 0
 
 /**
- * Validates the whole rule and returns its trigger if the rule is valid. An invalid field in a step or in the
- * trigger also makes the rule invalid, but adds no error message here. The step and trigger components show
- * those errors themselves.
+ * Validates the whole rule. Returns the rule's trigger if the rule is valid. Invalid fields in a step or in
+ * the trigger fail validation but get no error message here, because their own components show the errors.
  */
 function validateRule(
   name: string,
@@ -122,7 +121,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   const [screen, setScreen] = useState<Screen>({ kind: 'rule' })
   const [isConfirmingRemoval, setConfirmingRemoval] = useState(false)
   const actions = steps.flatMap((step) => step.actions)
-  // A rule that is triggered by alerts queues overlapping runs by default, so that no alert is missed.
+  // By default, a rule with an alert trigger queues overlapping runs, so that no alert is missed.
   const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
 
   const save = useMutation({

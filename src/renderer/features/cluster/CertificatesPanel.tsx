@@ -209,7 +209,7 @@ interface CertificateBarsProps {
   readonly rows: readonly CertificateRow[]
 }
 
-/** With more certificates than this, the list initially shows only those that expire first. */
+/** If there are more certificates than this, the list starts collapsed and shows only the first to expire. */
 const MAX_COLLAPSED_ROWS = 12
 
 function CertificateBars({ connectionId, rows }: CertificateBarsProps) {

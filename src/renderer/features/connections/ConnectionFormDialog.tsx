@@ -82,8 +82,8 @@ export function ConnectionFormDialog({ connection, discovered = null, onClose }:
     form.setErrors({ [keyPrompt.field]: `${error.message} ${error.hint}` })
   }
   /**
-   * Finds a saved connection to the same swarm as `draft`. Returns null if the new address is unreachable, so
-   * that the user can still save it.
+   * Finds a saved connection to the same swarm as `draft`. Returns null if the draft's address is
+   * unreachable, so that the user can still save the connection.
    */
   const findSavedSwarm = async (draft: ConnectionDraft): Promise<Connection | null> => {
     if (!connections.some(({ swarmId }) => swarmId !== undefined)) return null

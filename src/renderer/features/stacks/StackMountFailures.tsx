@@ -1,5 +1,5 @@
 // Shows the volumes that a stack's services could not mount. To avoid needless requests, the list is fetched
-// only if a service reports a problem, and again when that problem changes.
+// only while a service reports a problem. It is fetched again when the problem changes.
 import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'

@@ -164,7 +164,7 @@ test('collapses stacks above 30 services, and collapses zones that do not fit', 
   const order = createItemOrder(big)
   const wide = layoutOf(big, order, { ...options, openStacks: new Set(['s3']) })
   expect(wide.services.stacks.filter(({ isOpen }) => isOpen).map(({ stack }) => stack)).toEqual(['s3'])
-  // Lines to a hidden service end at its collapsed stack.
+  // If a service is hidden in a collapsed stack, lines to the service end at the stack.
   const [line] = linesOf(big, wide, { kind: 'service', id: 's1_part6' })
   expect(line?.ends.map(({ y }) => y)).toContain(wide.centerYs.get('stack:s1'))
   expect(wide.nodes.groups.map(({ zone, nodes: rows }) => [zone, rows.length])).toEqual([

@@ -61,8 +61,8 @@ export interface DataTableProps<Row extends object> {
   /** Returns true for rows that should be dimmed, such as inactive objects. */
   readonly quiet?: (row: Row) => boolean
   /**
-   * Returns the URL that opens when the user clicks the row or presses Enter. While the details pane is open, a
-   * double click is required.
+   * Returns the URL that opens when the user clicks the row or presses Enter. If the details pane is open, it
+   * takes a double click to open the URL.
    */
   readonly href?: (row: Row) => string
   /** An alternative to `href` for rows that have no page. */

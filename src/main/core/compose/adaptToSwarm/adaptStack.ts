@@ -295,8 +295,8 @@ function writeBackServices(definitions: readonly ServiceDefinition[], removed: R
 }
 
 /**
- * Changing or removing a service drops its YAML anchors. This function marks the services that refer to those
- * anchors as changed, so that they are written back with their aliases expanded.
+ * Changing or removing a service drops its YAML anchors. Other services may refer to those anchors. This
+ * function marks them as changed, so that they are written back with their aliases expanded.
  */
 function markOrphanedAliases(definitions: readonly ServiceDefinition[], removed: ReadonlySet<string>): void {
   const removedAnchors = new Set<string>()

@@ -149,8 +149,8 @@ export class YamlFile {
 }
 
 /**
- * Returns a function that parses and caches a file. Its result is null if the file is missing or not a
- * mapping.
+ * Returns a function that parses and caches a file. That function returns null if the file is missing or is
+ * not a mapping.
  */
 export function createYamlReader(files: ReadonlyMap<string, StackFile>): (path: string) => YamlFile | null {
   const cache = new Map<string, YamlFile>()

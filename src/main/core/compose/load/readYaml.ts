@@ -144,7 +144,9 @@ function findMultilineKey(text: string, document: Document): number {
   return foundOffset
 }
 
-/** Finds the start of an unclosed quote or bracket. The parser reports the error at a much later position. */
+/**
+ * Finds the start of an unclosed quote or bracket. The parser's own error position is much later in the file.
+ */
 function findOpeningDelimiter(
   text: string,
   document: Document,
@@ -164,8 +166,8 @@ function findOpeningDelimiter(
       if (quote && (node.type === Scalar.QUOTE_DOUBLE || node.type === Scalar.QUOTE_SINGLE)) consider(node)
     },
     Collection: (_, node) => {
-      // Check that the collection starts with a bracket. In `[a: b]`, the inner mapping `a: b` is a flow
-      // collection without one.
+      // Check that the collection starts with a bracket, because not every flow collection does. For example,
+      // the inner mapping `a: b` in `[a: b]` has no brackets of its own.
       if (!quote && node.flow === true && /[[{]/.test(text.charAt(node.range?.[0] ?? 0))) consider(node)
     },
   })

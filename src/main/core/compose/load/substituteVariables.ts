@@ -16,9 +16,8 @@ export interface Substitution {
   /** In order of appearance. */
   readonly issues: readonly TemplateIssue[]
   /**
-   * The offset of the last valid variable reference, or -1 if there is none. The Docker CLI ignores any
-   * interpolation error that is followed by a valid reference. In other words, it ignores all errors before
-   * this offset.
+   * The offset of the last valid variable reference, or -1 if there is none. The Docker CLI ignores all
+   * interpolation errors before this offset.
    */
   readonly lastValidAt: number
 }

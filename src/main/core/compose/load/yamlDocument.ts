@@ -83,8 +83,8 @@ function* lexemes(text: string): Generator<string> {
 }
 
 /**
- * Checks whether the dash or colon at `index` is plain text, which is the case if a comma or bracket follows
- * it directly. Returns the number of lexemes to consume, or 0 if the character is YAML syntax.
+ * A dash or colon is plain text if a comma or bracket follows it directly. Returns the number of lexemes that
+ * form the text at `index`, or 0 if the character is YAML syntax.
  */
 function lengthAsText(allLexemes: readonly string[], index: number): number {
   // Before a comma, the lexer emits an extra empty scalar.
@@ -93,8 +93,8 @@ function lengthAsText(allLexemes: readonly string[], index: number): number {
 }
 
 /**
- * Stands in for `\'` during parsing, because the `yaml` package rejects that escape. Valid input never
- * contains U+0001. Like the escape, the placeholder is two characters long, so source offsets stay correct.
+ * A placeholder for the escape `\'`, which the `yaml` package rejects. Valid input never contains U+0001. The
+ * placeholder and the escape are both two characters long, so source offsets stay correct.
  */
 const escapedQuote = "\u0001'"
 

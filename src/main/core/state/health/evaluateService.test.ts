@@ -14,7 +14,10 @@ const nodes = new Map(
   ),
 )
 
-/** `created` and `since` are seconds after the start. */
+/**
+ * @param created when the task was created, in seconds after the start time
+ * @param since when the task entered `state`, in seconds after the start time
+ */
 function task(
   slot: number,
   state: Task['state'],

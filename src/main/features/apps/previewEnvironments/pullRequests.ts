@@ -18,7 +18,7 @@ const branchRefSchema = z.object({
   repo: z.object({ id: z.number() }).nullish(),
 })
 
-/** Gitea uses the same response format. */
+/** Also parses Gitea's pull requests, which have the same format as GitHub's. */
 const gitHubPullRequest = z
   .object({
     number: z.number().int(),

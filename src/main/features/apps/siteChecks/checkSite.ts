@@ -45,8 +45,8 @@ const DIAGNOSTICS_TIMEOUT_MS = 10_000
 
 /**
  * Sends a request to the site and diagnoses any problem.
- * @param history the address at which the site last worked. Only background checks pass `history`. If it is
- * passed and the site works, no diagnostics are collected.
+ * @param history the address at which the site last worked. Only background checks pass this parameter. They
+ * collect no diagnostics if the site works.
  */
 export async function checkSite(
   target: CheckedSite,
@@ -58,7 +58,7 @@ export async function checkSite(
   const probe = await tools.probe(target, signal)
   const response = probe.kind === 'answer' ? probe : null
   const works = history !== undefined && isWorking(probe)
-  // If the site works although its Traefik service is stopped, another proxy must be serving it. Ignore
+  // If the site works while the Traefik service is stopped, another proxy must be serving the site. Ignore
   // Traefik in that case.
   const proxy = works && target.proxy?.running === 0 ? undefined : target.proxy
   const site = {
@@ -70,9 +70,9 @@ export async function checkSite(
     ? noDiagnostics
     : await collectDiagnostics(probe, site, target, state, tools, limit)
   signal.throwIfAborted()
-  // A site behind a CDN serves the CDN's certificate instead of the swarm's. If the served certificate is
-  // trusted, background checks do not compare it with the swarm's certificate. The mismatch would raise a
-  // false alert that DNS points to the wrong server.
+  // A site behind a CDN serves the CDN's certificate instead of the swarm's. Comparing the two would raise a
+  // false alert that DNS points to the wrong server. So background checks skip the comparison if the served
+  // certificate is trusted.
   const mayBeCdn = history !== undefined && response?.certificate?.trusted === true
   const check = diagnoseSite(
     probe,

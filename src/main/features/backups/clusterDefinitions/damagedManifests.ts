@@ -1,5 +1,5 @@
-// Finds cluster definitions with a damaged manifest. They do not appear in the list of backups, so they are
-// reported as a problem of their backup destination instead.
+// Finds cluster definitions with a damaged manifest. Such a definition is missing from the list of backups,
+// so it is reported as a problem of its backup destination.
 import { AppError } from '../../../../shared/errors.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import type { BackupStorage, StoredFile } from '../storage/storage.ts'
@@ -9,8 +9,8 @@ import { isDefinitionPath } from './definitionPaths.ts'
 const PARALLEL_READS = 8
 
 /**
- * Creates a function that returns the paths of the damaged manifests. The function remembers which manifests
- * were intact, and reads them again only if their file has changed.
+ * Creates a function that returns the paths of the damaged manifests. Once a manifest is known to be intact,
+ * the function rereads it only if the file changes.
  */
 export function createDamagedManifestFinder() {
   const intactByDestination = new Map<string, ReadonlySet<string>>()

@@ -19,9 +19,8 @@ is_running() { [ -n "$1" ] && [ "$(process_identity "${'$'}{1%% *}")" = "$1" ]; 
 `
 
 /**
- * Defines the shell function `find_engine`, which prints the PID of the host's dockerd. If there is no PID
- * file, it picks the dockerd with the lowest PID, because any other dockerd processes probably run in
- * containers.
+ * Defines the shell function `find_engine`, which prints the PID of the host's dockerd. Without a PID file,
+ * the function picks the lowest dockerd PID, because any other dockerd probably runs in a container.
  */
 export const findEngine = String.raw`
 is_engine() { [ -n "$1" ] && { read -r comm <"/proc/$1/comm"; } 2>/dev/null && [ "$comm" = dockerd ]; }

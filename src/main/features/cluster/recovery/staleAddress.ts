@@ -1,5 +1,6 @@
-// If a manager's IP address changes (DHCP, a moved VM), it keeps advertising the old one and other nodes cannot
-// reach it. Docker does not notice, so this compares the address with the host's interfaces.
+// If a manager's IP address changes (DHCP, a moved VM), the manager keeps advertising the old address, and
+// other nodes cannot reach it. Docker does not notice, so this module compares the advertised address with
+// the host's interfaces.
 import { isIP } from 'node:net'
 import { AppError } from '../../../../shared/errors.ts'
 import type { LostAddress } from '../../../../shared/model/swarm.ts'

@@ -18,7 +18,7 @@ export interface SeriesKey {
   readonly kind: 'node' | 'service' | 'task'
   /** The node id, service name or task name. */
   readonly name: string
-  /** A service's stack (empty if it has none), or a task's service. */
+  /** For a service, its stack (empty if it has none). For a task, its service. */
   readonly owner: string
   /** Empty except for tasks. */
   readonly nodeId: string

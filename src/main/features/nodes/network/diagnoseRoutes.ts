@@ -1,5 +1,5 @@
-// Tests the routes between nodes. Failed routes are tested a second time, and the firewall's packet counters
-// are compared before and after to find the rule that drops the packets.
+// Tests the routes between nodes. A failed route is tested again. Comparing the firewall's packet counters
+// before and after that second test reveals the rule that drops the packets.
 import {
   explainLosses,
   type PacketLossCause,

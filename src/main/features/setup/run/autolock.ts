@@ -1,7 +1,7 @@
-// Turns autolock on. This is the last setup step, because autolock would make it harder to recover from a
-// failed step. A locked manager cannot rejoin automatically after a restart, and it cannot force a new
-// cluster (moby/moby#36852).
-// The user has not seen the unlock key yet, so it is stored encrypted until the setup is deleted or undone.
+// Turns autolock on. This is the last setup step, because autolock makes it harder to recover from a failed
+// step. A locked manager cannot rejoin automatically after a restart, or force a new cluster
+// (moby/moby#36852). The user has not seen the unlock key yet, so the key is stored encrypted until the setup
+// is deleted or undone.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {
@@ -72,7 +72,7 @@ export async function withoutAutolock<T>(context: RunContext, work: () => Promis
     try {
       await setAutolock(await selectManager({ ...context, signal: deadline }), true, deadline)
     } catch {
-      // Report this failure instead of throwing, which would hide any error from `work`.
+      // Report this failure instead of throwing. A new exception would hide any error from `work`.
       context.report('Autolock is still off. Turn it on with docker swarm update --autolock=true')
     }
   }

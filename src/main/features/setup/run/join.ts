@@ -131,8 +131,8 @@ async function sendJoin(
 }
 
 /**
- * Gives a manager time to finish an interrupted join before forcing it to leave. A partially joined manager
- * may already count toward the quorum.
+ * Waits for an interrupted join to finish before the joining manager is forced to leave. A partially joined
+ * manager may already count toward the quorum.
  */
 async function waitForPendingJoin(
   context: RunContext,

@@ -14,10 +14,7 @@ import {
 
 export interface NewestFiles {
   readonly source: GitSource
-  /**
-   * True if edits made in Swarmdeck could not be merged, because the commit that they were based on no longer
-   * exists.
-   */
+  /** True if edits made in Swarmdeck could not be merged, because their base commit no longer exists. */
   readonly dropsEdits: boolean
 }
 

@@ -55,7 +55,7 @@ export function moveNeedsPin(entry: unknown, serviceId: string): boolean {
 }
 
 /**
- * Copies an app's image to other nodes if it is not in a registry. Labels each node that receives the
+ * If an app's image is not in a registry, copies the image to other nodes. Labels each node that receives the
  * image.
  */
 export type CopyAppImage = (
@@ -91,7 +91,7 @@ export class Move {
   record: MoveRecord
   operationId = ''
   isJournaled = false
-  /** True if someone else changed a service before the move could verify that the service had started. */
+  /** True if someone else changed a service while the move was still waiting for the service to start. */
   isSuperseded = false
   /** The services that this process has stopped. */
   readonly stopped = new Set<MovedService>()

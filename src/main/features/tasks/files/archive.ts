@@ -135,8 +135,8 @@ export async function listArchive(
 }
 
 /**
- * The maximum number of symlinks to resolve. The rest are assumed to point to files, as they usually do in
- * folders such as /bin.
+ * The maximum number of symlinks to resolve. Further symlinks are assumed to point to files, which is usually
+ * true in folders such as /bin.
  */
 const MAX_RESOLVED_LINKS = 200
 const LINK_CONCURRENCY = 5

@@ -64,8 +64,8 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
             { group: 'Branches', items: [...branches] },
             { group: 'Tags', items: (refs?.tags ?? []).filter((tag) => !branches.includes(tag)) },
           ].filter(({ items }) => items.length > 0)}
-          // The dropdown normally filters its options by the input text. Once a branch or tag is selected,
-          // that would hide the other options, so turn the filter off.
+          // The dropdown normally filters its options by the input text. Turn the filter off once a branch or
+          // tag is selected, because it would hide all other options.
           {...(knownRefs.has(source.ref) ? { filter: ({ options }) => options } : {})}
           limit={200}
           value={source.ref}

@@ -27,7 +27,10 @@ export function formatDefinition({ createdAt, cluster, stack, fileProblem }: Def
   return `${formatExact(createdAt)} · ${subject}${fileProblem === undefined ? '' : ' (damaged)'}`
 }
 
-/** Finds a backup of the same swarm that is newer than `chosen`. If `stack` is set, it must contain that stack. */
+/**
+ * Finds a backup of the same swarm that is newer than `chosen`. If `stack` is set, the newer backup must
+ * contain that stack.
+ */
 export const findNewerDefinition = (
   definitions: readonly DefinitionSummary[],
   chosen: DefinitionSummary,

@@ -112,11 +112,9 @@ export const findConflicts = (
   changes.filter((change) => !isSameSetting(change, readSetting(current, change, names), change.from))
 
 /**
- * Returns the form's new baseline after someone else has changed the service. The baseline is the spec that
- * edits are compared with.
- *
- * The result is the current spec, except that each setting the user edited keeps its value from the old
- * baseline. Those old values are needed to detect conflicts.
+ * Returns the form's new baseline (the spec that edits are compared with) after someone else has changed the
+ * service. Settings that the user edited keep their old baseline values, which are needed to detect
+ * conflicts. All other settings come from the current spec.
  */
 export const rebaseBaseline = (current: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {
@@ -125,8 +123,8 @@ export const rebaseBaseline = (current: Json, changes: readonly ServiceChange[],
   }, current)
 
 /**
- * A three-way merge of key-value pairs. Pairs that the user added, edited or removed stay that way. All other
- * pairs come from the current spec.
+ * A three-way merge of key-value pairs. The user's additions, edits and removals are applied. All other pairs
+ * come from the current spec.
  */
 export function mergePairs(
   edited: readonly PairValues[],

@@ -40,8 +40,8 @@ export function useDraft(key: string): DraftState {
       notifications.hide(id)
       const other = readDraft(key)
       restoreDraft(key, discarded)
-      // If the user had started a newer draft, Undo has just overwritten it. Show another Undo button that
-      // brings the newer draft back.
+      // Undo restores the old draft, which overwrites any draft that the user has started since. Offer
+      // another Undo to restore the overwritten draft.
       if (other !== null) notifyDiscarded(other, path)
       void navigate(path)
     }

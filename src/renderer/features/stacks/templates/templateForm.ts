@@ -24,8 +24,7 @@ export interface TemplateForm {
   readonly domain: string
   readonly node: string
   /**
-   * If true, a port is published even though the app has a domain. An app without a domain always publishes a
-   * port.
+   * Whether to publish a port for an app that has a domain. An app without a domain always publishes a port.
    */
   readonly isPublished: boolean
   readonly port: number | string

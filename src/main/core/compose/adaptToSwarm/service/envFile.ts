@@ -25,8 +25,8 @@ export function adaptEnvFile(context: RuleContext): void {
 }
 
 /**
- * The first line of a generated env file. If the stack is adapted again, files that start with this line are
- * skipped. Any quotes in them are part of the values, and a second rewrite would strip those quotes.
+ * The first line of a generated env file. Files that start with this line are not rewritten again, because a
+ * second rewrite would strip quotes that belong to the values.
  */
 const copyHeader = '# For docker stack deploy: all that follows the = is the value, quotes and # too.\n'
 
@@ -112,7 +112,7 @@ function chooseCopyPath(
     const written = `${stem}.swarm${count === 1 ? '' : count}.env`
     const path = toProjectPath(context, written)
     const existing = context.stack.files.get(path)
-    // Services that read the same file share its copy.
+    // Services that read the same env file share one converted copy.
     if (existing === undefined || existing.text === text) return { written, path, text }
   }
 }
@@ -199,7 +199,7 @@ interface EnvState {
 
 interface RewrittenEnv {
   readonly text: string
-  /** Whether Compose and Swarm would read the original differently. */
+  /** Whether Compose and Swarm would read the original env file differently. */
   readonly differs: boolean
   /** Variables with multiline values. A stack's env file cannot express them, so they are left unchanged. */
   readonly multiline: readonly string[]

@@ -22,11 +22,9 @@ import {
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
- * Removes mounts that a later Compose file overrides.
- *
- * Merging the files normally does this, because it keeps only the last entry in `volumes` for each target.
- * But a mount that is converted to a config moves from `volumes` to `configs`. The merge would then keep both
- * the config and the other mount at the same target.
+ * Removes mounts that a later Compose file overrides. Normally the merge does this, by keeping only the last
+ * `volumes` entry for each target. However, converting a mount to a config moves it from `volumes` to
+ * `configs`. The merge would then keep two mounts at the same target.
  */
 export function dropOverriddenMounts(context: RuleContext): void {
   const { node } = context
@@ -83,7 +81,7 @@ function pathInBuild({ stack, service }: RuleContext, projectPath: string): stri
   return projectPath.startsWith(`${context}/`) ? projectPath.slice(`${context}/`.length) : null
 }
 
-/** Returns the replacement for the mount, or an empty list if it is removed. */
+/** Returns the mount's replacement. An empty list removes the mount. */
 export function adaptRelativeBind(
   context: RuleContext,
   item: unknown,
@@ -155,9 +153,9 @@ export function adaptRelativeBind(
     at: item,
   })
   if (!choice.on) return [item]
-  // The option `out` removes the mount, because this service's image already contains the files. Other
-  // options are saved below and reused for other services that mount the same path. `out` must not be reused,
-  // because their images may not contain the files.
+  // The choice `out` removes the mount, because this service's image already contains the files. Other
+  // choices are saved below and reused for every service that mounts the same path. `out` is not saved,
+  // because another service's image may not contain the files.
   if (choice.way === 'out') return []
   if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
   const enteredText = (choice.text ?? '').trim()
@@ -247,7 +245,10 @@ const withSource = (item: unknown, short: string, source: string): unknown => {
 const MAX_BYTES = { configs: 1000 * 1024, secrets: 500 * 1024 }
 const MAX_FILES = 20
 
-/** Classifies a file by its content first, because a `.pem` file may be a key or a public certificate. */
+/**
+ * For a PEM file, the content decides instead of the extension, because the file may be a key or a public
+ * certificate.
+ */
 function kindOf({ path, text }: StackFile): 'configs' | 'secrets' {
   const looksSecret = /(\.(key|pem|p12|pfx)|(^|\/)acme\.json)$/i.test(path) && !text.includes('-----BEGIN ')
   return looksSecret || mayBeSecret('', text) ? 'secrets' : 'configs'
@@ -258,8 +259,8 @@ const areSecrets = (files: readonly StackFile[]): boolean =>
 
 /**
  * Whether the files can be stored as configs and secrets. Returns false if they include one of the stack's
- * Compose files. That would mean that the whole project folder is mounted, and storing that folder in the
- * swarm would expose its `.env` file.
+ * Compose files, because the mount is then the whole project folder. Storing that folder in the swarm would
+ * expose its `.env` file.
  */
 const canStoreInSwarm = ({ stack }: RuleContext, files: readonly StackFile[]): boolean =>
   files.length > 0 &&

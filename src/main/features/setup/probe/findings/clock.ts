@@ -60,8 +60,8 @@ export function clockFinding(
 }
 
 /**
- * The command shifts the clock by an offset instead of setting a fixed time, so it is still correct if it
- * runs later. The offset is rounded to whole seconds.
+ * The command shifts the clock by an offset instead of setting a fixed time, so the result is correct
+ * whenever the command runs. The offset is rounded to whole seconds.
  */
 function setClockRemedy(target: RemedyTarget, skewMs: number): Remedy {
   const seconds = Math.round(Math.abs(skewMs) / 1000)
