@@ -108,7 +108,9 @@ function getUsageProfile(name: string): readonly [number, number, number] {
 
 interface Demand {
   readonly cores: number
-  /** Scales the average usage over time. */
+  /**
+   * A multiplier that varies over time. The usage at any moment is the average usage times this multiplier.
+   */
   readonly wave: Wave
   readonly kib: number
   readonly mib: number
@@ -139,8 +141,8 @@ const nameOf = (cluster: Cluster, { serviceId }: DemoTask): string =>
   cluster.services.get(serviceId)?.Spec.Name ?? serviceId
 
 /**
- * Returns the task's memory usage in bytes at the time `at` (Unix seconds). If the task had not started by
- * then, returns a simulated value for the slot's previous task.
+ * Returns the task's memory usage in bytes at the time `at` (Unix seconds). If `at` is before the task
+ * started, the result simulates the task that previously ran in the same slot.
  */
 function memoryAt(name: string, task: DemoTask, at: number): number {
   const { wave, mib: averageMib } = demandOf(name, task)
@@ -280,14 +282,19 @@ export interface MetricsHistory {
     readonly owner: string
     readonly nodeId: string
     /**
-     * One array of values per time span. Every array starts with CPU percent and memory. For nodes and services,
-     * the bytes received and sent come next. For nodes, the last value is the used disk space.
+     * One array of values per time span, in this order:
+     * - Tasks: CPU percent and memory.
+     * - Services: the same values as tasks, then bytes received and bytes sent.
+     * - Nodes: the same values as services, then used disk space.
      */
     readonly values: ReadonlyArray<readonly number[]>
   }>
 }
 
-/** Swarms with more running tasks than this get no metrics history. They are used only for benchmarks. */
+/**
+ * Swarms with more running tasks than this get no metrics history. Such large swarms are used only for
+ * benchmarks.
+ */
 const MAX_HISTORY_TASKS = 300
 
 export function generateMetricsHistory(cluster: Cluster): MetricsHistory {

@@ -1,7 +1,7 @@
 export interface LateBinding<T> {
   /**
-   * Returns the value. Throws if `set` has not been called yet, so do not call `get` while creating the
-   * objects that depend on each other.
+   * Returns the value, or throws if `set` has not been called yet. Do not call `get` while the objects in the
+   * dependency cycle are still being created.
    */
   readonly get: () => T
   /** Stores the value and returns it. */

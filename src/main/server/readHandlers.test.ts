@@ -109,7 +109,7 @@ describe('the read handlers', () => {
       plain: 'No node meets its constraints (node.labels.disk==ssd)',
       engine: 'no suitable node (scheduling constraints not satisfied on 3 nodes)',
     })
-    // Remove a service without sending a Docker event. The next list must still reflect the removal.
+    // Remove a service without sending a Docker event. The next `list` call must still omit that service.
     fake.stub('/services', { body: services.slice(1) })
     expect(await servicesHandlers(clusters).list({ connectionId }, context())).toHaveLength(
       services.length - 1,

@@ -40,7 +40,10 @@ const rotateFields = {
 }
 const references = z.array(reference).min(1).max(500)
 
-/** Hides the contents, unless `data` only names an existing version, which is not sensitive. */
+/**
+ * Hides the contents of the secret or config. If `data` refers to an existing version, it holds only a name
+ * and is left unchanged.
+ */
 const withoutData = <T extends { readonly data: ObjectData }>(request: T): T =>
   request.data.from === 'version' ? request : { ...request, data: { from: 'hidden' } }
 

@@ -24,15 +24,24 @@ const appRecordSchema = z.object({
   type: appType,
   port: z.number().int(),
   versions: z.array(appVersion),
-  /** Set only if the user edited the Dockerfile. Otherwise it is detected or generated for each version. */
+  /**
+   * Set only if the user edited the Dockerfile. Otherwise, Swarmdeck detects or generates a Dockerfile for
+   * each version.
+   */
   dockerfile: z.string().optional(),
   /** If true, any running Swarmdeck instance may deploy new commits automatically. */
   autoDeploy: z.boolean().default(false),
   /** A commit that auto-deploy skips, because the user deliberately deployed an older or different commit. */
   skipped: z.string().optional(),
-  /** A command, such as a migration, that runs once in each new image before the rollout. Empty for none. */
+  /**
+   * A command, such as a database migration, that runs once with each new image before the rollout. Empty for
+   * none.
+   */
   before: z.string().default(''),
-  /** Starts each new version as a canary that gets no traffic from Traefik until the user switches to it. */
+  /**
+   * If true, each new version starts as a canary. Traefik sends the canary no traffic until the user switches
+   * to it.
+   */
   blueGreen: z.boolean().default(false),
   /**
    * `buildOn` is the ID of the node that the user selected for builds. `builtOn` is the ID of the node that ran
@@ -66,8 +75,8 @@ export type AppRecord = z.infer<typeof appRecordSchema>
 export const imageLabelPrefix = 'swarmdeck.app.'
 
 /**
- * If an app has no registry, a placement constraint limits it to the nodes that have its image. Returns true
- * for such a constraint.
+ * Returns true if the placement constraint limits an app to the nodes that have its image. An app gets such a
+ * constraint if it has no registry.
  */
 export const isImageConstraint = (constraint: string): boolean =>
   labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
@@ -107,7 +116,7 @@ const canarySchema = z.object({
   /** Whether the canary's share of traffic increases automatically. */
   grows: z.boolean().default(false),
   /**
-   * How many error lines per minute the current version logged before the canary received traffic. Null if
+   * The current version's baseline: error lines logged per minute before the canary received traffic. Null if
    * unknown.
    */
   errorsBefore: z.number().nullable().default(null),
@@ -127,7 +136,10 @@ export const shareSteps: readonly number[] = [10, 25, 50, 100]
 export const SHARE_STEP_MS = 10 * 60_000
 export const nextShare = (percent: number): number => shareSteps.find((step) => step > percent) ?? 100
 
-/** Traefik balances requests across the tasks of the app and its canary, weighted by this label. */
+/**
+ * The label that sets a task's weight. Traefik uses the weights to split requests between the tasks of the
+ * app and the tasks of its canary.
+ */
 export const weightKey = (app: string): string => `traefik.http.services.${app}.loadbalancer.server.weight`
 const weightOf = (app: string, { labels, desired }: Pick<Service, 'labels' | 'desired'>): number =>
   Number(labels[weightKey(app)] ?? 1) * Math.max(1, desired)
@@ -145,8 +157,8 @@ const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
  * Returns the repository's latest commit if it needs to be deployed. Returns null if the running version or
- * the most recent build already has that commit. Older builds are not compared, so a commit is deployed again
- * if a force push resets the branch to it.
+ * the most recent build already has that commit. Older builds are not compared. If a force push resets the
+ * branch to an older commit, that commit is therefore deployed again.
  */
 export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,

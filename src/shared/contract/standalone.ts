@@ -26,7 +26,7 @@ export const composeProject = z.object({
   name: z.string(),
   /** The project folder on the Docker host. Empty if the containers do not record it. */
   folder: z.string(),
-  /** The Compose files, as recorded by Compose. */
+  /** The paths of the project's Compose files, as recorded by Compose. */
   files: z.array(z.string()),
   running: z.number().int(),
   containers: z.array(projectContainer),
@@ -56,8 +56,8 @@ export const standaloneContract = {
     { needs: ({ folder }) => (folder === undefined ? { clusters: 'none' } : { role: 'admin' }) },
   ),
   /**
-   * Lists the variables that the Compose files use but that have no value, either in the files or on the
-   * host. `held` is the ID that `standalone.hold` returned.
+   * Lists the unset variables that the Compose files use. A variable is unset if neither the files nor the
+   * host give it a value. `held` is the ID that `standalone.hold` returned.
    */
   unset: query(onConnection.extend({ project: stackName, held: z.string().min(1) }), z.array(z.string())),
 }

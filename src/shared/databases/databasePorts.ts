@@ -1,4 +1,5 @@
-// Recognizes databases and caches. Their ports should stay private, and their replicas do not share data.
+// Recognizes database and cache services. The ports of such a service should stay private, and its replicas
+// do not share data.
 import type { Service } from '../model/service.ts'
 import { databaseKindOf } from './databaseStorage.ts'
 

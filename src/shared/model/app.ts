@@ -1,4 +1,4 @@
-// An app is a Git repository that is built and runs as a service with its own URL.
+// An app is built from a Git repository and runs as a service with its own URL.
 import { z } from 'zod'
 import { previewMark } from './appPreview.ts'
 
@@ -36,8 +36,8 @@ export const appOverrides = z.object({
     .optional(),
   port: z.number().int().min(1).max(65_535).optional(),
   /**
-   * The build command. If empty, the detected command is used for languages that require a build, and the
-   * build step is skipped for all other languages.
+   * The build command. If this is empty and the language requires a build, the detected command is used. For
+   * other languages, an empty command skips the build step.
    */
   build: commandLine.optional(),
   /** If empty, the detected command is used. */
@@ -45,11 +45,14 @@ export const appOverrides = z.object({
 })
 export type AppOverrides = z.infer<typeof appOverrides>
 
-/** Data that an app stores in local files. Without a volume, each task has its own copy and loses it on exit. */
+/**
+ * Data that an app stores in local files. Without a volume, each task has a separate copy of the data, which
+ * is lost when the task exits.
+ */
 export const appData = z.object({
-  /** What was detected, such as `SQLite`. */
+  /** The kind of storage that was detected, such as `SQLite`. */
   because: z.string(),
-  /** Folders in the container. Empty if unknown. */
+  /** The container folders in which the app stores the data. Empty if unknown. */
   paths: z.array(z.string()),
 })
 export type AppData = z.infer<typeof appData>
@@ -92,7 +95,7 @@ export const appSource = z.object({
 })
 export type AppSource = z.infer<typeof appSource>
 
-/** The registry, with an optional path, that images are pushed to. If empty, images are not pushed. */
+/** The registry to push images to, optionally followed by a path. If empty, images are not pushed. */
 export const imagePrefix = z
   .string()
   .trim()
@@ -110,7 +113,7 @@ export const appVersion = z.object({
   at: z.iso.datetime(),
   /** The first line of the commit's message. */
   subject: z.string().default(''),
-  /** Who deployed it. */
+  /** Who deployed this version. */
   by: z.string().default(''),
 })
 export type AppVersion = z.infer<typeof appVersion>
@@ -131,7 +134,7 @@ export const app = z.object({
   autoDeploy: z.boolean(),
   /** The full hash of a commit that auto-deploy skips, because the user deliberately deployed a different commit. */
   skipped: z.string().optional(),
-  /** The command that runs once before each new version. Empty if there is none. */
+  /** A command that runs once before each new version is deployed. Empty if there is none. */
   before: z.string(),
   /** Whether new versions start as a canary next to the current one. */
   blueGreen: z.boolean(),
@@ -171,8 +174,8 @@ export const app = z.object({
       /** Whether `percent` increases automatically in steps. */
       grows: z.boolean(),
       /**
-       * How many error lines per minute the current version logged before the canary received traffic. Null if
-       * unknown.
+       * The current version's baseline: error lines logged per minute before the canary received traffic.
+       * Null if unknown.
        */
       errorsBefore: z.number().nullable(),
       /** Why traffic was automatically moved off the canary. Empty if it was not. */
@@ -219,7 +222,7 @@ export type SiteCheck = z.infer<typeof siteCheck>
 export const repositoryCommit = z.object({
   /** The full hash. */
   commit: z.string(),
-  /** The first line of its message. */
+  /** The first line of the commit message. */
   subject: z.string(),
   by: z.string(),
   at: z.iso.datetime({ offset: true }),

@@ -76,7 +76,7 @@ export type SavedData = z.infer<typeof savedData>
 
 /** An image that cannot be pulled, because it is not in any registry. */
 const savedImage = z.object({
-  /** The reference in the service specs. */
+  /** The image reference, as it appears in the service specs. */
   image: z.string(),
   services: z.array(z.string()),
   /**

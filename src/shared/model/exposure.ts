@@ -6,7 +6,7 @@ import { action } from '../actions/index.ts'
 const idAndName = z.object({ id: z.string(), name: z.string() })
 
 export const exposureFinding = z.object({
-  /** The value of `kind`. If the problem concerns a service, `:` and the service ID are appended. */
+  /** The finding's `kind`, or `KIND:SERVICE_ID` if the finding concerns a service. */
   id: z.string(),
   kind: z.enum([
     'dockerTcp',
@@ -36,7 +36,7 @@ export const exposureReview = z.object({
   unchecked: z.array(idAndName.extend({ reason: z.string() })),
   /** Whether node checks are running. */
   checking: z.boolean(),
-  /** The time of the oldest node check. */
+  /** When the least recently checked node was checked. */
   checkedAt: z.iso.datetime().nullable(),
   /** Whether any node has the firewall rules that `cluster.restrictPorts` installs. */
   hasPortRules: z.boolean(),

@@ -28,7 +28,7 @@ export const proxySettings = z.object({
   staging: z.boolean().default(true),
   /** Redirects HTTP to HTTPS. */
   redirect: z.boolean().default(true),
-  /** The base domain from which app subdomains are suggested. May be empty. */
+  /** The base domain for suggested app subdomains. May be empty. */
   domain: domainName.default(''),
 })
 export type ProxySettings = z.infer<typeof proxySettings>

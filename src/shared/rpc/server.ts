@@ -20,8 +20,8 @@ interface OpenCall {
 type RequestFrame = Extract<ClientFrame, { kind: 'call' | 'listen' }>
 
 /**
- * Serves calls until the transport closes, and returns a function that closes it. The transport is also closed
- * if a frame is malformed, too long, from another version, or reuses an ID.
+ * Serves calls until the transport closes. Returns a function that closes the transport. The transport is
+ * also closed if a frame is malformed, is too long, comes from another version, or reuses an ID.
  */
 export function serve<C extends Contract>(
   contract: C,

@@ -117,8 +117,8 @@ export function readSetting(
 }
 
 /**
- * Compares two values of a setting. An empty value counts as unset, except for environment variables and
- * labels.
+ * Compares two values of a setting. For most settings, an empty value equals an unset value. For environment
+ * variables and labels, the two are different.
  */
 export const isSameSetting = (
   { field }: { readonly field: SettingField },
@@ -214,8 +214,8 @@ const isEmpty = (value: unknown): boolean => value === '' || (Array.isArray(valu
 function put(spec: Json, path: readonly string[], value: unknown): Json {
   if (value === null) return getPath(spec, ...path) === undefined ? spec : deletePath(spec, path)
   const [first = ''] = path
-  // Without an update or rollback policy, Docker replaces one task at a time. With a policy that lacks
-  // Parallelism, it replaces all tasks at once. A new policy therefore starts with Parallelism: 1.
+  // If a service has no update or rollback policy, Docker replaces one task at a time. If a policy exists but
+  // omits Parallelism, Docker replaces all tasks at once. A new policy therefore starts with Parallelism: 1.
   const isNewPolicy = (first === 'UpdateConfig' || first === 'RollbackConfig') && !isRecord(spec[first])
   return withPath(isNewPolicy ? { ...spec, [first]: { Parallelism: 1 } } : spec, path, value)
 }

@@ -34,8 +34,8 @@ export function shareOptions(share: Share, password = ''): Record<string, string
         (share.domain === '' ? /^([^\\]+)\\(.+)$/.exec(share.user) : null) ?? []
       const o = [
         `addr=${share.server}`,
-        // The kernel has no `guest` option, so an empty user name is sent as "guest". This works because
-        // servers treat unknown users as guests.
+        // The kernel has no `guest` mount option, so an empty user name is replaced with the name "guest".
+        // This works because servers treat unknown users as guests.
         `username=${user === '' ? 'guest' : user}`,
         user === '' || password === '' ? '' : passwordOption(password),
         domain === '' ? '' : `domain=${domain}`,

@@ -4,7 +4,7 @@ import { z } from 'zod'
 
 /** A schema is compiled once its total parse time exceeds this. */
 const COMPILE_AFTER_MS = 30
-/** Lists of this length or more indicate a large swarm, so the schema is compiled immediately. */
+/** A list with at least this many items indicates a large swarm, so its schema is compiled immediately. */
 const LONG_LIST_LENGTH = 500
 /** The first calls are slowed down by schema initialization and app startup, so their time is not counted. */
 const WARM_UP_CALLS = 10

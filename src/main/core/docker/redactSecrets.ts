@@ -37,8 +37,8 @@ function redactValue(value: unknown): unknown {
 }
 
 /**
- * Throws `input.invalid` if the token or key has been redacted. This happens if the user copies the value
- * from the details of an operation, which show only its prefix.
+ * Throws `input.invalid` if the token or key has been redacted. An operation's details show only the prefix
+ * of the value, so a value that the user copies from there is redacted.
  */
 export function assertNotRedacted(secret: string, field: 'joinToken' | 'key'): void {
   if (!secret.includes('…')) return

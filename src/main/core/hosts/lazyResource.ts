@@ -10,7 +10,7 @@ export class LazyResource<T> {
   #value: { readonly it: T } | null = null
   #pending: { readonly promise: Promise<T>; readonly stop: AbortController; waiting: number } | null = null
 
-  /** @param discard closes a resource that finished opening after all callers had aborted */
+  /** @param discard closes the resource if all callers aborted before it finished opening */
   constructor(open: (signal: AbortSignal) => Promise<T>, discard: (resource: T) => void) {
     this.#open = open
     this.#discard = discard

@@ -3,7 +3,10 @@
 import { randomBytes } from 'node:crypto'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
-/** Describes how to start a script. Its markers separate the script's output from shell profile output. */
+/**
+ * Describes how to start a script. The marker lines separate the script's output from anything that the shell
+ * profile prints.
+ */
 export interface ShellCommand {
   /**
    * Arguments for `/bin/sh`. They contain no single quote, no newline and no `!` before a letter, because

@@ -34,11 +34,17 @@ const CLOCK_SKEW_MS = 5_000
  * `tail`, Docker would scan the whole log file to find the `since` time, and the file can be gigabytes.
  */
 const RECENT_TAIL_LINES = 20_000
-/** The longest interruption that `RECENT_TAIL_LINES` is assumed to cover. Longer ones use `tail: 'all'`. */
+/**
+ * After an interruption up to this long, the last `RECENT_TAIL_LINES` lines are assumed to include all missed
+ * lines. After a longer interruption, the stream is reopened with `tail: 'all'`.
+ */
 const RECENT_GAP_MS = 10_000
 /** How long Swarm can take to mark a disconnected node as down. */
 const NODE_DOWN_DELAY_MS = 60_000
-/** If there are too few sockets for one stream per service, each service is polled at this interval instead. */
+/**
+ * The interval for polling service logs. Polling replaces streaming if there are too few sockets for one
+ * stream per service.
+ */
 const LOG_POLL_INTERVAL_MS = 1_000
 /**
  * The initial number of lines per task that a poll requests. Large requests are slow, so the poll requests
@@ -293,8 +299,7 @@ export class LogFollower {
       this.#serviceNamesById.set(id, name)
       if (this.#getNodeEngine === null) this.#startStream({ kind: 'service', id }, signal)
     }
-    // If the new streams pushed the count above `maxStreams`, abort all streams so that they switch to
-    // polling.
+    // If there are now more than `maxStreams` streams, abort all of them so that they switch to polling.
     if (before <= maxStreams && this.#streams.size > maxStreams) this.#abortStreams()
   }
 
@@ -386,12 +391,12 @@ export class LogFollower {
   }
 
   /**
-   * Fetches the last line of each task that has sent no logs recently. This detects nodes that have stopped
-   * streaming their logs.
+   * Detects nodes that have stopped streaming their logs. For each task that has been silent recently,
+   * fetches its last log line and checks whether the stream delivered that line.
    */
   async #checkSilentTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
-    // Skip the check if the logs are read directly from the node. Only streams that go through a manager can
-    // stop without an error.
+    // Skip the check if the logs are read directly from the node. A stream can stall without an error only if
+    // it goes through a manager.
     if (this.#getNodeEngine !== null) return
     const now = Date.now()
     const silent = context.tasks
@@ -460,8 +465,8 @@ function reopenStream(stream: FollowedStream, from: number): void {
 }
 
 /**
- * Reads the last `tail` lines of each task. Returns null if a task reaches that limit and may have more
- * lines.
+ * Reads the last `request.tail` lines of each task. Returns null if any task has that many lines, because
+ * older lines may then have been cut off.
  */
 async function readShortTail(
   engine: Engine,

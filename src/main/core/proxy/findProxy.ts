@@ -61,16 +61,16 @@ export async function findProxy(
       : await readOptions(service, container, state, tools, signal)
     const proxyConfig = parseProxyConfig(options, service.image)
     if (proxyConfig === null) continue
-    // If no network is configured, use one that the Traefik service is attached to.
+    // If Traefik's configuration names no network, use a network that the Traefik service is attached to.
     const attachedNetwork = service.networks
       .map((id) => state.networks.get(id))
       .find((each) => each?.ingress === false)
     return {
       ...proxyConfig,
       network: proxyConfig.network || (attachedNetwork?.name ?? ''),
-      // If Swarmdeck manages Traefik, every app also gets a plain HTTP route, so that the redirect to HTTPS
-      // can be turned on or off without updating any apps. While the redirect is on, it takes precedence over
-      // these routes.
+      // If Swarmdeck manages Traefik, every app also gets a plain HTTP route. The redirect to HTTPS can then
+      // be turned on or off without updating any apps. While the redirect is on, it takes precedence over the
+      // plain HTTP routes.
       plainEntryPoint: isManaged ? 'web' : null,
     }
   }
@@ -98,7 +98,7 @@ async function readOptions(
 }
 
 /**
- * Uses the mount's paths to guess whether it holds Traefik's configuration. Other mounts typically hold a
+ * Guesses from a mount's paths whether the mount holds Traefik's configuration. Other mounts typically hold a
  * socket or certificates.
  */
 const mayHoldConfigFile = (mount: unknown): boolean =>

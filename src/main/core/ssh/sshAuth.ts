@@ -31,8 +31,9 @@ export interface Login {
   /** Aborts if the user cancels or cannot be prompted. Nothing more should be sent to the server. */
   readonly canceled: AbortSignal
   /**
-   * Returns the credentials that ssh2 cannot use but the installed ssh command can, such as security keys. They
-   * are tried before a password prompt. Returns null if there are none, or if ssh has already been tried.
+   * Returns the credentials that only the installed ssh command can use, such as security keys. They are
+   * tried before a password prompt. Returns null if there are none, or if the ssh command has already been
+   * tried.
    */
   getSystemSshFallback(): Promise<SystemSshFallback | null>
 }
@@ -350,9 +351,10 @@ function createLogin(
       // Try the `none` method first. The server rejects it with a list of the supported methods, and does not
       // count it as a failed login.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // ssh2 does not report when the server accepts an agent key but wants a second factor. So if the agent
-      // has signed and authentication is still in progress, assume that a second factor is needed and try
-      // keyboard-interactive. If the server needs another method, it replies with the methods it supports.
+      // The server may accept an agent key and then ask for a second factor, but ssh2 does not report this.
+      // Assume that it happened if the agent has signed and authentication is still in progress. In that
+      // case, try keyboard-interactive. If the server needs another method, it replies with the methods it
+      // supports.
       const wasAgentKeyAccepted = offered?.agentKey?.hasSigned === true
       offered = null
       needsSecondFactor ||= partial || wasAgentKeyAccepted

@@ -68,10 +68,10 @@ export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: 
   identityFiles.filter((file) => !defaultKeyNames.some((name) => file === join(homeDir, '.ssh', name)))
 
 /**
- * Returns the settings for `hop` from the SSH config. A port other than 22 in `hop` overrides the config.
- *
- * Earlier Swarmdeck versions saved a host's address instead of its SSH alias. So if the address matches no
- * Host line, this function uses the settings of an alias with the same address, user and port.
+ * Returns the settings for `hop` from the SSH config. If the port in `hop` is not 22, it overrides the
+ * config. Earlier Swarmdeck versions saved a host's address instead of its SSH alias. If the address matches
+ * no Host line, this function therefore looks for an alias with the same address, user and port, and uses its
+ * settings.
  */
 export async function resolveSshSettings(hop: HopTarget, deps: SshSettingsDeps): Promise<SshSettings> {
   const host = bareHost(hop.host)
@@ -113,7 +113,7 @@ function querySshOptions(hop: HopTarget, deps: SshSettingsDeps): Promise<SshOpti
     deps.log('warn', 'ssh cannot read its configuration', { host: hop.host, reason })
     return null
   }
-  // A missing ssh or a missing configuration file needs no warning.
+  // Do not warn if ssh is not installed or the configuration file does not exist.
   const result = runProcess(['ssh', ...args], { env: deps.env, timeoutMs: SSH_TIMEOUT_MS })
     .then(
       ({ code, stdout, stderr, stopped }) => {
@@ -190,7 +190,8 @@ export function toSshSettings(
     identitiesOnly: /^(?:yes|true)$/i.test(getValues('identitiesonly')[0] ?? ''),
     identityAgent: resolveAgent(options.get('identityagent')?.[0] ?? '', file, deps.env),
     hostKeyAlias,
-    // `ssh -G` prints all paths on one line without quotes, so split only at spaces that precede a new path.
+    // `ssh -G` prints all paths on one line without quotes, and a path can contain spaces. Split only at a
+    // space that is followed by the start of a new path.
     knownHostsFiles:
       known.length === 0 ? null : known.flatMap((line) => line.split(/ (?=[/~%$]|[A-Za-z]:)/)).map(file),
     proxyJump: jump === null ? [] : jump.split(',').map((each) => expand(each.trim())),

@@ -143,7 +143,7 @@ const steps: readonly string[] = [
     at TEXT NOT NULL
   ) STRICT;
   `,
-  // Alert rules and channels in one document, and the alerts that have fired.
+  // One document that holds all alert rules and channels, and a table of the alerts that have fired.
   `
   CREATE TABLE alert_settings (
     id INTEGER PRIMARY KEY CHECK (id = 1),
@@ -290,7 +290,7 @@ const steps: readonly string[] = [
     last_used_from TEXT NOT NULL DEFAULT ''
   ) STRICT;
   `,
-  // Lists the clusters that have enabled automation rules defined by service labels.
+  // Lists the clusters in which automation rules are created from service labels.
   `
   CREATE TABLE automation_labels (
     connection_id TEXT PRIMARY KEY REFERENCES connections (id) ON DELETE CASCADE
@@ -334,7 +334,8 @@ const steps: readonly string[] = [
     PRIMARY KEY (connection_id, service_id)
   ) STRICT;
   `,
-  // Recovery state of operations, small JSON documents by name, and alerts that belong to no cluster.
+  // Adds recovery state to operations, adds a table of small named JSON documents, and allows alerts that
+  // belong to no cluster.
   `
   ALTER TABLE unfinished_operations ADD COLUMN recovery TEXT;
   CREATE TABLE documents (name TEXT PRIMARY KEY, document TEXT NOT NULL) STRICT, WITHOUT ROWID;

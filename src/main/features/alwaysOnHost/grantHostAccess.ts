@@ -105,7 +105,10 @@ const unknownKey = z.object({
   key: z.string(),
 })
 
-/** Makes the always-on host trust an unknown SSH host key if this computer already trusts it. */
+/**
+ * Makes the always-on host trust an unknown SSH host key, provided that this computer already trusts that
+ * key.
+ */
 async function trustIfKnownLocally(
   error: unknown,
   remote: RemoteHost,
@@ -123,8 +126,8 @@ async function trustIfKnownLocally(
 }
 
 /**
- * Runs `attempt`. If it fails because of an unknown SSH host key that this computer already trusts, the key
- * is copied to the always-on host and `attempt` runs again.
+ * Runs `attempt`, which can fail because the always-on host does not know an SSH host key. If this computer
+ * already trusts that key, the key is copied to the always-on host and `attempt` runs again.
  */
 export async function withHostKeyTrust<T>(
   attempt: () => Promise<T>,
@@ -187,7 +190,7 @@ export async function authorizeAlwaysOnKey(
   }
   const routeTargets = route.flatMap(({ hop, index }, at) => {
     if (!usesKeyAuth(hop.auth)) return []
-    // Leave out jump hosts that are defined in the SSH config, because they are added again when connecting.
+    // Leave out jump hosts that come from the SSH config, because Swarmdeck adds them again when it connects.
     const previousHops = route.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
     const jump = index > endpoint.jump.length ? [] : previousHops.map((each) => each.hop)
     const hopSecrets = [index, ...previousHops.map((each) => each.index)].map(

@@ -29,7 +29,7 @@ export const findMissingDestinations = (
     (each) => each.state === 'missing' && rules.some((rule) => destinationsUsedBy(rule, [each]).length > 0),
   )
 
-/** The stacks whose newest commit the rule deploys. */
+/** Returns the stacks that the rule redeploys from their newest commit. */
 export const stacksDeployedBy = ({ actions }: AutomationState): string[] =>
   actions.flatMap((each) => (each.kind === 'stack.deployNewest' ? each.stack : []))
 

@@ -1,5 +1,5 @@
-// Removes an app's services, images and stored history. The app's volumes are removed only if the action lists
-// them. The volumes of previews are always removed.
+// Removes an app's services, images and stored history. The app's volumes are removed only if the action
+// lists them. The volumes of preview environments are always removed.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { readPreviewMark, previewsOf } from '../../../shared/apps/appPreviews.ts'
 import { readCanaryRecord, readAppRecord } from '../../../shared/apps/appStateLabels.ts'

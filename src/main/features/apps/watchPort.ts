@@ -11,10 +11,7 @@ import { parseListeners, type Listener } from './healthCheck.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const POLL_INTERVAL_MS = 3000
-/**
- * If an app listens on other ports but not on the expected port for this long, the port is reported as
- * wrong.
- */
+/** The configured port is reported as wrong once the app has listened only on other ports for this long. */
 const WRONG_PORT_AFTER_MS = 30_000
 /** How long to wait for the port to open. A task without a health check is "running" before it listens. */
 const STARTUP_GRACE_MS = 20_000

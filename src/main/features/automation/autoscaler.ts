@@ -58,7 +58,7 @@ export function simulateScaling(
   history: ReadonlyArray<{ readonly at: number; readonly percent: number | null }>,
   replicas: number,
 ): number[] {
-  // Allow a larger gap, because historical samples are further apart than live measurements.
+  // Allow a larger gap between samples, because historical samples are further apart than live measurements.
   const stepMs = (history[1]?.at ?? 0) - (history[0]?.at ?? 0)
   const scaler = new Autoscaler(Math.max(MAX_GAP_MS, 1.5 * stepMs))
   let current = replicas

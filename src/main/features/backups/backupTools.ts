@@ -7,8 +7,8 @@ export interface BackupTools extends ActionTools {
   readonly copies: ScopedBackups
   /**
    * The cluster definitions (configuration backups) of all swarms, not only this swarm. An action that reads
-   * or removes a definition must therefore set `isShared`, so that only callers with access to all clusters
-   * can run it.
+   * or removes a definition must therefore set `isShared`. That flag restricts the action to callers with
+   * access to all clusters.
    */
   readonly definitions: DefinitionStore
   readonly readSettings: (request: SettingsRequest) => Settings

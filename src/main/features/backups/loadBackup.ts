@@ -31,7 +31,9 @@ export interface LoadSource {
 /** A file that must exist after the backup is loaded. Its path is relative to the root of the volume. */
 export interface ExpectedFile {
   readonly path: string
-  /** Null if the file only has to exist, such as `PG_VERSION` in a PostgreSQL data folder. */
+  /**
+   * The expected size. Null if the file only has to exist, such as `PG_VERSION` in a PostgreSQL data folder.
+   */
   readonly bytes: number | null
 }
 
@@ -54,8 +56,8 @@ type LoadTools = Pick<BackupTools, 'copies' | 'logins'>
 const REMOVE_TIMEOUT_MS = 20_000
 
 /**
- * Loads a backup into `target`. A restore test passes null, and the loaded data is then discarded.
- * Errors from the destination, the database server and Docker are passed on.
+ * Loads a backup into `target`. For a restore test, `target` is null and the loaded data is discarded. Errors
+ * from the destination, the database server and Docker are passed on.
  */
 export async function* loadBackup(
   host: Host,

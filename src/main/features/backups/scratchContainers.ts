@@ -13,7 +13,9 @@ import { hasInstanceExited, createInstanceId } from '../../core/store/processIns
 import { MOVE_HELPER_PREFIX } from '../storage/index.ts'
 
 export const scratchLabel = 'swarmdeck.backup-scratch'
-/** A label on a temporary container. It lists the ids of the containers that were paused for the backup. */
+/**
+ * Lists the IDs of the containers that were paused for a backup. This label is set on a temporary container.
+ */
 const pausedLabel = 'swarmdeck.backup-paused'
 /** Marks containers that must run to completion, even if the process that started them has exited. */
 export const uninterruptibleLabel = 'swarmdeck.backup-uninterruptible'

@@ -22,7 +22,10 @@ interface TestPlan extends LoadSource {
   readonly node: SwarmNode
 }
 
-/** Finds the backup and a node to test it on. Prefers the node that was backed up, which already has the image. */
+/**
+ * Finds the backup and a node to test it on. Prefers the node on which the backup was made, because that node
+ * already has the required image.
+ */
 export async function planTest(
   { destination, copy: path, name }: Omit<TestAction, 'kind'>,
   { engine, tools, signal }: Pick<ActionContext<BackupTools>, 'engine' | 'tools' | 'signal'>,

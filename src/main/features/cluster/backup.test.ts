@@ -1,4 +1,4 @@
-// A backup must not stop a manager while another one is down, regardless of who stopped it.
+// A backup must not stop a manager while another manager is down, no matter who stopped the other manager.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
@@ -49,7 +49,8 @@ it('rejects a second backup of the same swarm from any connection until the firs
     message: expect.stringContaining('already in progress on node1'),
   }
   await expect(backUp('two')).rejects.toMatchObject(expectedError)
-  // A second backup that passed validation before the first one started must fail at its first step.
+  // The second backup passed validation before the first backup started. It must still fail at its first
+  // step.
   await expect(startSteps(late).next()).rejects.toMatchObject(expectedError)
   await first.return?.()
   await expect(backUp('two')).resolves.toBeDefined()

@@ -7,7 +7,10 @@ import { owners } from '../../core/store/secrets.ts'
 
 const stringMap = z.record(z.string(), z.string())
 const progressSchema = z.object({
-  /** One key for each cluster, stack or node whose restore has started but has not succeeded yet. */
+  /**
+   * The unfinished restores. Each key identifies a cluster, stack or node whose restore has started but not
+   * succeeded.
+   */
   scopes: z.array(z.string()).default([]),
   /** Maps the ID of each old node to the ID of the node that replaces it. */
   nodes: stringMap,
@@ -46,8 +49,9 @@ export function createRebuildJournal({ database, secrets }: Core['store'], conne
     saveLogin: (secretId: string, value: string) =>
       secrets.save(owner, 0, JSON.stringify({ ...readSecretValues(), [secretId]: value })),
     /**
-     * Marks a restore as finished, and clears the journal if no other restore is unfinished. Partly restored
-     * volumes stay in the journal, so that a later restore does not start a service with incomplete data.
+     * Marks a restore as finished. If this was the last unfinished restore, clears the journal except for
+     * partly restored volumes. Their entries prevent a later restore from starting a service with incomplete
+     * data.
      */
     finish: (scope: string): void => {
       const scopes = read().scopes.filter((each) => each !== scope)

@@ -44,7 +44,9 @@ export async function findDatabase(
   return { name: service.name, service, spec: raw.Spec, record, state: await tools.clusterState(signal) }
 }
 
-/** Null if the service was edited so that its volume or node cannot be determined. */
+/**
+ * Returns null if the database's volume or node can no longer be determined because the service was edited.
+ */
 export function getCurrentData({ service, spec, record, state }: FoundDatabase): StoredData | null {
   const volume = volumeOf(spec, record.engine)
   const node = findPinnedNode(service, state.nodes.values())

@@ -66,9 +66,9 @@ async function planUpgrade(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
-    // Also avoid the volume names of the database's other stored versions, because each name identifies a
-    // version. The node's volume list may not include these names: if the database has moved, those volumes
-    // are still on its previous node.
+    // Each stored version of the database is identified by its volume name, so do not reuse the name of
+    // another version. Checking the node's volumes is not enough: if the database has moved, the volumes of
+    // its other versions are still on the previous node.
     record.others.map((each) => each.volume),
   )
   const [oldVersion, newVersion] = [

@@ -17,7 +17,10 @@ import { createFileEntry, type TarEntry } from '../../core/docker/tar.ts'
 /** File contents are read lazily, when they are sent. */
 export interface BuildContext extends Omit<HeldContext, 'id'> {
   readonly entries: readonly TarEntry[]
-  /** If the context is a whole monorepo workspace, the path of the app's folder within it. Ends with `/`. */
+  /**
+   * The path of the app's folder within the context, ending with `/`. Set if the context is a whole monorepo
+   * workspace.
+   */
   readonly appPath?: string
 }
 
@@ -38,7 +41,7 @@ export interface FolderOptions {
   readonly dockerfile?: string
   /** Paths to include recursively, regardless of the ignore file. */
   readonly alwaysInclude?: readonly string[]
-  /** Folders inside `alwaysInclude` to which the ignore file still applies. */
+  /** Subfolders of the `alwaysInclude` paths that the ignore file can still exclude. */
   readonly except?: readonly string[]
   /** File modes and symbolic links as recorded by Git. Set only if the folder is in a Git checkout. */
   readonly index?: GitIndex
@@ -82,7 +85,7 @@ export async function contextFromFolder(
       // Enter an ignored folder if a `!` rule could match something inside it.
       const shouldVisit = !isSkipped || (each.isDirectory() && hasExceptions)
       // An unreadable path is not an error if the ignore file excludes it. Such paths are often owned by a
-      // container's user.
+      // user account from inside a container.
       const isUnreadable =
         shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(fullPath, each))
       if (isSkipped || isUnreadable) ignored++

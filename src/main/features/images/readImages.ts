@@ -21,7 +21,9 @@ export interface ReadImagesDeps {
   readonly tools: Pick<ActionTools, 'nodeHost' | 'imageUses'>
 }
 
-/** The timeouts are long because full disks are slow, and measuring volumes scans every file. */
+/**
+ * The timeouts are long because Docker is slow on a full disk, and it scans every file to measure a volume.
+ */
 const TIMEOUT_MS = 60_000
 const VOLUME_SCAN_TIMEOUT_MS = 180_000
 
@@ -78,8 +80,8 @@ const hostnameIn =
     state.nodes.get(id)?.hostname
 
 /**
- * Lists when each image was last used, based on tasks and exited containers. The containers are needed
- * because Swarm may already have deleted their tasks.
+ * Lists when each image was last used, based on tasks and exited containers. Tasks alone are not enough,
+ * because Swarm may already have deleted the task of an exited container.
  */
 const usesIn = (
   { tasks, containers, endedAt }: NodeContents,

@@ -39,7 +39,10 @@ const BACKGROUND_INTERVAL_MS = 60_000
 const SECOND_READ_DELAY_MS = 1_000
 /** How long a poll waits for slow nodes before it publishes its results, as a fraction of the poll interval. */
 const POLL_WAIT_RATIO = 0.3
-/** How long late results are collected before they are published together, as a fraction of the poll interval. */
+/**
+ * Late results are published in batches. This is how long a batch collects results, as a fraction of the poll
+ * interval.
+ */
 const LATE_BATCH_RATIO = 0.1
 /** How long a poll waits for slow nodes when no client is watching. */
 const BACKGROUND_WAIT_MS = 20_000

@@ -6,7 +6,7 @@ import { bytesPerSecond, percent, perSecond, rounded } from './nodeMetrics.ts'
 
 /**
  * Column offsets in the typed array. Metrics that can be summed come first, followed by the other metrics.
- * The last columns hold the raw counters that the next reading needs.
+ * The last columns hold the raw counters, which are needed to compute rates at the next reading.
  */
 const column = {
   cpuPercent: 0,
@@ -110,7 +110,7 @@ export class NodeTaskMetrics implements Iterable<TaskMetrics> {
     const indexes = new Map([...running.keys()].map((id, index) => [id, index]))
     const measured = new Uint32Array(running.size)
     const sums = new Float64Array(running.size * SUMMED_COLUMNS)
-    /** How many tasks are in each sum. */
+    /** The number of tasks that contributed to each sum. */
     const counts = new Uint32Array(running.size * SUMMED_COLUMNS)
     for (const node of nodes)
       for (let row = 0; row < node.#serviceIds.length; row++) {

@@ -32,7 +32,10 @@ export interface NodeContext {
   readonly tools: UpdateTools
   readonly cluster: StepTools
   readonly run: RunState
-  /** Aborts when the user stops the run. The current node is still returned to service. */
+  /**
+   * Aborts when the user stops the run. Swarmdeck still puts the node that is being updated back into
+   * service.
+   */
   readonly stopSignal: AbortSignal
   /** Aborts when Swarmdeck quits. */
   readonly signal: AbortSignal

@@ -70,8 +70,9 @@ export function assertNoOtherUpdate(all: readonly SwarmNode[], current: SwarmNod
 }
 
 /**
- * Returns the reason why restarting the node now would break quorum, or null if it may restart. In a swarm with
- * two managers, the other manager must be available even if the user has accepted the loss of quorum.
+ * Explains why restarting the node now would break quorum, or returns null if the node may restart. In a
+ * swarm with two managers, the user can accept the loss of quorum, but the other manager must still be
+ * available.
  */
 export function findQuorumProblem(
   all: readonly SwarmNode[],

@@ -48,18 +48,22 @@ export interface ServiceMove {
   readonly to: readonly SwarmNode[]
   /** Why some tasks cannot be placed. Empty if all can. */
   readonly why: string
-  /** Why each other node cannot accept the remaining tasks. Empty if all tasks are placed. */
+  /**
+   * For each of the other nodes, the reason that it cannot accept the unplaced tasks. Empty if all tasks are
+   * placed.
+   */
   readonly refused: readonly PlacementFailure[]
   /** Named volumes whose data stays on the node when the tasks move. */
   readonly localVolumes: readonly string[]
-  /** Bind-mounted paths that stay behind. They must also exist on the new node. */
+  /**
+   * Bind-mounted host paths. Their files do not move with the tasks, so the paths must also exist on the new
+   * node.
+   */
   readonly hostPaths: readonly string[]
   /**
    * True if all running tasks of the service are on this node, so the service is down until a replacement
-   * starts.
-   *
-   * If all tasks are on several nodes that are drained together, this is true only for the node with the
-   * lowest ID, so that the service is scaled up only once.
+   * starts. If the tasks are spread over several nodes that are drained together, only the node with the
+   * lowest ID gets this flag. This prevents the service from being scaled up more than once.
    */
   readonly runsOnlyHere: boolean
 }
@@ -184,8 +188,9 @@ const earlierNodeIds = ({ node, together }: DrainContext): string[] =>
   [...together].filter((id) => id < node.id).sort()
 
 /**
- * Plans the moves of the services that run only on this node. As a shortcut, it skips the full simulation if
- * another node could take all of this node's tasks and still have room for the service.
+ * Plans the moves of the services that run only on this node. The full placement simulation is skipped for a
+ * service that is certain to fit. A service is certain to fit if another node would still have room for it
+ * after taking all of this node's tasks.
  */
 export function* planSingleNodeMoves(
   context: DrainContext,

@@ -1,6 +1,6 @@
 // A manager's address is stored in the Raft state. If the swarm is restored on a server with a different
-// address, new managers are still told to connect to the old address. Adding a manager would then break the
-// quorum, so this module detects the mismatch beforehand.
+// address, Docker still tells new managers to connect to the old address. Adding a manager would then break
+// the quorum. This module detects the stale address before a manager is added.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'

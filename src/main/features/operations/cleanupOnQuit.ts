@@ -21,7 +21,7 @@ export class ScaledServices {
   /** Stopped services that were scaled up again, but have not started a task yet. */
   readonly restarted = new Map<string, ReplicaChange>()
 
-  /** Returns a wrapper around `journal` that also records each replica change in this object. */
+  /** Wraps `journal`, so that this `ScaledServices` instance also tracks each replica change. */
   recording(journal: ReplicaJournal): ReplicaJournal {
     return {
       pins: journal.pins,
@@ -75,8 +75,9 @@ export async function finishCleanup(
 }
 
 /**
- * Returns true once a task of the service has started. It does not wait for health checks, which can take
- * minutes. Also returns true if someone else has removed or stopped the service, because no task will start.
+ * Returns true once a task of the service has started, even if its health checks have not passed yet (they
+ * can take minutes). Also returns true if someone else has removed or stopped the service, because no task
+ * will start.
  */
 async function hasStarted(engine: Engine, serviceId: string, signal: AbortSignal): Promise<boolean> {
   try {

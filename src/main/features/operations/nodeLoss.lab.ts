@@ -31,8 +31,8 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
   })
 
   it('reports a removal that was interrupted after the demotion, and can undo it', async () => {
-    // Connect once to trust all host keys. Without them, the Swarmdeck process that this test starts and
-    // kills later could connect only to node1.
+    // Connect once to trust all host keys. This test later starts and kills a Swarmdeck process, which could
+    // connect only to node1 without these keys.
     const before = await startLabInstance(lab, folder)
     await before.connect('node1')
     await before.close()
@@ -68,7 +68,7 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
     }
     await eventually(async () => expect(await listInterrupted()).toHaveLength(1))
     expect((await listInterrupted())[0]?.detail).toMatch(/node3.*worker/)
-    // The first undo promotes the node. If it was also drained, a second undo activates it.
+    // The first undo promotes the node. If the node was also drained, a second undo sets it to active.
     await eventually(async () => {
       const [interrupted] = await listInterrupted()
       if (interrupted !== undefined && interrupted.undo !== null)

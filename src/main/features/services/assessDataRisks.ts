@@ -22,14 +22,14 @@ import {
 import { summarizeSpec } from './specSummary.ts'
 
 /**
- * The nodes that a service ran on when Swarmdeck last changed it. Swarmdeck saves this information because
- * Swarm deletes old tasks, which are the only other record of where the service ran.
+ * The nodes that a service was running on when Swarmdeck last changed the service. The only other record of
+ * these nodes is the task history, and Swarm deletes old tasks.
  */
 export interface LastLocation {
   readonly nodes: readonly string[]
   /**
-   * The service's `getStorageFingerprint` value when the service was stopped. If the current value differs,
-   * the data may have moved and `nodes` is out of date.
+   * The result of `getStorageFingerprint` at the time the service was stopped. If the fingerprint has changed
+   * since, the data may have moved and `nodes` is out of date.
    */
   readonly stoppedWith?: string | undefined
 }
@@ -46,7 +46,7 @@ export const getStorageFingerprint = (spec: Json): string =>
 
 export interface AssessmentDeps {
   readonly engine: Engine
-  /** The nodes as they will be after the change. */
+  /** The state of the nodes after the change. */
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly lastLocation: (serviceId: string) => LastLocation | null
   /**
@@ -59,7 +59,7 @@ export interface AssessmentDeps {
 export interface Assessment {
   readonly change: SpecChange
   readonly location: DataLocation
-  /** The service's local volumes, whose data is available only on the nodes in `location`. */
+  /** The service's local volumes. Their data exists only on the nodes in `location`. */
   readonly volumes: readonly string[]
   readonly risks: readonly DataRisk[]
 }
@@ -194,7 +194,8 @@ async function locateStoppedServiceData(
     return eligible.length > 0 ? eligible : candidateNodes
   }
   // Several nodes may have the volume, because a move leaves an outdated copy on the previous node. Prefer
-  // the nodes that match the current constraints, and then the nodes that match the new constraints.
+  // the nodes that match the service's current constraints. Among those, prefer the nodes that also match the
+  // new constraints.
   const candidates = narrow(narrow(nodesWithVolume, before), after).map(({ id }) => id)
   return { nodes: candidates, mounts, isAmbiguous: candidates.length > (replicaCount(after) ?? 0) }
 }

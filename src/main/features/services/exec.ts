@@ -48,7 +48,10 @@ const dockerCommands = (action: ExecAction, targets: readonly Target[]): string[
     : []),
 ]
 
-/** The preview does not require a running task, so an automation rule can be created for a stopped service. */
+/**
+ * The action's preview does not require a running task. This lets the user create an automation rule for a
+ * stopped service.
+ */
 function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
   const { name } = context.service
   const running = runningTargets(context)
@@ -271,7 +274,8 @@ async function* runInTargets(
     const state = failure === null ? 'done' : failure.code === 'cancelled' ? 'skipped' : 'failed'
     update(state, hasExited ? `Exit code ${exitCode}` : line, exitCode)
     if (failure !== null) failures.push(failure)
-    // For a single task, skip the log line, because the operation's final message repeats it.
+    // If the command runs in only one task, do not log the line. The operation's final message has the same
+    // text.
     yield report(line, targets.length > 1 ? [line] : [])
   }
   const failed = failures.filter(({ code }) => code !== 'cancelled')

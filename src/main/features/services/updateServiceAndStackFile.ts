@@ -1,5 +1,5 @@
-// Shared by the actions that change a service's settings: sends the update, tracks it, updates the stack file
-// and builds the undo action. See `scale.ts` for the simplest example.
+// The common code of all actions that change a service's settings. It sends the update, tracks its progress,
+// updates the stack file and builds the undo action. See `scale.ts` for the simplest example.
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
@@ -22,7 +22,7 @@ interface Change {
   readonly undo: (before: RawSpec, after: RawSpec) => Action | null
   /** Returns the action to record in the history, with the service name and previous values filled in. */
   readonly toRecordedAction: (before: RawSpec) => Action
-  /** The additional data that Docker needs for an image change. */
+  /** The additional data and checks for an action that changes the image. */
   readonly image?: {
     readonly applyTo: (spec: RawSpec) => RawSpec
     readonly registryAuth: string | undefined
@@ -39,8 +39,8 @@ export async function updateServiceAndStackFile(
   const { image } = change
   const apply = (spec: RawSpec): RawSpec => ensureSameMajor(spec, change.apply(spec))
   const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
-  // If an automation rule's update would change nothing, skip it. Even an empty update overwrites
-  // PreviousSpec, which a rollback needs. Image updates are checked separately.
+  // Skip an automation rule's update if it would change nothing. Docker overwrites PreviousSpec even for such
+  // an update, and a rollback needs PreviousSpec. Image updates are checked separately.
   if (
     context.tools.caller.ruleId !== undefined &&
     action.kind !== 'service.image' &&

@@ -73,9 +73,9 @@ export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
 }
 
 /**
- * Returns the advertise addresses from the previous run, except those that a server no longer has. A resumed
- * setup must reuse them: a restart of Swarmdeck loses the server check results, and without those results it
- * could recommend different addresses.
+ * Returns the advertise addresses from the previous run. An address is omitted if its server no longer has
+ * it. A resumed setup must reuse these addresses, because the server check results are lost when Swarmdeck
+ * restarts. Without those results, Swarmdeck could recommend different addresses.
  */
 function previousAddresses({ choices, localChecks, previous }: AddressInput): ReadonlyMap<string, string> {
   const remaining =
@@ -223,7 +223,7 @@ function withoutDuplicateAddresses(machines: readonly Machine[]): readonly Machi
   }
   return machines.map((machine) => {
     const unique = machine.addresses.filter(({ address }) => serverCounts.get(address) === 1)
-    // If a server has only addresses that other servers also use, keep them so that the conflict is reported.
+    // If every address of this server is a duplicate, keep the addresses so that the conflict is reported.
     return unique.length === 0 ? machine : { ...machine, addresses: unique }
   })
 }
@@ -255,11 +255,11 @@ function createProximityScore(fixed: readonly string[]): (address: string) => nu
 function createNetworkFilter(machines: readonly Machine[]): (address: string) => boolean {
   const publicOf = (addresses: Addresses): Addresses => addresses.filter((each) => !isPrivate(each.address))
   const kinds = [
-    // Private addresses count as one network only if they share at least two octets, because many unrelated
-    // cloud networks use 10.0.0.0/8.
+    // Private addresses count as one network only if at least their first two octets match, because many
+    // unrelated cloud networks use 10.0.0.0/8.
     { candidates: machines.map(({ addresses }) => privateOf(addresses)), minWidth: 2 },
-    // Look for a shared non-private network, such as a VPN, only if the servers are unlikely to reach each
-    // other at their private addresses.
+    // If the servers are unlikely to reach each other at their private addresses, also look for a shared
+    // network with non-private addresses, such as a VPN.
     ...(arePrivateNetworksRouted(machines)
       ? []
       : [{ candidates: machines.map(({ addresses }) => publicOf(addresses)), minWidth: 1 }]),
@@ -275,9 +275,10 @@ function createNetworkFilter(machines: readonly Machine[]): (address: string) =>
 }
 
 /**
- * Guesses whether the servers' private networks can reach each other. Returns true if all servers have a
- * private default-route address with the same first octet, because such networks usually belong to one
- * organization. For example, 192.168.1.10 (at home) and 172.31.5.4 (in a cloud) give false.
+ * Guesses whether the servers' private networks can reach each other, based on each server's default-route
+ * address. Returns true if all these addresses are private and have the same first octet, because such
+ * networks usually belong to one organization. For example, 192.168.1.10 (at home) and 172.31.5.4 (in a
+ * cloud) give false.
  */
 function arePrivateNetworksRouted(machines: readonly Machine[]): boolean {
   const blocks = machines.map(({ addresses }) => {

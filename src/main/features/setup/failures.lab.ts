@@ -1,4 +1,5 @@
-// Tests setup and undo on real servers, with power loss, network outages, closed ports and Swarmdeck exiting.
+// Tests setup and undo on real servers during these failures: power loss, network outages, closed ports and
+// an exit of Swarmdeck.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -79,7 +80,8 @@ describe.skipIf(!canStartLab)('a setup with failures, on the lab', () => {
 
   it.each([
     ['a power loss on the second manager that breaks the quorum', 'node2', 'kill', 'start'],
-    // An outage after the join request but before the node certificate is issued leaves an orphaned node.
+    // An outage leaves an orphaned node if it occurs between the join request and the issuing of the node
+    // certificate.
     ['a network outage', 'node3', 'cut', 'heal'],
   ])(
     'stops after %s, names the server, and resumes once it is back',

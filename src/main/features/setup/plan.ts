@@ -145,7 +145,8 @@ const DEFAULT_DATA_PATH_PORT = 4789
 
 /**
  * Returns the address pools for `docker swarm init`. Docker ignores a custom subnet size unless a pool is
- * also given, so Docker's default pool is returned if the user changed only the size.
+ * also given. If the user changed only the subnet size, this function therefore returns Docker's default
+ * pool.
  */
 export function poolsOf({ addressPools, subnetSize }: RunSpec['options']): readonly string[] {
   return addressPools.length === 0 && subnetSize !== DEFAULT_SUBNET_BITS ? [DEFAULT_POOL] : addressPools

@@ -50,7 +50,7 @@ export async function deployNewest(
     signal,
   )
   try {
-    // If none of the plan's services exists yet, someone has removed the stack, and this deploy must not
+    // If the plan would create every service, someone has removed the stack, and this deploy must not
     // recreate it. This check uses the plan because the plan is more up to date than the cached cluster
     // state.
     if (pendingPlan.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))

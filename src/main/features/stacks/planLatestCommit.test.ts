@@ -1,4 +1,4 @@
-// Edits made in Swarmdeck to a Git stack's files carry over to later commits.
+// If the user edits a Git stack's files in Swarmdeck, the edits also apply to later commits.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

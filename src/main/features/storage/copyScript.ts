@@ -24,8 +24,8 @@ const script = [
   '  [ ! -e "$each" ] || shows=yes',
   'done',
   // Some shares cannot preserve file owners (NFS with root_squash, or CIFS). On those shares, BusyBox cp only
-  // warns and exits with 0, so test chown explicitly. For the test, pick a source file that belongs to
-  // neither root nor the target's default owner.
+  // warns and exits with 0, so test chown explicitly. The test uses the owner of a source file. That owner
+  // must differ from root and from the default owner of new files on the target.
   'owner() { set -- $(ls -dln "$1"); echo "$3:$4"; }',
   'made=$(owner "$to/$probe") lost=',
   'other=$(find "$from" ! -user 0 ! "(" -user "${made%:*}" -group "${made#*:}" ")" | head -n 1)',
@@ -48,7 +48,7 @@ const script = [
   'done',
   '[ "$mode" != check ] || exit 0',
   'cd "$from" || exit 1',
-  // Copying "." overwrites the target folder's owner and mode, so use it only if the target is empty.
+  // Copying "." overwrites the target folder's owner and mode, so copy "." only if the target is empty.
   'if [ -z "$(ls -A "$to" | grep -vx lost+found | head -n 1)" ]; then cp -a . "$to/"',
   `else find . -mindepth 1 -maxdepth 1 -exec sh -c 'cp -a "$@" "$0/"' "$to" {} +; fi || exit 1`,
   'sync',

@@ -40,9 +40,8 @@ const isDefaultLocalVolume = ({ driver, options }: VolumeSpec): boolean =>
 
 /**
  * Adds the stack label that `docker stack deploy` would add, so that the next deploy does not restart the
- * service.
- * External volumes get no stack label. A local volume without options or labels is treated as external,
- * unless it replaces one of the stack's volumes.
+ * service. External volumes get no stack label. A local volume without options or labels counts as external,
+ * unless it replaces a volume that belongs to the stack.
  * @param replaces the name of the volume being replaced
  */
 export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: string): VolumeSpec {

@@ -190,7 +190,8 @@ export async function previewRemove(
     commands: commandLine(action),
     confirm: `Remove ${subject}`,
     destructive: true,
-    // Require typing the name to confirm if local data would be lost, or if an unreachable node may have data.
+    // The user must type the name to confirm if local data would be lost, or if an unreachable node may have
+    // data.
     typedName: local.length > 0 || reached.length < found.length ? subject : null,
     note: 'Cannot be undone.',
   }

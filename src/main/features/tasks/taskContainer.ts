@@ -94,8 +94,8 @@ export async function readContainerExit(...args: Parameters<typeof findTaskConta
 }
 
 /**
- * Replaces a not-found error with an explanation if the container is gone. This happens because Swarm removes
- * the containers of old tasks.
+ * If the task's container is gone, replaces the not-found error with an explanation. A container can be gone
+ * because Swarm removes the containers of old tasks.
  */
 export async function explainMissingContainer(
   error: unknown,

@@ -14,7 +14,7 @@ import { pause } from '../../../shared/util/pause.ts'
 
 /** The remote stream is paused when more UTF-16 code units than this are waiting to be rendered. */
 const MAX_UNRENDERED_CHARS = 256 * 1024
-/** If the shell fails to start, about this much of its output is used for the error message. */
+/** The approximate limit on shell output that is used for the error message if the shell fails to start. */
 const MAX_STARTUP_OUTPUT_CHARS = 2000
 const SCRIPT_TIMEOUT_MS = 5_000
 /** Delays between attempts to terminate an orphaned shell on an unreachable node. */
@@ -38,7 +38,7 @@ interface ShellRun {
   readonly stop: AbortController
   pty: Pty | null
   shell: ShellInfo | null
-  /** Called once `shell` is known. */
+  /** Called once the `shell` field has been set. */
   onShell: () => void
 }
 
@@ -165,8 +165,8 @@ export class Session {
     const { backend, stop, pty } = run
     stop.abort(new AppError('cancelled', 'The terminal was closed.'))
     const hasEnded = this.state.state === 'ended' || this.state.state === 'failed'
-    // Closing the stream would leave the shell running in its container. Wait for the shell to report its PID,
-    // so that it can be terminated.
+    // Closing the stream would leave the shell running in its container. Wait for the shell to report its
+    // PID, which is needed to terminate the shell.
     if (run.shell === null && pty !== null && !hasEnded) {
       const handshakeReceived = new Promise<void>((resolve) => {
         run.onShell = resolve
@@ -186,7 +186,7 @@ export class Session {
   }
 
   /**
-   * Keeps trying to terminate a shell that was left running after a lost connection.
+   * After a lost connection, keeps trying to terminate the shell that is still running.
    * @param onlyIdle if true, waits until the shell has no running jobs
    */
   async #cleanUpOrphan(backend: TerminalBackend, shell: ShellInfo, onlyIdle: boolean): Promise<void> {
@@ -256,8 +256,8 @@ function parseCommandLine(line: string): readonly string[] {
 }
 
 /**
- * Adds a hint to a lost-connection error that explains what happened to the shell, because a terminal cannot
- * reattach after a disconnect.
+ * Adds a hint to a lost-connection error. The hint explains what happened to the shell, because a terminal
+ * cannot reattach after a disconnect.
  */
 function withDisconnectHint(error: AppError, { shell, backend }: ShellRun): AppError {
   if (error.code !== 'link.lost') return error

@@ -81,8 +81,8 @@ function override({
   zodSchema: unknown
   jsonSchema: z.core.JSONSchema.BaseSchema
 }): void {
-  // Drop patterns that use flags. JSON Schema does not support flags, so such a pattern would reject valid
-  // values.
+  // Drop regex patterns that use flags. JSON Schema does not support flags, and without its flags a pattern
+  // would reject valid values.
   if (zodSchema instanceof z.ZodString && zodSchema.def.checks?.some(hasRegexFlags)) {
     delete jsonSchema.pattern
     delete jsonSchema.allOf

@@ -29,8 +29,8 @@ const versionOptions = [
 
 /**
  * If the user did not choose a new image, the action defaults to the newest build of the service's current
- * tag, which is looked up on each run. Storing today's tag would be unsafe: a saved automation rule could
- * downgrade a service that has since moved to a newer tag.
+ * tag. That tag is looked up on each run. Storing the tag in the action would be unsafe: a saved automation
+ * rule could downgrade a service that has since moved to a newer tag.
  */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action
@@ -55,8 +55,9 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
   ])
   const [firstAction] = baseActions
   const isSingleService = baseActions.length === 1
-  // Start with no choices, and apply only the options that the user changes. The actions of a saved
-  // automation rule can each have different options, and untouched options must keep their values.
+  // `choices` starts empty and holds only the options that the user changes. Each action of a saved
+  // automation rule can have different options, and options that the user does not change must keep their
+  // values.
   const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
   const form = useFormState({
     initial: { image: firstAction.image, choices: noChoices },

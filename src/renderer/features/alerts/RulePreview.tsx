@@ -54,8 +54,8 @@ interface HistoryChartProps {
 }
 
 /**
- * Charts a week of metrics against the rule's threshold. It shows the node or service that would have
- * triggered the most alerts.
+ * Charts a week of metrics against the rule's threshold. The metrics are from the node or service that would
+ * have triggered the most alerts.
  */
 function HistoryChart({ highest: { name, times, percents }, threshold }: HistoryChartProps) {
   const lines = useMemo(() => [{ values: percents, color: 'chart-3' as const, dashed: false }], [percents])

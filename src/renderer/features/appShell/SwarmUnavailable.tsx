@@ -28,8 +28,8 @@ export function SwarmUnavailable({ problem, connection, onRetry }: ClusterProble
       return <LockedPage {...page} />
     case 'swarm.noQuorum':
       return <RecoveryView {...page} />
-    // One cause of this generic error is that Docker cannot start swarm mode on a manager. That may require a
-    // restore, so show the recovery view.
+    // This generic error can mean that Docker cannot start swarm mode on a manager. The user may then need to
+    // restore the swarm, so show the recovery view.
     case 'engine.failed':
       return <RecoveryView {...page} problem={problem} />
     default:

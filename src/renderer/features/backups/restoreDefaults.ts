@@ -41,7 +41,7 @@ export function restoreDefaults(
   const isDown = dependentServices.every(
     ({ desired, running, withoutData }) => desired > 0 && (running === 0 || withoutData.length > 0),
   )
-  // By default, services do not switch to the restored volume if their data is on a network share, or if the
+  // Do not switch the services to the restored volume by default if their data is on a network share or the
   // backup comes from another swarm.
   const mayMove = dependentServices.length > 0 && (data.share ?? null) === null && data.cluster === null
   return { backup, node: best?.node.hostname, move: mayMove && isDown }

@@ -66,7 +66,8 @@ export class LogBuffer {
   private insert(line: LogLine): void {
     const { text, colours } = renderTerminalLine(line.text)
     const displayLine: DisplayLine = {
-      // Listing the fields is faster than a spread, which matters at 10,000 lines per second.
+      // Copying the fields one by one is faster than an object spread, which matters at 10,000 lines per
+      // second.
       seq: line.seq,
       at: line.at,
       stream: line.stream,

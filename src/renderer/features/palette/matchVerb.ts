@@ -13,8 +13,8 @@ const stopWords: ReadonlySet<string> = new Set(['the', 'a', 'of', 'to', 'on', 'i
 
 /**
  * Looks for an action's verb at the start or end of the query, as in `restart web` or `web restart`. A prefix
- * of the verb is enough. The first word may also be a synonym or, if it has four or more letters, contain a
- * typo. Returns null if the verb is not found.
+ * of the verb is enough. At the start of the query, a synonym also matches, and a word of four or more
+ * letters may contain a typo. Returns null if the verb is not found.
  * @param keywords synonyms of the verb, separated by spaces
  */
 export function matchVerb(words: readonly string[], label: string, keywords = ''): VerbMatch | null {

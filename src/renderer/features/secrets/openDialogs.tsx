@@ -46,7 +46,7 @@ interface RotateDialogProps {
   readonly object: SwarmObject
   /** Newest first. */
   readonly versions: readonly SwarmObject[]
-  /** An existing version to move every service to. If omitted, a new version is created. */
+  /** An existing version that all services switch to. If omitted, a new version is created. */
   readonly to?: SwarmObject | undefined
   readonly control: DialogControl
 }

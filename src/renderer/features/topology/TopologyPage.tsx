@@ -241,8 +241,8 @@ const SCROLL_STEP_PX = 200
 const NO_EXPANDED_GROUPS: readonly string[] = []
 
 /**
- * Returns the stacks or zones to expand: the group that contains the selected item, and the groups that match
- * the filter. If the selected item is not in one of these groups (`selectedGroup` is null), the group of the
+ * Returns the groups (stacks or zones) to expand: the group that contains the selected item, and the groups
+ * that match the filter. If the selected item belongs to no group (`selectedGroup` is null), the group of the
  * previously selected item stays expanded.
  */
 function useExpandedGroups(

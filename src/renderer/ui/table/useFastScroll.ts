@@ -12,7 +12,7 @@ const IDLE_MS = 120
 
 interface ScrollSample {
   readonly top: number
-  /** In milliseconds. */
+  /** The time of the sample, in milliseconds. */
   readonly at: number
 }
 

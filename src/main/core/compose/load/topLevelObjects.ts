@@ -129,8 +129,8 @@ function checkExternal(reader: ValueReader, name: string, tree: Tree, volume: Co
 
 /**
  * Reads secrets or configs, including the content of their files.
- * @param replaced the names of the secrets or configs that a later Compose file redefines. Their `file` in
- * this section is not read and does not have to exist.
+ * @param replaced the names of the secrets or configs that a later Compose file redefines. For these entries,
+ * the `file` is not read and does not have to exist.
  */
 export const fileObjectsOf = (
   reader: ValueReader,

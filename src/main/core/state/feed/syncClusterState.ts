@@ -19,8 +19,9 @@ const UNWATCHED_POLL_MS = 8_000
 const POLL_MS_PER_SERVICE = 0.5
 const MAX_POLL_MS = 15_000
 /**
- * The wait after a slow poll is capped at `BACKOFF_PER_OBJECT_MS` per object, because polling a larger swarm
- * puts more load on the manager. This constant is the minimum for that cap, so it applies to small swarms.
+ * After a slow poll, the next poll is delayed. The maximum delay is `BACKOFF_PER_OBJECT_MS` times the number
+ * of objects, because polling a larger swarm puts more load on the manager. For a small swarm, the maximum
+ * delay is raised to this value.
  */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5
@@ -115,8 +116,8 @@ async function pollLoop(
 }
 
 /**
- * Returns the two delays that run between polls, one after the other. `waitMs` comes first and ends early if
- * a Docker event arrives. `pauseMs` always runs in full.
+ * Returns two consecutive delays to apply before the next poll. `waitMs` comes first and ends early if a
+ * Docker event arrives. `pauseMs` follows and never ends early.
  */
 export function delayAfterPoll(tookMs: number, intervalMs: number, objectCount: number) {
   const limitMs = Math.min(MAX_POLL_MS, Math.max(MIN_BACKOFF_LIMIT_MS, objectCount * BACKOFF_PER_OBJECT_MS))

@@ -57,7 +57,7 @@ const hasJobFailed = (service: Service, tasks: readonly Task[]): boolean =>
   newestFirst(tasks).find(({ phase }) => phase !== 'complete')?.phase === 'failed'
 
 function countJob(service: Service, tasks: readonly Task[], now: number): Service {
-  // Correct Docker's running count, which includes tasks on nodes that are down.
+  // Docker's count of running tasks includes tasks on nodes that are down, so correct it.
   const running = tasks.some(mayStillRun)
     ? Math.min(service.running, tasks.filter(({ phase }) => phase === 'running').length)
     : service.running
@@ -173,8 +173,8 @@ function isOverdue(slotTasks: readonly Task[], service: Service, { now }: Evalua
 }
 
 /**
- * Counts job tasks that are late to start. Image pulls and normal pauses between tasks do not count as
- * delays.
+ * Counts job tasks that should have started by now. A task is not overdue during an image pull or the normal
+ * pause between two tasks.
  */
 function countOverdueJobTasks(
   { desired, running, updatedAt }: Service,
@@ -201,8 +201,8 @@ const ranPastStartup = (task: Task): boolean =>
   Date.parse(task.since) - Date.parse(task.createdAt) > START_GRACE_MS
 
 /**
- * Docker pauses an update when a task exits early, even successfully. If all new tasks have completed, the
- * update is effectively finished.
+ * Docker pauses an update when a task exits early, even if the exit code is 0. If all new tasks have
+ * completed, the update is effectively finished.
  */
 function isUpdateOver(service: Service, tasks: readonly Task[]): boolean {
   const { update, desired, completed } = service

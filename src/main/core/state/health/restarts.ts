@@ -64,8 +64,8 @@ export interface ExitContext {
   readonly history: number
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'updatedAt'>>
   /**
-   * Returns the tasks of all services. They are used to check whether a Docker restart caused an exit. If
-   * this function is omitted, the result of the previous check is reused.
+   * Returns the tasks of all services, which are used to check whether a Docker restart caused an exit. If
+   * `present` is omitted, the result of the previous check is reused.
    */
   readonly present?: () => Iterable<Task>
 }
@@ -112,8 +112,8 @@ export function updateExits(
 }
 
 /**
- * Computes the restart count and crash streak of each exit. The oldest recorded exit of a slot keeps its
- * count, because that count includes exits that are no longer in the list.
+ * Computes the restart count and crash streak of each exit. The count of a slot's oldest recorded exit is not
+ * recomputed, because it includes earlier exits that are no longer in the list.
  */
 function withCounts(list: readonly Exit[], truncatedSlots: Exits['cut'], resetAt: number): Exit[] {
   const latest = new Map<string, Exit>()
@@ -250,8 +250,8 @@ export const countRestarts = (slots: ReturnType<typeof getCurrentExits>): Count 
 
 const MINUTE_MS = 60_000
 /**
- * A service is crash looping if it exits three times within this period. This value is also the maximum time
- * that a service must run without an exit to count as recovered (`recoveryMs` in `isLoop`).
+ * A service is crash looping if it exits three times within this period. This value is also the upper limit
+ * for `recoveryMs` in `isLoop`, which is how long a service must run without an exit to count as recovered.
  */
 const LOOP_WINDOW_MS = 10 * MINUTE_MS
 const MIN_LOOP_EXITS = 3

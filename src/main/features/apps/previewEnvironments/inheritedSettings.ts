@@ -121,7 +121,8 @@ export function inheritedLabels(
 }
 
 /**
- * Compares a preview with its parent app, and lists the resources that the preview shares or lacks.
+ * Compares a preview environment with its parent app. Lists the app's resources that the preview shares, and
+ * those that it lacks.
  * @param buildSecrets names of the parent app's build secrets that the preview uses
  */
 export function getSharedResources(
@@ -154,7 +155,9 @@ export function getSharedResources(
   }
 }
 
-/** Lists every resource that a preview shares with its app. The lists are never truncated. */
+/**
+ * Lists every resource that a preview environment shares with its parent app. The lists are never truncated.
+ */
 export function describeSharedResources(
   app: string,
   shares: PreviewShares,

@@ -1,4 +1,4 @@
-// Repository access for previews. The demo uses a fake implementation.
+// Repository access for preview environments. The demo uses a fake implementation.
 import type { AppSource, AppOverrides } from '../../../../shared/model/app.ts'
 import type { PullRequest } from '../../../../shared/model/appPreview.ts'
 import { listBranches, type Branches } from '../../../core/git/queryGit.ts'

@@ -13,7 +13,10 @@ async function* converge(): AsyncGenerator<Pick<StepStatus, 'state' | 'detail' |
   yield { state: 'converged', detail: 'Updated', log: [] }
 }
 
-/** @param codes the responses, starting with the one before the deploy. The last response repeats. */
+/**
+ * @param codes the site's HTTP status for each check. The first check runs before the deploy. The last status
+ * repeats for all further checks.
+ */
 async function deploy(codes: (number | null)[], rollBack?: RollBack) {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())

@@ -46,8 +46,8 @@ export function describeDefinition(
 }
 
 /**
- * Predicts which cluster definitions the next backup will delete. It assumes that the next backup will be
- * complete, which is the case that deletes the most definitions.
+ * Predicts which cluster definitions the next backup will delete. The prediction assumes that nothing will be
+ * missing from that backup, because a complete backup causes the most deletions.
  */
 export async function predictExpiredDefinitions(
   action: BackupAction,

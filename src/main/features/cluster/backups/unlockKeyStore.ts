@@ -13,7 +13,9 @@ export interface UnlockKeys {
    * `persistent` is true if the saved key survives a restart of Swarmdeck.
    */
   save(swarmId: string, key: string): Promise<{ readonly persistent: boolean }>
-  /** Saves an extra key, for a manager that missed a rotation or for a restored copy of the swarm. */
+  /**
+   * Saves an extra key. It can unlock a manager that missed a key rotation, or a restored copy of the swarm.
+   */
   saveFallback(swarmId: string, key: string): Promise<void>
   current(swarmId: string): string | null
   /** The current key, followed by the fallbacks. */
@@ -79,8 +81,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         const previousKey = current(swarmId)
         if (previousKey !== key) await copyKeyToBackups(swarmId)
         if (previousKey !== null && previousKey !== key) await saveFallback(swarmId, previousKey)
-        // If this process has no keychain, `save` holds the new key only in memory. It does not delete a key
-        // that the desktop app saved on disk, because that key may be the only persistent copy.
+        // If this process has no keychain, `save` holds the new key only in memory. If the desktop app saved
+        // a key on disk, `save` does not delete that key, because it may be the only persistent copy.
         await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },
@@ -122,8 +124,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         try {
           await secrets.save(owners.backup(backup.id), 0, key)
         } catch (error) {
-          // Log a warning instead of failing, because the backup is valid. Swarmdeck tries again to store the key for
-          // this backup before the key is rotated or deleted.
+          // Log a warning instead of failing, because the backup is valid. Before the unlock key is rotated
+          // or deleted, Swarmdeck tries again to store a copy for this backup.
           log('warn', 'Could not save a backup’s unlock key', {
             backup: backup.id,
             error: String(error),

@@ -28,8 +28,9 @@ export function isKeyEncrypted(text: string): boolean {
 }
 
 /**
- * Returns the key file as it would be without autolock. Docker encrypts it again once the node is the leader.
- * Throws `swarm.unlockKeyWrong` if the unlock key does not match, or `engine.failed` if the format is unknown.
+ * Decrypts the key file and returns it in the format that Docker uses when autolock is off. Docker encrypts
+ * the file again once the node is the leader. Throws `swarm.unlockKeyWrong` if the unlock key does not match,
+ * or `engine.failed` if the format is unknown.
  * @param text the contents of `certificates/swarm-node.key`
  */
 export function decryptNodeKey(text: string, unlockKey: string): string {

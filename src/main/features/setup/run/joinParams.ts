@@ -33,7 +33,7 @@ export async function readJoinParams(
 
 /**
  * Waits up to ten seconds if someone else is adding a manager, because two managers must not join at the same
- * time. Managers that this setup added are ignored. Throws if the user stops the setup.
+ * time. Does not wait for managers that this setup added. Throws if the user stops the setup.
  */
 async function waitForJoiningManagers(context: RunContext, manager: Engine): Promise<void> {
   const { spec, signal, stop } = context

@@ -1,4 +1,4 @@
-// The setup step that applies a fix that the user selected, such as installing Docker, to one server.
+// The setup step that applies a selected fix to one server, for example by installing Docker.
 import { AppError } from '../../../../shared/errors.ts'
 import type { MachineFacts, Repair } from '../../../../shared/model/setup.ts'
 import type { StepHandler } from './stepHandler.ts'

@@ -75,8 +75,8 @@ async function waitForAllReady(context: RunContext, engine: Engine): Promise<rea
 }
 
 /**
- * Summarizes how many nodes are ready, and names up to three that are not. Nodes that were in the swarm
- * before the setup may be down.
+ * Summarizes how many nodes are ready, and names up to three nodes that are not ready. A successful setup can
+ * have such nodes, because nodes that were already in the swarm may be down.
  */
 export function describeReadiness(nodes: ReadonlyArray<Pick<SwarmNode, 'hostname' | 'state'>>): string {
   const unready = nodes.filter(({ state }) => state !== 'ready').map(({ hostname }) => hostname)
@@ -231,7 +231,7 @@ function findOrphanedNodes(
 
 /**
  * Removes orphaned nodes (see `findOrphanedNodes`) from a new swarm. In an existing swarm, they are only
- * reported, because an unnamed node could be a server that someone else is adding right now.
+ * reported, because a node that looks orphaned could be a server that someone else is adding right now.
  * @returns the remaining nodes, and a note about the orphaned nodes (empty if there are none)
  */
 async function removeOrphanedNodes(

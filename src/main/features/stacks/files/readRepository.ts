@@ -68,7 +68,7 @@ export async function readEarlierCommit(
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<RepositoryStack | null> {
-  // Try twice, so that a brief outage is not mistaken for a missing commit.
+  // Try to read the commit twice, so that a brief outage is not mistaken for a missing commit.
   for (let attempt = 0; attempt < 2; attempt += 1)
     try {
       return await readRepository({ url, path, ref: commit }, deps, signal)

@@ -12,9 +12,9 @@ export interface Site {
   readonly port: number
   /** A path prefix, or empty for all requests. */
   readonly path: string
-  /** Empty if the site has only a published port. */
+  /** Empty if the site is reachable only through a published port. */
   readonly domain: string
-  /** Null if the site has only a domain. */
+  /** The published port. Null if the site is reachable only through a domain. */
   readonly published: number | null
 }
 
@@ -29,7 +29,9 @@ export interface RenderOptions {
   readonly previousValues: Readonly<Record<string, string>>
   /** The address of a node. It is used in the app's URL if the app has no domain. */
   readonly address: string
-  /** Reserves and returns the first port, starting at `from`, that no service publishes. */
+  /**
+   * Reserves and returns the first free port at or above `from`. A port is free if no service publishes it.
+   */
   readonly freePort: (from: number) => number
 }
 
@@ -82,7 +84,7 @@ export function summarizeCompose(
   )
   const volumeCount = Object.keys(volumes ?? {}).length + new Set(folders).size
   return {
-    // A service that mounts the Docker socket needs a manager to use the Swarm API.
+    // A service that mounts the Docker socket can use the Swarm API only if it runs on a manager.
     place: volumeCount === 0 ? null : compose.includes('/docker.sock') ? 'manager' : 'any',
     creates: {
       services: Object.keys(services),

@@ -49,8 +49,8 @@ const nodeError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
 
 /**
- * @param running pass this to recheck the plan of a move that is already in progress. That move keeps its
- * target volume names and is not reported as a conflict with itself.
+ * @param running the record of a move that is already in progress. Pass it to recheck that move's plan. The
+ * move then keeps its target volume names and is not reported as a conflict with itself.
  */
 export async function planMove(
   action: MoveAction,
@@ -84,8 +84,8 @@ export async function planMove(
   const volumes: MoveRecord['volumes'] = []
   const isReserved = (volume: string): boolean =>
     mounts.has(volume) || volumes.some((each) => each.target === volume)
-  // Services that share a volume must move together. The loop adds them to `services`, so their volumes are
-  // checked in later iterations.
+  // Services that share a volume must move together. The loop adds such services to `services`, so that later
+  // iterations check their volumes too.
   for (const { raw } of services.values()) {
     for (const volume of summarizeSpec(raw.Spec).localVolumes) {
       if (
@@ -184,7 +184,7 @@ async function locateService(
       .filter((node) => meetsConstraints(node, constraints))
       .map(({ id }) => id)
     const found = await tools.findVolumes(localVolumes, allowed, signal)
-    // Keep nodes that did not respond in the list, because they may have the data.
+    // A node that did not respond stays in the list, because it may have the data.
     ids = allowed.filter((id) => found.get(id)?.some(({ name }) => localVolumes.includes(name)) ?? true)
   }
   if (ids.length > 1)
@@ -236,8 +236,8 @@ function describeNode({ id, hostname }: SwarmNode, { nodes }: ClusterState): Mov
 }
 
 /**
- * Whether the volume's data must be copied to the target node. The volume itself is inspected, because the
- * service spec does not show whether an external volume is a network share.
+ * Whether the volume's data must be copied to the target node. This function inspects the volume instead of
+ * the service spec, because the spec does not show whether an external volume is a network share.
  */
 async function needsCopy(
   name: string,

@@ -177,7 +177,7 @@ export class VolumeSync {
 
   /**
    * Copies the changed blocks of large files. Returns all blocks that this pass wrote. Small files are copied
-   * separately, but the result also includes them, as one block each.
+   * elsewhere, but each of them appears in the result as a single block.
    */
   async #copyBlocks(
     contents: BlockSelection,
@@ -212,8 +212,9 @@ export class VolumeSync {
         yield chunk
       }
     }
-    // Tolerate errors only when unpacking during a live pass, because the archive can be incomplete if files
-    // changed while they were packed. Writing the blocks of a large file must always succeed.
+    // During a live pass, files can change while they are packed, so the archive can be incomplete. Errors
+    // from unpacking are therefore tolerated in a live pass. Errors from writing the blocks of a large file
+    // never are.
     const script = { name: 'write', text: write, input: count(), isLive: isLive && write === UNPACK_SCRIPT }
     await runScript(this.#target, script, signal)
   }

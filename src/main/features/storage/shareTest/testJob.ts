@@ -227,8 +227,8 @@ const volumeRecord = z.object({ Name: z.string(), CreatedAt: z.string().nullish(
 const volumesRecord = z.object({ Volumes: list(z.unknown()) })
 
 /**
- * Removes this test's containers and volumes from a node. Also removes those of other tests if they are
- * older than `olderThanMs`.
+ * Removes this test's containers and volumes from a node. Also removes containers and volumes that other
+ * tests left behind, if they are older than `olderThanMs`.
  * @returns the number of objects found for this test, including any that could not be removed
  */
 export async function removeLeftovers(

@@ -43,8 +43,8 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
 
 /**
  * A button that opens the saved connection to a manager. If that manager has no saved connection, the button
- * lets the user change the current connection's address to that manager. Adding a second connection would
- * list the swarm twice.
+ * opens the current connection for editing, with the manager's address filled in. It does not add a second
+ * connection, because the swarm would then be listed twice.
  */
 export function ConnectToManagerButton({
   connection,

@@ -1,5 +1,6 @@
-// Reads a node's drop rules with their packet counters. Comparing the counters before and after a test shows
-// which rule dropped its packets, so the firewall's logic does not have to be simulated.
+// Reads a node's drop rules with their packet counters. Comparing the counters before and after a network
+// test shows which rule dropped the test packets. Swarmdeck therefore does not have to simulate the
+// firewall's logic.
 import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 

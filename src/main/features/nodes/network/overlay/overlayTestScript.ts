@@ -2,7 +2,7 @@
 import { z } from 'zod'
 
 export const HTTP_PORT = 8080
-/** The large test page needs full-size packets, so it fails to load if the MTU is wrong. */
+/** The large test page is sent in full-size packets, so it fails to load if the MTU is wrong. */
 const LARGE_PAGE_BYTES = 8192
 
 /** Serves a large and a small page. Needs only the shell and httpd from BusyBox. */
@@ -39,7 +39,7 @@ export function buildFetchScript(addresses: readonly string[], attempts: number)
     '    n=$((n+1))',
     '  done',
     // If only the small page arrives, fetch the large page once more before reporting an MTU problem. The
-    // earlier requests may have failed only because the network was not ready yet.
+    // earlier requests may have failed simply because the network was not ready yet.
     '  if [ $r = nothing ] && [ "$(get "$1" small.html)" -gt 0 ]; then r=small; large "$1" && r=whole; fi',
     '  echo "overlay $1 $r"',
     '}',

@@ -21,7 +21,7 @@ export function hostnameFinding(
   return passed('hostname', `The hostname is ${hostname}`)
 }
 
-/** Appends the last part of the server's address to make the hostname unique. */
+/** Suggests a unique hostname, which is `prefix` plus the last part of the server's IP address. */
 export function renameRemedy(
   target: RemedyTarget,
   facts: Pick<MachineFacts, 'tools' | 'addresses'>,

@@ -28,9 +28,9 @@ export function parseSubnets(lines: ScriptLines): UsedSubnets {
 }
 
 /**
- * Adds the subnets of the server's local Docker networks, including networks without an address on the host,
- * such as macvlan. For a bridge network, the new entry uses the network name and replaces the entry that used
- * the interface name.
+ * Adds the subnets of the server's local Docker networks. This includes networks that have no address on the
+ * host, such as macvlan networks. The subnet of a bridge network is already listed under its interface name,
+ * so that entry is replaced by an entry with the network name.
  */
 export async function withDockerSubnets(
   facts: MachineFacts,
