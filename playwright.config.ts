@@ -40,7 +40,8 @@ export default defineConfig<object, HostOptions>({
     // downloaded file turn the option on.
     acceptDownloads: false,
     screenshot: 'only-on-failure',
-    // Tracing uses more CPU than the specs. Turn it on with SWARMDECK_TRACE=1.
+    // Tracing is off by default, because it uses more CPU than the specs themselves. Turn it on with
+    // SWARMDECK_TRACE=1.
     trace: process.env.SWARMDECK_TRACE === undefined ? 'off' : 'retain-on-failure',
     // Endless animations use a lot of CPU.
     contextOptions: { reducedMotion: 'reduce' },

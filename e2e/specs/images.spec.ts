@@ -1,4 +1,4 @@
-// The Images page, on the demo swarm, whose nodes are all reachable.
+// Tests the Images page on the demo swarm, where all nodes are reachable.
 import { expect, test } from '../fixtures/cluster.ts'
 
 test(

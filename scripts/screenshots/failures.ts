@@ -23,7 +23,10 @@ async function cancelDialog(page: Page): Promise<void> {
   await dialog.waitFor({ state: 'hidden' })
 }
 
-/** Captures pages for which the demo has no data: certificates, and details read from the node itself. */
+/**
+ * Captures the certificates and the details that are read from the node itself. The demo has no data for
+ * these pages.
+ */
 async function captureHostDetails(page: Page, clusterPath: string, camera: Camera): Promise<void> {
   await goTo(page, `${clusterPath}/cluster`)
   await page.getByRole('heading', { name: 'Cluster', exact: true }).waitFor(longWait)

@@ -19,7 +19,7 @@ export const usage = `Usage: swarmdeck service install [options]   install and s
   --help        show this help`
 
 const unitFile = '/etc/systemd/system/swarmdeck.service'
-/** Swarmdeck is copied here if the service cannot read it in place, for example in a home folder. */
+/** Swarmdeck is copied here if the service cannot read it at its current location, such as a home folder. */
 const installDir = '/usr/local/lib/swarmdeck'
 const stateDir = '/var/lib/swarmdeck'
 const tokenFile = join(stateDir, 'token')
@@ -41,8 +41,8 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
   const { node, script } = host
   // The `out` folder contains the whole application.
   const outDir = resolve(dirname(script), '..')
-  // Copy Swarmdeck if the service cannot read the Node executable or the script. Also copy it if either path
-  // contains characters that are special in systemd.
+  // Copy Node.js and Swarmdeck to the install folder if the service could not read the Node executable or the
+  // script. Also copy them if either path contains characters that are special in systemd.
   const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && host.isWorldReadable(path))
   const hasDockerGroup = host.hasGroup('docker')
   const [nodePath, scriptPath] = isCopied
@@ -68,8 +68,8 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
     ...(isCopied
       ? ([
           ['mkdir', '-p', installDir],
-          // Do not replace Node.js or the script if it is already running from the install folder. Replacing
-          // it would delete the files that are about to be copied.
+          // Node.js or the script may already be running from the install folder. Skip the copy in that case,
+          // because replacing the destination would delete the source files.
           ...(node === nodePath
             ? []
             : ([

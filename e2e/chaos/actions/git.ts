@@ -154,9 +154,9 @@ async function readContainerVariables(lab: Lab): Promise<string> {
 }
 
 /**
- * Waits until the commit is deployed or Swarmdeck raises an alert. An alert gives the outcome `refused` for
- * an invalid commit and `failed` for a valid commit. The test accepts `failed` only in a step with an
- * injected failure.
+ * Waits until the commit is deployed or Swarmdeck raises an alert. After an alert, the outcome is `refused`
+ * if the commit is invalid, and `failed` if it is valid. The test accepts `failed` only in a step that
+ * injects a failure.
  */
 async function waitForAutoDeploy(
   { lab, swarmdeck }: Context,

@@ -1,4 +1,4 @@
-// Branch previews and the webhook, on the demo swarm.
+// Tests branch previews and the webhook on the demo swarm.
 import { expect, test } from '../../fixtures/cluster.ts'
 
 test(

@@ -1,4 +1,4 @@
-// Adding, editing and removing connections that need no SSH.
+// Adds, edits and removes connections that need no SSH.
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// Tests that saved registry credentials are verified by Docker, passed to services, and still work after a
+// Tests saved registry credentials: Docker verifies them, services receive them, and they still work after a
 // service update.
 import { startPrivateRegistry } from '../../fixtures/privateRegistry.ts'
 import { expect, test } from '../../fixtures/cluster.ts'

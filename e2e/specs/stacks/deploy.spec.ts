@@ -1,4 +1,4 @@
-// Creating, deploying and removing a stack in the UI. Each step is verified with the Docker CLI.
+// Creates, deploys and removes a stack in the UI. Each step is verified with the Docker CLI.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

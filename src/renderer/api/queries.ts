@@ -33,8 +33,8 @@ export const appInfoQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.app,
     queryFn: ({ signal }) => client.app.info(undefined, { signal }),
-    // While secrets cannot be saved permanently, let the result go stale after 5 s, because the keyring may
-    // become available after startup.
+    // The keyring may become available after startup. Until secrets can be saved permanently, the result
+    // therefore goes stale after 5 s.
     staleTime: ({ state }) => (state.data?.secrets.persistent === false ? 5_000 : Infinity),
   })
 

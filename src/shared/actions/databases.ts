@@ -10,7 +10,7 @@ import { volumeName } from './storage.ts'
 
 const onService = labelsFor('service')
 
-/** The length is limited because a secret is named after the database, and secret names allow only 64 characters. */
+/** The database name becomes part of a secret name, which can have at most 64 characters. */
 const databaseName = z
   .string()
   .trim()

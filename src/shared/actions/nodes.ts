@@ -61,7 +61,8 @@ export const labelNode = describeAction(
   {
     verb: () => 'Change labels of',
     labels: ({ node }) => onNode(node, `Labeling ${node}`, 'change its labels'),
-    // The command lists only labels that differ from `from`. If `from` is omitted, it adds all labels.
+    // The command includes only the labels that differ from `from`. Without `from`, the command adds every
+    // label.
     commands: ({ node, labels: to, from }) => {
       const { added, changed, removed } = labelChanges(from ?? {}, to)
       const flags = [
@@ -157,8 +158,8 @@ export const removeNode = describeAction(
     force: z.boolean().default(false),
     together,
     /**
-     * The node's role before the removal started, set by the backend. Removing a manager demotes it first. If
-     * the removal is interrupted, this field shows that the worker used to be a manager.
+     * The node's role before the removal started. The backend sets this field. A manager is demoted before it
+     * is removed, so after an interrupted removal, this field shows that the node used to be a manager.
      */
     was: role.optional(),
     acceptDataLoss,

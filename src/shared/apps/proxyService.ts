@@ -20,8 +20,8 @@ export const proxyNetwork = {
 export const isTraefik = (image: string): boolean => /(?:^|\/)traefik(?:[:@]|$)/.test(image)
 
 /**
- * Returns true if this Traefik image cannot discover services on this Docker Engine. Traefik releases before
- * 2.11.31 and 3.6.1 use an API version that Docker Engine 29 and later reject.
+ * Returns true if this Traefik image cannot discover services on this Docker Engine. Docker Engine 29 and
+ * later reject the API version that older Traefik releases use. Traefik fixed this in 2.11.31 and 3.6.1.
  */
 export function isTooOldFor(engineVersion: string, image: string): boolean {
   const [, major, minor, patch] = /traefik:v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(image)?.map(Number) ?? []
@@ -64,7 +64,8 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     // second, so that Traefik stops routing to the task before then.
     '--providers.swarm.refreshSeconds=1',
     '--providers.providersThrottleDuration=0',
-    // Connections to a removed task hang instead of being refused. Time out quickly to try another task.
+    // Connections to a removed task hang instead of being refused. A short timeout lets Traefik try another
+    // task quickly.
     '--serversTransport.forwardingTimeouts.dialTimeout=1s',
     ...(domain === '' ? [] : [`${defaultRule}=Host(\`{{ .Name }}.${domain}\`)`]),
     '--entryPoints.web.address=:80',

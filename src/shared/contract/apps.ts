@@ -94,11 +94,11 @@ export const appsContract = {
     { clusters: 'none' },
   ),
   /**
-   * Generates the build settings and the Dockerfile from the files that `apps.look` cloned, applying the
-   * user's overrides.
+   * Generates the build settings and the Dockerfile from the user's overrides and the files that `apps.look`
+   * cloned.
    * Only the type and port overrides are saved with the app. A custom version, build command or start command
    * applies to later builds only if the Dockerfile is saved too (`keepsDockerfile`).
-   * Throws `input.invalid` if the cloned files have expired or do not match the app type in `type`.
+   * Throws `input.invalid` if the cloned files have expired, or if they are not an app of the given `type`.
    */
   plan: query(appOverrides.extend({ context: z.string() }), appPlan, { role: 'operator', clusters: 'none' }),
 }

@@ -1,4 +1,5 @@
-// Setup connects to servers over SSH and turns them into a verified swarm, or adds them to an existing one.
+// A setup connects to servers over SSH. It then either creates and verifies a new swarm, or adds the servers
+// to an existing swarm.
 import { z } from 'zod'
 import { rejectMultilineSudoPassword, SUDO_HOP } from '../model/connection.ts'
 import { operation } from '../model/operation.ts'
@@ -8,8 +9,8 @@ import { stackIndependent } from './stackAccessRules.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 /**
- * Only admins can use the setup wizard, because the wizard can connect to any server with the SSH keys of the
- * OS user that runs Swarmdeck.
+ * The setup wizard uses the SSH keys of the OS user that runs Swarmdeck, and it can connect to any server.
+ * Only admins may therefore use it.
  */
 const admin = { role: 'admin', clusters: 'all' } as const
 

@@ -98,8 +98,8 @@ export const backupManifest = z.object({
     })
     .nullable(),
   /**
-   * The services that mounted the volume, and their mount paths. If the volume is migrated later, a restore
-   * uses these mounts to find its replacement.
+   * The services that mounted the volume, and their mount paths. If the data is later migrated to a new
+   * volume, a restore uses these mounts to find the new volume.
    */
   mounts: z.array(z.object({ service: z.string(), target: z.string() })).optional(),
   createdAt: z.iso.datetime(),
@@ -116,14 +116,13 @@ export const backupManifest = z.object({
   /** The last test or restore of this backup. */
   tested: restoreTest.optional(),
   /**
-   * The last test result of an earlier backup of the same data. It is copied here so that it is not lost when the
+   * The last test result of an earlier backup of the same data. This copy of the result remains after the
    * earlier backup is deleted.
    */
   earlierTest: restoreTest.optional(),
   /**
-   * The user can confirm that an unusually small backup is expected. This is the creation time of the last
-   * backup confirmed that way. Size drops up to that time are no longer reported. Each later backup inherits
-   * this value.
+   * The creation time of the last backup whose unusually small size the user confirmed as expected. Size
+   * drops up to that time are no longer reported. Each later backup inherits this value.
    */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })

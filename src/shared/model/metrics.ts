@@ -25,8 +25,8 @@ export const nodeMetrics = z.object({
   networkIn: perSecond.nullable(),
   networkOut: perSecond.nullable(),
   /**
-   * How much of the last 10 seconds processes spent waiting for each resource. Null if the kernel has no
-   * pressure stall information (PSI).
+   * For each resource, the share of the last 10 seconds during which processes were waiting for it. Null if
+   * the kernel has no pressure stall information (PSI).
    */
   pressure: z.object({ cpu: z.number(), memory: z.number(), io: z.number() }).nullable(),
   uptimeSeconds: z.number().nullable(),
@@ -36,7 +36,7 @@ export type NodeMetrics = z.infer<typeof nodeMetrics>
 const containerMetrics = z.object({
   /** As in `docker stats`, 100 means one full core. */
   cpuPercent: z.number().nullable(),
-  /** The share of time throttled by the CPU limit, from 0 to 100. */
+  /** The percentage of time during which the CPU limit throttled the container, from 0 to 100. */
   throttledPercent: z.number().nullable(),
   memoryUsed: bytes.nullable(),
   /** Null if there is no limit. */
@@ -114,8 +114,8 @@ export const metricsHistory = z.object({
   /** Changes made during this period, such as `Update to shop/web:4.12`. */
   marks: z.array(z.object({ at: z.number(), text: z.string() })),
   /**
-   * A service's unexpected task exits. Each entry's `number` is the total number of exits up to that point.
-   * For a long crash loop, only one exit per hour is listed.
+   * A service's unexpected task exits. `number` is the running count of exits. For a long crash loop, only
+   * one exit per hour is listed.
    */
   exits: z.object({
     /** The number of exits that occurred before the first entry in `list`. */

@@ -101,7 +101,7 @@ export const commandResult = z.object({
   serviceName: z.string(),
   task: z.string(),
   node: z.string(),
-  /** Null if the command is still running, was stopped, or its exit was not observed. */
+  /** Null if the command is still running or was stopped, or if Swarmdeck did not observe its exit. */
   exitCode: z.number().int().nullable(),
   /** The end of stdout and stderr, in the order received. */
   output: z.string(),

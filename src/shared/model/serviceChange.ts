@@ -47,8 +47,8 @@ export const mountSetting = z.object({
   /** Applies only to tmpfs. */
   sizeBytes: nonNegativeInt.nullable().default(null),
   /**
-   * If an existing mount was edited, its target path before the edit. Swarmdeck uses this path to find the
-   * original mount and preserve its other options.
+   * The target path of an existing mount before it was edited. Swarmdeck uses this path to find the original
+   * mount and preserve its other options.
    */
   was: name.optional(),
 })

@@ -38,7 +38,10 @@ export const task = z.object({
   phase: taskPhase,
   /** Status.Message, such as `started`. */
   message: z.string(),
-  /** Docker's Status.Err. Mount errors can contain the password of a network share, which is removed. */
+  /**
+   * Docker's Status.Err. Mount errors can contain the password of a network share, so Swarmdeck removes the
+   * password from the text.
+   */
   error: z.string().nullable(),
   exitCode: z.number().int().nullable(),
   containerId: z.string().nullable(),

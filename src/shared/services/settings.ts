@@ -49,7 +49,7 @@ const imageDefault = 'image default'
 const orders = { 'stop-first': 'Stop first', 'start-first': 'Start first' } as const
 const onFailure = { pause: 'Pause', continue: 'Continue' } as const
 
-/** The rows that the update and rollback policies share. */
+/** The setting definitions that the update policy and the rollback policy share. */
 const policyRows = <
   const Key extends 'UpdateConfig' | 'RollbackConfig',
   const Name extends 'update' | 'rollback',

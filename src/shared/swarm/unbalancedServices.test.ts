@@ -52,7 +52,7 @@ test('ignores nodes without capacity or with an unsupported platform', () => {
   expect(
     findUneven([service('web', { needs }), other], [...unevenTasks, ...tasksOn('db', 'node2')], pair),
   ).toEqual([])
-  // node2 has no capacity left in this case either, because web's own task reserves all of its memory.
+  // Here too, node2 has no capacity left, because web's own task reserves all of the node's memory.
   expect(findUneven([service('web', { needs })], [...unevenTasks, ...tasksOn('web', 'node2')], pair)).toEqual(
     [],
   )

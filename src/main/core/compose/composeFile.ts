@@ -58,8 +58,8 @@ export interface ComposeVolume {
 }
 
 /**
- * A secret or config. `data` holds the contents of `file`. If a secret has `file` but no `data`, deploying
- * keeps the value that is already in the swarm.
+ * A secret or config. `data` holds the contents of `file`. If a secret has `file` but no `data`, a deploy
+ * leaves the secret's value in the swarm unchanged.
  */
 export interface ComposeFileObject {
   readonly name?: string
@@ -94,8 +94,8 @@ export interface ComposeService {
   /** The variables from `env_file` and `environment`. If both set a variable, `environment` wins. */
   readonly environment?: NullableMapping
   /**
-   * `host:ip` entries. They keep their order if the file uses a list, and are sorted by host if it uses a
-   * mapping.
+   * `host:ip` entries. If the file uses a list, the entries keep their order. If it uses a mapping, they are
+   * sorted by host.
    */
   readonly extra_hosts?: readonly string[]
   readonly healthcheck?: ComposeHealthcheck

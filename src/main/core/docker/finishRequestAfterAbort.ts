@@ -3,9 +3,9 @@ import { delayAbort } from '../platform/delayAbort.ts'
 const FINISH_TIMEOUT_MS = 30_000
 
 /**
- * Lets a create request finish even if `signal` aborts while the request is in progress. Docker may create
- * the object even if the request is aborted. Waiting for the response lets the caller identify the unwanted
- * object and remove it.
+ * Waits for the response to a request that creates an object, even if `signal` aborts in the meantime. Docker
+ * may create the object despite an abort. With the response, the caller can identify the unwanted object and
+ * remove it.
  */
 export async function finishRequest<T>(
   signal: AbortSignal,

@@ -131,8 +131,8 @@ export class EngineHost implements Host {
   }
 
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
-    // Container addresses are reachable only if Docker runs directly on this computer. `shell` is called only
-    // because it throws if Docker runs in a VM or on another host.
+    // Container addresses are reachable only if Docker runs directly on this computer. Call `shell` as a
+    // check: it throws if Docker runs in a VM or on another host.
     await this.shell(signal)
     const socket = net.connect({ host: address, port })
     try {

@@ -14,7 +14,10 @@ export interface ResolvedImage {
   readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
   /** Why the digest is unavailable. Like the Docker CLI, Swarmdeck warns and continues. */
   readonly warning: string | null
-  /** True if the registry rejected the saved credentials. Passing them to a service would break its pulls. */
+  /**
+   * True if the registry rejected the saved credentials. A service that received these credentials could not
+   * pull its image.
+   */
   readonly isLoginRefused?: boolean
   /**
    * An error message if the image is missing or private. Such an image can run only on nodes that have a local

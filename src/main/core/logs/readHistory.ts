@@ -18,11 +18,11 @@ export interface HistoryRequest {
   readonly since: string | null
 }
 
-/** The limit for sorting in memory. Longer logs are merged as they stream in. */
+/** Logs with up to this many lines are sorted in memory. Longer logs are merged as they stream in. */
 const MAX_SORTED_LINES = 200_000
 /**
- * Concurrent reads are limited so that SSH sessions remain for other requests. With
- * `docker system dial-stdio`, each read needs its own session.
+ * Limits concurrent reads, to leave some SSH sessions free for other requests. With `docker system
+ * dial-stdio`, each read needs its own session.
  */
 const MAX_CONCURRENT_READS = 6
 /** A node that sends no data for this long counts as unreachable. Large reads use the longer timeout below. */
@@ -137,8 +137,8 @@ async function readTail(
   let next = await batches.next()
   for (; next.done !== true; next = await batches.next()) for (const line of next.value) lines.push(line)
   if (failures.length > 0 && context.getTargetEngine && findNodeEngine(context, task) === null) {
-    // Reading through the manager failed, so retry with a direct connection to the node. After an outage,
-    // a direct connection recovers much sooner.
+    // Reading through the manager failed, so retry with a direct connection to the node. After an outage, a
+    // direct connection recovers much sooner than the route through the manager.
     const limit = AbortSignal.any([signal, AbortSignal.timeout(RECONNECT_TIMEOUT_MS)])
     const nodeEngine = await context.getTargetEngine(limit).catch(() => null)
     if (nodeEngine !== null && task.nodeId !== null) {

@@ -1,4 +1,4 @@
-// Connections to the nodes of a real swarm, tested through the app.
+// Uses the app to test connections to the nodes of a real swarm.
 import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'

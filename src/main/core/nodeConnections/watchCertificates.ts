@@ -146,8 +146,8 @@ async function readDockerRootDir(host: Host, signal: AbortSignal): Promise<strin
 }
 
 /**
- * Checks whether each node has the same certificate issuer and trusted root as the swarm. The issuer alone is
- * not enough, because during a CA rotation it changes before the trusted root does.
+ * Checks whether each node has the same certificate issuer and trusted root as the swarm. Both must be
+ * checked, because a CA rotation changes the issuer first and the trusted root later.
  */
 async function readIssuers(engine: Engine, signal: AbortSignal): Promise<NodeIssuer[]> {
   const [rawNodes, rawSwarm] = await Promise.all([

@@ -28,7 +28,7 @@ export interface HopLogin {
   readonly login: Login
 }
 
-/** How long to wait for a valid SSH banner from a server that has sent data. */
+/** After this time, the login fails if the server has sent data but no valid SSH banner. */
 const BANNER_TIMEOUT_MS = 6000
 
 /**
@@ -119,8 +119,8 @@ export function logIn(
         sock,
         username: hop.user,
         readyTimeout: 0, // Disabled, because the caller has a timeout that pauses during prompts.
-        // Give up on an unresponsive server only after 15 minutes, like TCP, so that terminals survive short
-        // outages. A separate heartbeat detects outages sooner for Docker requests.
+        // Like TCP, wait 15 minutes before giving up on an unresponsive server, so that terminals survive
+        // short outages. For Docker requests, a separate heartbeat detects outages sooner.
         keepaliveInterval: 15_000,
         keepaliveCountMax: 60,
         strictVendor: false,
@@ -202,9 +202,9 @@ function toSshError(
 ): AppError {
   const text = error.message
   if (error.level === 'client-authentication') return hop.login.getError()
-  // A disconnect without a message has two possible causes: the server rejected too many keys, or the server
-  // is still booting. A booting server accepts a key and then disconnects. So if more than two keys were
-  // rejected, assume the first cause.
+  // A disconnect without a message has two possible causes. Either the server rejected too many keys, or it
+  // is still booting, in which case it accepts a key and then disconnects. If the server rejected more than
+  // two keys, assume the first cause.
   if (/too many authentication failures/i.test(text) || (authenticating && hop.login.countRejectedKeys() > 2))
     return hop.login.getError(true)
   if (authenticating)

@@ -61,6 +61,9 @@ export async function readCaRotation(engine: Engine, signal: AbortSignal): Promi
   }
 }
 
-/** Whether the node's certificate is from the current CA. After a rotation, the node must also trust only that CA. */
+/**
+ * Whether the node's certificate is from the current CA. Unless a rotation is still in progress, the node
+ * must also trust only that CA.
+ */
 export const isRenewed = (node: CaNode, { rotating, issuer, trustRoot }: CaRotation): boolean =>
   node.issuer === issuer && (rotating || node.trustRoot === trustRoot)

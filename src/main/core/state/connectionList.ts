@@ -56,7 +56,10 @@ export class ConnectionList {
     return saved
   }
 
-  /** Saves the changes, and reports whether the endpoint or a secret changed, which requires a reconnect. */
+  /**
+   * Saves the changes. Reports whether a reconnect is needed, which is the case if the endpoint or a secret
+   * changed.
+   */
   async change(id: string, patch: ConnectionPatch): Promise<{ saved: SavedConnection; moved: boolean }> {
     const before = this.get(id)
     if (patch.name !== undefined) this.#assertNameIsFree(patch.name, id)

@@ -97,7 +97,8 @@ export function clusterHandlers(
 }
 
 /**
- * If an API token is limited to certain stacks, this many recent events are read and then filtered by stack.
+ * How many recent events are read for an API token that is limited to certain stacks. The events are then
+ * filtered by stack.
  */
 const MAX_SCANNED_EVENTS = 5000
 

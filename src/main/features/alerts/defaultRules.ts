@@ -51,8 +51,8 @@ export const defaultAlertRules: AlertRule[] = [
 ]
 
 /**
- * The IDs of the default rules in the first release. That release did not record which default rules it had
- * added, so Swarmdeck assumes that an installation from that release already received all of these rules.
+ * The IDs of the default rules in the first release. That release did not record which default rules it
+ * added. Swarmdeck therefore assumes that installations from that release already received all of them.
  */
 export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)
 
@@ -72,8 +72,8 @@ const LEGACY_NAMES = new Map([
 ])
 
 /**
- * Returns the rule with the default name that it had in earlier releases. A rule that the user has renamed is
- * returned unchanged.
+ * Replaces the rule's default name with the name that earlier releases used. If the user has renamed the
+ * rule, it is returned unchanged.
  */
 export function withLegacyName<Rule extends Pick<AlertRule, 'id' | 'name'>>(current: Rule): Rule {
   const hasDefaultName = defaultAlertRules.some(({ id, name }) => id === current.id && name === current.name)

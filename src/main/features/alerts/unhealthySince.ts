@@ -22,8 +22,8 @@ export function trackUnhealthySince(
     }
     const cached = cache.get(connectionId)
     if (cached?.about === problemKey) return cached.since
-    // Match alerts by the affected object and ignore the kind of problem, because the kind keeps changing
-    // while a service crashes repeatedly.
+    // Match alerts by the affected object, not by the kind of problem. The kind keeps changing while a
+    // service is in a crash loop.
     const startTimes = [...store.listFiring(connectionId)].flatMap(([key, { alert }]) => {
       const [, subject, finding] = key.split(' ')
       return subject === problemKey && finding !== undefined ? [alert.since] : []

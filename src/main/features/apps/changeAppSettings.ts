@@ -41,8 +41,8 @@ function recordOf({ app }: ChangeApp, spec: RawSpec): AppRecord {
 const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
   ...record,
   autoDeploy: action.autoDeploy ?? record.autoDeploy,
-  // `skipped` is a commit that auto-deploy ignores. Turning auto-deploy on clears it, so that the commit can
-  // be deployed.
+  // `skipped` is a commit that auto-deploy ignores. When the user turns auto-deploy on, clear `skipped` so
+  // that the commit can be deployed.
   skipped: action.autoDeploy === true ? undefined : record.skipped,
   before: action.before ?? record.before,
   blueGreen: action.blueGreen ?? record.blueGreen,
@@ -109,8 +109,8 @@ export async function planSettingsChange(
     const record = { ...changedRecord(currentRecord, action), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
     const next = withSettings(spec, { ...action, login }, record, resources)
     const affectsHealthCheck = action.healthCheck !== undefined || action.port !== undefined
-    // A settings change must not add a default health check. If the service has no health check, set
-    // `hasCheck` as if the image defined one. The image itself is not inspected here.
+    // A settings change must not add a default health check. To prevent that, pretend that the image defines
+    // a health check (`hasCheck`) whenever the service has none. The image is not inspected here.
     const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
     const specWithHealthCheck = affectsHealthCheck
       ? withHealthCheck(next, record, capabilities, resources.healthTiming)

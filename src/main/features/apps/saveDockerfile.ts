@@ -17,7 +17,10 @@ const subject = 'Add Dockerfile'
 const TURN_OFF_HINT =
   'Turn off “Save Dockerfile to the repository”. The app will still be built with this Dockerfile.'
 
-/** Throws `git.*` if the push fails, or `input.invalid` if a Dockerfile exists or `ref` is a tag. */
+/**
+ * Throws `git.*` if the push fails. Throws `input.invalid` if a Dockerfile already exists, or if `ref` is a
+ * tag.
+ */
 export const saveDockerfile = (
   { source, commit, text }: NewDockerfile,
   deps: GitDeps,

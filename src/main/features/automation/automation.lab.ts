@@ -1,4 +1,4 @@
-// Rules on a real swarm.
+// Tests automation rules on a real swarm.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

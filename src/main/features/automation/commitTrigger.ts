@@ -6,7 +6,7 @@ import type { StackBranchStatus } from '../stacks/index.ts'
 import type { AutomationDeps } from './deps.ts'
 import type { Runner } from './ruleRunner.ts'
 
-/** A commit whose deploy failed for a temporary reason is retried after this delay. */
+/** If a deploy fails for a temporary reason, the same commit is retried after this delay. */
 const RETRY_DELAY_MS = 5 * 60_000
 
 export interface FollowedStack extends FollowedBranch {

@@ -10,13 +10,13 @@ import { MAX_RUNS_PER_RULE, type RuleStore } from './ruleStore.ts'
 
 type ImageAction = ActionOf<'service.image'>
 
-/** The number of rejected images remembered per service in a rule. The oldest are dropped first. */
+/** A rule remembers at most this many rejected images for each service. The oldest are dropped first. */
 export const MAX_REJECTED_IMAGES = 50
 
 const isImageAction = (action: Action): action is ImageAction => action.kind === 'service.image'
 
 function withRejected(action: ImageAction, images: readonly string[]): ImageAction {
-  // Drop invalid image references, because the stored rule would then fail schema validation.
+  // Drop invalid image references. Otherwise the stored rule would fail schema validation.
   const valid = images.filter((image) => imageReference.safeParse(image).success)
   const except = [...new Set([...(action.except ?? []), ...valid])].slice(-MAX_REJECTED_IMAGES)
   return images.length === 0 ? action : { ...action, except }

@@ -10,15 +10,15 @@ const STOP_TIMEOUT_MS = 10 * 60_000
 
 /**
  * How long an action may run without making progress. The total time is unlimited, so that large backups can
- * finish. The limit is 25 hours for service, stack and node actions, because they can run a job or command
- * that is allowed to produce no output for a day.
+ * finish. Service, stack and node actions get 25 hours, because their jobs and commands may run for a day
+ * without output.
  */
 const idleLimitHours = ({ kind }: Action): number => (/^(?:service|stack|node)\./.test(kind) ? 25 : 1)
 
 /**
  * Runs the action and waits for its operation to finish. To stop the operation, abort `signal` with an
- * AppError as the reason. Any other abort reason is ignored. During shutdown, Swarmdeck stops all operations
- * directly and does not need `signal`.
+ * AppError as the reason. An abort with any other reason does not stop it. During shutdown, Swarmdeck stops
+ * all operations directly, without using `signal`.
  */
 export async function runOperation(
   operations: Pick<Operations, 'run' | 'watch' | 'find' | 'detach'>,

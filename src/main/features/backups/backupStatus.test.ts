@@ -50,7 +50,8 @@ test('distinguishes missing, outdated and unrestorable backups', () => {
   expect(statusesOf([], [{ ...nightly, stack: 'a' }], { stack: 'b' })[0]?.[1]).toContain('exists only on')
   expect(statusesOf([], [], { excluded: true })[0]?.[0]).toBe('excluded')
   expect(statusesOf([today], [nightly])[0]?.[0]).toBe('backedUp')
-  // Yesterday's backup is recent enough while today's run may be in progress, but not after that run fails.
+  // While today's run may still be in progress, yesterday's backup counts as recent enough. After today's run
+  // fails, it no longer does.
   expect(statusesOf([yesterday], [nightly])[0]?.[0]).toBe('backedUp')
   expect(statusesOf([yesterday], [failed])).toEqual([['outOfDate', '“Nightly” failed: nas is full', null]])
   expect(statusesOf([older], [nightly])[0]?.[0]).toBe('outOfDate')

@@ -105,8 +105,8 @@ export function openCatalog(
         ),
   })
   /**
-   * Reports problems with the destinations that this cluster uses. Skips a destination if a rule that writes to
-   * it has failed, because the rule's failure is already reported.
+   * Reports problems with the destinations that this cluster uses. If a backup rule has failed, its
+   * destination is skipped, because the rule's failure is already reported.
    */
   const destinationFailures = (connectionId: string, stored: readonly StoredBackup[]): Failure[] => {
     const ruleTargets = rules(connectionId).flatMap((rule) =>

@@ -31,7 +31,8 @@ type ReadableItem = Extract<BackupItem, { kind: 'database' | 'volume' }>
 const MAX_ATTEMPTS = 3
 const RETRY_DELAY_MS = 5000
 /**
- * How long a retried backup waits for Swarm to restart the database's task after the node was unreachable.
+ * After a node was unreachable, Swarm must restart the database's task. A retried backup waits this long for
+ * the restart.
  */
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
@@ -74,8 +75,8 @@ export async function createBackups(
     async *run(signal, steps) {
       if (item.kind === 'missing') throw item.error
       const abandoned = item.kind === 'volume' ? item.abandoned : undefined
-      // Fail a scheduled backup if the service no longer uses this volume because it has moved to another
-      // one. Otherwise the rule would report success while the service's current volume has no backup.
+      // If the service has switched to another volume, a scheduled backup of its old volume must fail.
+      // Otherwise the rule would report success while the service's current volume has no backup.
       if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
       const backup = yield* backUp(item, { ...shared, steps }, signal)
       bytes += backup.bytes
@@ -180,8 +181,8 @@ async function* backUp(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, StoredBackup> {
   let hasStarted = false
-  // A dump calls `onStart` when it starts. Checking the byte count is not enough, because the count stays at
-  // 0 while the compressor on the node buffers its output.
+  // The dump calls `onStart` when it starts. The byte count cannot show this, because it stays at 0 while the
+  // compressor on the node buffers its output.
   const onStart = (): void => void (hasStarted = true)
   for (let attempt = 1; ; attempt += 1) {
     const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }

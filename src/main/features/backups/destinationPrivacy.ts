@@ -36,8 +36,8 @@ export function maskError(error: AppError, { name, place: storage }: BackupDesti
   const seeDetails = 'An admin can see the details under Storage ▸ Backups ▸ Destinations, or in the log.'
   // Replace the whole message, because an SSH error can name any IP address, jump host or key file.
   if (!error.code.startsWith('backup.')) {
-    // Callers treat `host.commandFailed` as a damaged backup. Here the destination failed, so use a different
-    // code.
+    // Callers take `host.commandFailed` to mean that the backup is damaged. This error comes from the
+    // destination, not from the backup, so use a different code.
     const code = error.code === 'host.commandFailed' ? 'backup.destinationRefused' : error.code
     return new AppError(code, `The SSH host of the destination ${name} cannot be used (${error.code}).`, {
       hint: seeDetails,

@@ -142,8 +142,8 @@ const dataIdsOf = (items: readonly BackupItem[]): string[] =>
   items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
 
 /**
- * Previews which backups the next run of an automation rule deletes. The backup tools in `context` must be
- * scoped to that rule. Errors from the backup destination are passed on.
+ * Reports which backups an automation rule will delete on its next run. The backup tools in `context` must
+ * be scoped to that rule. Errors from the backup destination are not caught.
  */
 export async function previewRetention(
   action: BackupAction,

@@ -1,5 +1,5 @@
-// Tests on the demo swarm that, after a restore moves services to another volume, the next stack deploy does
-// not move them back.
+// A restore can switch services to another volume. These tests use the demo swarm to check that the next
+// stack deploy does not switch them back.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -70,8 +70,8 @@ volumes:
     expect(items.filter(({ verb }) => verb !== 'leave')).toEqual([])
   }
 
-  // Add mounts manually, so that the stack file does not declare them. The restore must still work for these
-  // mounts.
+  // Add these mounts directly to the service, so that they are missing from the stack file. The restore must
+  // still work for them.
   for (const name of ['first', 'second'])
     await done({ kind: 'volume.mount', service: 'notes_app', name, target: `/${name}`, stackFile: false })
   await done({

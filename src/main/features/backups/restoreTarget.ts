@@ -16,7 +16,8 @@ const MANUAL_MOUNT_HINT =
   'Restore into a new volume, but do not switch services to it. Then mount the new volume'
 
 /**
- * Returns the volume that was backed up, or its replacement if services now mount a different one.
+ * Returns the volume that was backed up. If the services have since switched to another volume, returns that
+ * volume instead.
  * @param serviceExists whether the service that is named in the backup still exists
  */
 export function findCurrentVolume(
@@ -59,10 +60,10 @@ export function findDatabaseVolume(service: string, storage: DatabaseStorage): s
 
 interface Usage {
   readonly volume: string
-  /** The hostname of the node that the backup was read from. */
+  /** The hostname of the node that held the data when the backup was made. */
   readonly origin: string
   readonly users: ReadonlyArray<Pick<Service, 'constraints'>>
-  /** IDs of the nodes where the services that use the volume have running tasks. */
+  /** IDs of the nodes that are running a task of any service that uses the volume. */
   readonly taskNodeIds: ReadonlySet<string>
 }
 

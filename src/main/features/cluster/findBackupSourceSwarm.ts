@@ -20,10 +20,10 @@ export interface RestoreTarget {
 }
 
 /**
- * Checks whether the swarm in the backup is still running with a leader. Returns the name of another
- * connection to that swarm, or null if there is none.
- * Throws `engine.conflict` if that swarm still lists the target node as a manager. For this check, the
- * function also queries the other managers known to the current connection.
+ * Checks whether the backed-up swarm is still running and has a leader. If so, returns the name of another
+ * connection to that swarm. Otherwise returns null.
+ * Throws `engine.conflict` if that swarm still lists the target node as a manager. To find out, this function
+ * also queries the other managers that the current connection knows about.
  */
 export async function findRunningSwarm(
   { backup: { swarmId }, membership, advertise }: RestoreTarget,

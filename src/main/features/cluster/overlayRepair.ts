@@ -16,7 +16,10 @@ import { restart } from './restartEngine.ts'
 interface OverlayRepairOptions {
   readonly name: string
   readonly host: (signal: AbortSignal) => Promise<Host>
-  /** Returns the node's details if an earlier step stopped Docker. If it returns null, the repair is skipped. */
+  /**
+   * Returns the node's details if an earlier step stopped Docker. Otherwise returns null, and the repair is
+   * skipped.
+   */
   readonly stopped: () => RaftNodeInfo | null
   /** Whether the swarm can tolerate another restart of this manager. */
   readonly mayStop: (tools: StepTools, signal: AbortSignal) => Promise<boolean>

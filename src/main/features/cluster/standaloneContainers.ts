@@ -17,7 +17,10 @@ interface StandaloneContainer {
   readonly autoRemove: boolean
 }
 
-/** Returns a generic warning if the node is unreachable. Throws only if the signal aborts. */
+/**
+ * Warns about the standalone containers that will stop. If the node is unreachable, the warning does not name
+ * the containers. Throws only if the signal aborts.
+ */
 export async function previewStandaloneContainers(
   engine: (signal: AbortSignal) => Promise<Engine>,
   name: string,

@@ -33,13 +33,13 @@ interface LostNodeImpact {
   readonly state: ClusterState
   readonly services: readonly Service[]
   /**
-   * Maps each local volume of the affected services to the backup to restore. Undefined if there is no usable
-   * backup.
+   * Maps each local volume of the affected services to the backup to restore. A volume without a usable
+   * backup maps to undefined.
    */
   readonly volumes: ReadonlyMap<string, StoredBackup | undefined>
   /**
-   * Services that have backups from the lost node but are not restored, because they also have data on other
-   * nodes.
+   * Services that are not restored, although they have backups from the lost node. They are skipped because
+   * they also have data on other nodes.
    */
   readonly skipped: readonly string[]
   readonly unreachableDestinations: readonly string[]
@@ -74,8 +74,8 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const isAffected = (service: Service): boolean => {
     const { mode, constraints, withoutData, data } = service
     const wasAllowed = meetsConstraints(lost, constraints)
-    // If the lost node was removed from the swarm, its labels and ID are gone, so constraints cannot be
-    // matched against it. In that case, use the backups to tell whether the service ran there.
+    // If the lost node was removed from the swarm, its labels and ID are gone, so the service's constraints
+    // cannot be checked. In that case, use the backups to tell whether the service ran on that node.
     if (isStranded(service)) return wasAllowed || (!state.nodes.has(lost.id) && hadData(service))
     if (!wasAllowed || mode.kind !== 'replicated' || mode.replicas > 1 || data.localVolumes.length === 0)
       return false
@@ -95,10 +95,10 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const volumes = new Map(
     services.flatMap((service) =>
       service.data.localVolumes.map((volume) => {
-        // Prefer a backup that was made on the lost node. If the volume moved there recently, it may only
-        // have backups from another node. That is risky, because the other node could have a new, empty
-        // volume with the same name. So use a backup from another node only if no service could be using this
-        // volume name outside the lost node.
+        // Prefer a backup that was made on the lost node. If the volume moved there recently, all of its
+        // backups may come from another node. Such a backup is risky, because the other node could have a
+        // new, empty volume with the same name. Use it only if no service on another node could be using this
+        // volume name.
         const candidates = findBackups(volume, services)
         const isOnlyCopy =
           isStranded(service) && !other.some(({ data }) => data.localVolumes.includes(volume))
@@ -166,8 +166,8 @@ async function planReplacement(
   for (const [from, backup] of impact.volumes) {
     if (backup === undefined) continue
     const users = impact.services.filter(({ data }) => data.localVolumes.includes(from))
-    // Do not reuse the original volume name if a service that mounts the volume is already allowed to run on
-    // the target node. That service could start and mount the volume before it is fully restored.
+    // A service that mounts the volume may already be allowed to run on the target node. If so, do not reuse
+    // the original volume name: the service could start and mount the volume before the restore finishes.
     const isNameFree = !users.some(({ constraints }) => meetsConstraints(node, constraints))
     const wasRenamed =
       (await readVolumeState({ node, volume: `${from}-restored`, backup }, context)) === 'restored'

@@ -105,7 +105,8 @@ export function upScript(
     'cd "$d" || exit 1',
     ...Object.entries(variables).map(([key, value]) => `${key}=${shellQuote(value)}; export ${key}`),
     `printf '%s\\n' ${project.compose.map(shellQuote).join(' ')} > .swarmdeck.compose`,
-    // Pass --build if a Dockerfile exists. Otherwise Compose would reuse an image whose source has changed.
+    // Pass --build if a Dockerfile exists. Otherwise Compose would reuse the old image even if the source
+    // code has changed.
     'set --',
     ...project.dockerfiles.map((path) => `[ ! -e ${shellQuote(`./${path}`)} ] || set -- --build`),
     `${withCredentials ? '' : 'exec '}${cli.command} -p ${shellQuote(name)} ${project.compose.map((path) => `-f ${shellQuote(path)}`).join(' ')} up -d "$@" --remove-orphans 2>&1`,
@@ -114,8 +115,9 @@ export function upScript(
 
 /**
  * Builds the script for `compose down`. The script uses the Compose files from Swarmdeck's last `compose up`.
- * If they are missing, Compose v2 finds the containers by label, and Compose v1 is given the files that the
- * project was started from.
+ * If those files are missing:
+ * - Compose v2 finds the containers by label.
+ * - Compose v1 gets the files that originally started the project.
  */
 export function downScript(
   cli: ComposeCli,
@@ -133,8 +135,8 @@ export function downScript(
     '  cd "$d"',
     '  while IFS= read -r f; do set -- "$@" -f "$f"; done < .swarmdeck.compose',
     'fi',
-    // The variables that were passed to `compose up` are not saved. Use the Compose files only if they are
-    // still valid without those variables.
+    // The variables that were passed to `compose up` are not saved. Pass the Compose files to this command
+    // only if `compose config` accepts them without those variables.
     `if [ $# -gt 0 ] && ${cli.command} -p ${shellQuote(name)} "$@" config -q >/dev/null 2>&1; then`,
     `  exec ${cli.command} -p ${shellQuote(name)} "$@" ${args}`,
     'fi',

@@ -13,8 +13,9 @@ import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationEr
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
 
 /**
- * Throws `engine.notFound` if the database does not exist. If `withData` is true, also throws
- * `engine.conflict` if the location of the data is unknown, or a connection error if its node is unreachable.
+ * Throws `engine.notFound` if the database does not exist. With `withData`, it also throws:
+ * - `engine.conflict` if the location of the data is unknown
+ * - a connection error if the node that stores the data is unreachable
  */
 async function planRemoval({ service, withData }: ActionOf<'database.remove'>, context: ActionContext) {
   const found = await findDatabase(service, context)

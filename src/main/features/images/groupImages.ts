@@ -29,8 +29,8 @@ export interface NodeResult {
 }
 
 /**
- * Keeps the response small. For each image and node, the response lists the services that need the image.
- * This limit is divided evenly among the nodes.
+ * For each image and node, the response lists the services that need the image. To keep the response small,
+ * an image lists at most this many services, divided evenly among the nodes.
  */
 const MAX_LISTED_SERVICES = 5_000
 const MIN_LISTED_SERVICES_PER_NODE = 10

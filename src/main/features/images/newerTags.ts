@@ -57,9 +57,8 @@ const DAY_MS = 24 * 3_600_000
 const RETRY_AFTER_MS = 10 * 60_000
 const CONCURRENCY = 4
 /**
- * Limits how old a suggested version may be. A tag with a higher version number is skipped if its image was
- * built more than this long before the current image. A slightly older build is normal, because publishers
- * keep rebuilding the older versions that they maintain.
+ * A tag with a higher version number is not suggested if its image is older than the current image by more
+ * than this. A small gap is normal, because publishers keep rebuilding the older versions that they maintain.
  */
 const MAX_BUILD_AGE_GAP_MS = 365 * DAY_MS
 const MAX_MAJOR_CHECKS = 3

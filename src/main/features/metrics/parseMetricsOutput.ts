@@ -45,7 +45,7 @@ export class ReaderOutput {
   *#tasks(clock: number, keyOf: KeyOf, containers: readonly TaskContainer[]): Iterable<TaskCounters> {
     for (const container of containers) {
       const numbers = this.#numbers(String(keyOf(container)))
-      // Skip a container without counters. It has either exited or started after this reading.
+      // Skip a container without counters. Either it has exited, or it started after this reading.
       if (numbers.length < 10) continue
       const [cpu, memoryUsed, memoryLimit, periods, throttled, ooms, read, written, received, sent] = numbers
       yield {

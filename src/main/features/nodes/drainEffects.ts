@@ -48,7 +48,10 @@ export function describeDrain(
   ]
 }
 
-/** True for a replicated service whose restart condition is `none`, so that its tasks are not replaced. */
+/**
+ * True for a replicated service whose restart condition is `none`. Swarm does not replace the tasks of such a
+ * service.
+ */
 const isNotRestarted = ({ fate, service }: ServiceMove): boolean =>
   fate === 'ends' && service.mode.kind === 'replicated'
 const countTasks = (moves: readonly ServiceMove[]): number => moves.reduce((sum, { tasks }) => sum + tasks, 0)

@@ -59,7 +59,10 @@ export { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
 export { mergeLabels } from './updateNode.ts'
 
 interface NodesFeatureDeps {
-  /** Returns the connection IDs of the clusters whose network this process tests on a schedule. */
+  /**
+   * This process runs scheduled network tests for some clusters. Returns the connection IDs of those
+   * clusters.
+   */
   readonly watched: () => readonly string[]
 }
 

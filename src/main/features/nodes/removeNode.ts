@@ -77,8 +77,8 @@ export async function removeNode(
 }
 
 /**
- * Describes the state in which an unfinished removal left the node. If the node was already demoted, the
- * text says so, because the user may want to promote it again.
+ * Describes the node's state after an unfinished removal. The text mentions a completed demotion, because the
+ * user may want to promote the node again.
  */
 const describeStatus = ({ summary, demoted }: NodeOperationStatus): string =>
   demoted === true ? `${summary}; it was demoted to worker` : summary

@@ -1,4 +1,5 @@
-// When several nodes are drained together, waits until all are paused, so that tasks do not move between them.
+// When several nodes are drained together, this step first waits until all of them are paused. Otherwise
+// tasks could move to a node that is about to be drained.
 import { listNodes } from '../../core/state/read/nodes.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -6,8 +7,8 @@ import { retryRequest, type StepProgress, type Outcome, type Step } from '../../
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 /**
- * Stop waiting if this much time passes without another node being paused. A node may never pause, because
- * each node is paused by a separate action that can be rejected.
+ * Stop waiting if no further node is paused for this long. Some nodes may never pause, because each node has
+ * its own pause action, which can be rejected.
  */
 const PROGRESS_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 500

@@ -95,8 +95,8 @@ export function dataLossGuard({ actions, store, journal, state }: DataGuardDeps)
     try {
       for (const { change, location } of pinned)
         await pinService(engine, change.id, location.nodes, { nodes: initial.nodes, journal: pins }, signal)
-      // A deploy's changes are not known until it runs. Pass it `guardData`, so that it can check them for
-      // data risks at that point.
+      // A deploy's changes are not known until the deploy runs. Pass `guardData`, so that the deploy can
+      // check its changes for data risks itself.
       accepted = await actions.run(action, {
         ...context,
         tools: {

@@ -50,8 +50,8 @@ export class OperationList implements Listed {
   }
 
   /**
-   * If the given operation successfully removed an object, returns the IDs of the other finished operations
-   * on that object. If the object is a stack, the result includes operations on its services.
+   * Finds the operations that a successful removal makes obsolete: all other finished operations on the
+   * removed object. For a stack, this includes operations on its services. Returns their IDs.
    */
   findObsolete({ id, connectionId, action, target, state }: Operation): string[] {
     if (state !== 'converged' || !action.kind.endsWith('.remove')) return []

@@ -28,7 +28,9 @@ const LOOKUP_TIMEOUT_MS = 45_000
 
 export interface PreparedImage {
   readonly resolved: ResolvedImage
-  /** Throws `image.unresolved` if the update would stop tasks for an image that the nodes cannot pull. */
+  /**
+   * Throws `image.unresolved` if the nodes cannot pull the new image and the update would stop running tasks.
+   */
   readonly check: (before: RawSpec) => void
   /** Returns the spec with this image, its digest and its platforms. */
   readonly applyTo: (spec: RawSpec) => RawSpec
@@ -75,9 +77,9 @@ export async function prepareImage(
 }
 
 /**
- * Throws if the nodes probably cannot pull the image, which is the case if the service's current registry is
- * unreachable or its current tag was deleted. Other lookup failures are allowed, as in the Docker CLI: the
- * image may exist only on the nodes, or may need the credentials stored with the service.
+ * Throws if the service's current registry is unreachable or its current tag was deleted, because the nodes
+ * then probably cannot pull the image. As in the Docker CLI, other lookup failures are allowed: the image may
+ * exist only on the nodes, or may need the credentials stored with the service.
  */
 function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): void {
   const current = imageOf(before)
@@ -182,8 +184,8 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
 }
 
 /**
- * Whether to skip the update if the image has not changed. Only "update to newest" requests are skipped. If
- * the user specifies an image or sends new credentials, the update is always sent, as in the Docker CLI.
+ * Whether to skip the update if the image has not changed. This applies only to "update to newest" requests
+ * that send no new credentials. Every other update is always sent, as in the Docker CLI.
  */
 const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
   newest !== undefined && !withRegistryAuth
@@ -210,9 +212,9 @@ export const image = defineAction<'service.image'>({
     )
   },
   /**
-   * Changes ContainerSpec.Image. Like the Docker CLI, it also updates Placement.Platforms.
-   * If the registry is unchanged, the service keeps its credentials. `withRegistryAuth` replaces them with
-   * the credentials on this computer, if there are any.
+   * Changes ContainerSpec.Image and, like the Docker CLI, Placement.Platforms. If the registry is unchanged,
+   * the service keeps its credentials. With `withRegistryAuth`, the service gets the credentials from this
+   * computer instead, if there are any.
    */
   run: async (requested, context) => {
     const { engine, tools, signal } = context
@@ -318,7 +320,8 @@ async function withTargetImage(
 function createUndoAction(before: RawSpec, after: RawSpec, { stackFile }: ImageAction): ImageAction | null {
   const [previous, next] = [imageOf(before), imageOf(after)]
   if (previous === next || previous === '') return null
-  // A service loses its credentials when its registry changes, so the undo must send them again.
+  // If the new image comes from another registry, the service loses its credentials. The undo must then send
+  // them again.
   const withRegistryAuth = parseImage(previous).registry !== parseImage(next).registry
   return {
     kind: 'service.image',

@@ -99,8 +99,9 @@ export async function findReasonToSkip(
     )
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
     // A paused update is not always a failure: Docker also pauses an update when a one-off task exits
-    // normally. Throw only if the image was rejected earlier, or if the service's restart condition is `any`,
-    // which means that its tasks are not expected to exit.
+    // normally. Throw only in these cases:
+    // - The image was rejected earlier.
+    // - The service's restart condition is `any`, so its tasks are not expected to exit.
     if (state === 'paused' && (isExcluded || normalized.restart === 'any'))
       throw new AppError(
         'operation.failed',

@@ -10,7 +10,7 @@ const blockedPortReasons: Readonly<Record<ReachPort, string>> = {
     'Nodes use this port to discover each other. Without it, overlay networks and service discovery fail.',
   data: 'Overlay networks would silently drop packets between these servers.',
 }
-/** A port is listed earlier if blocking it has more serious effects. */
+/** Sorted by the harm of blocking the port, most serious first. */
 const portsBySeverity: readonly ReachPort[] = ['manage', 'data', 'gossipTcp', 'gossipUdp']
 
 /**

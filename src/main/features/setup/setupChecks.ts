@@ -82,7 +82,7 @@ export class SetupChecks {
 
   /**
    * A server that is already in a swarm fails its check. If that swarm is one of the user's saved clusters,
-   * the message is changed to name the cluster, and the suggested fix (leaving the swarm) is removed.
+   * this method names the cluster in the message and removes the suggestion to leave the swarm.
    */
   #withClusterName(check: Setup['checks'][number]): Setup['checks'][number] {
     const swarmId = check.facts?.swarm.clusterId ?? null

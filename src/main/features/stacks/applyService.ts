@@ -151,8 +151,8 @@ async function readService(engine: Engine, reference: string, signal: AbortSigna
 }
 
 /**
- * Matches Docker's errors for a duplicate name, but not for a port conflict (`is already in use by service
- * …`).
+ * Matches Docker's errors for a duplicate name. Does not match the similar error for a port conflict, `is
+ * already in use by service …`.
  */
 export const isNameTaken = (error: unknown): boolean =>
   /already exists|name conflicts/i.test(getDockerMessage(error))

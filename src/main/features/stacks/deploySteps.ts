@@ -32,8 +32,8 @@ import type { DeployRecorder } from './recordDeploy.ts'
 /**
  * Runs the deploy. After the first error, it sends no more requests and reports which changes were applied.
  * @param existingIds IDs of the swarm's secrets and configs, by name
- * @param callbacks called for each secret or config that Docker accepts, and when a service's registry
- * credentials change
+ * @param callbacks `onObject` is called for each secret or config that Docker accepts. `onCredentialsChange`
+ * is called when a service's registry credentials change.
  */
 export function runDeploySteps(
   pendingPlan: PendingPlan,

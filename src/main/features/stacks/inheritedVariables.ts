@@ -20,7 +20,7 @@ export interface SourceWithInheritedVariables {
 
 /**
  * Variables whose saved values are no longer available. If the whole revision was deleted, `revision` is null
- * and the variable names are unknown too.
+ * and even the names of the variables are unknown.
  */
 export type LostVariables =
   { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }

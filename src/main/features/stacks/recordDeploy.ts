@@ -16,7 +16,10 @@ import { findLiveRevisions } from './runningRevisions.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
 export interface DeployRecorder {
-  /** Rolls back to the previous revision, or removes the stack if it is new. */
+  /**
+   * The action that undoes this deploy. It rolls back to the previous revision, or removes the stack if the
+   * stack is new.
+   */
   readonly undo: Action | null
   readonly settle: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
   /**

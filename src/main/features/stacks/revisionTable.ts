@@ -7,7 +7,7 @@ import { hasInstanceExited, createInstanceId } from '../../core/store/processIns
 import { withStoreErrors } from '../../core/store/database.ts'
 
 export const revisionDocument = z.object({
-  /** The stack's files, without secret files, unreferenced files and variable values. */
+  /** The stack's files. Secret files, unreferenced files and variable values are not included. */
   source: stackSource,
   /** Paths of the files that were omitted because they contain secrets. */
   secretFiles: z.array(z.string()),
@@ -34,13 +34,15 @@ export interface RevisionTable {
   /** The newest revision of each stack. */
   newest(swarmId: string): NewestRevision[]
   get(id: string): StoredRevision | null
-  /** Adds a revision with the stack's next number. If the stack exceeds its limit, the oldest is deleted. */
+  /**
+   * Adds a revision with the stack's next revision number. If the stack then has too many revisions, the
+   * oldest revision is deleted.
+   */
   add(swarmId: string, input: NewRevision): StackRevision
   /**
    * Imports a revision from another Swarmdeck instance and keeps its ID. If the stack already has revisions,
-   * the imported revision gets a new number.
-   * @returns the IDs of old revisions that were deleted to make room. Returns null if the import was skipped
-   * because the stack already has a newer revision.
+   * the imported revision gets a new number. If one of them is newer, the import is skipped.
+   * @returns the IDs of old revisions that were deleted to make room, or null if the import was skipped
    */
   adopt(swarmId: string, input: StoredRevision): string[] | null
   settle(id: string, outcome: Outcome, detail: string): void

@@ -45,7 +45,10 @@ export interface FileChange {
 }
 
 interface SourceChange extends FileChange {
-  /** The revision's variables, plus any that this change adds. Keep these secrets out of previews. */
+  /**
+   * The revision's variables, plus any variables that this change adds. The values may be secret, so keep
+   * them out of previews.
+   */
   readonly env: Readonly<Record<string, string>>
 }
 
@@ -86,9 +89,8 @@ async function prepareChange(
       `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
     )
   const { number, outcome } = from.revision
-  // Do not edit the files of a failed stack deploy, because those files do not describe the running stack.
-  // This check skips revisions without a plan, which record an update of a single service rather than a stack
-  // deploy.
+  // The files of a failed stack deploy do not describe the running stack, so do not edit them. A revision
+  // without a plan is exempt, because it records an update of a single service, not a stack deploy.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = getRevisionSource(from, tools.stacks)
@@ -100,9 +102,9 @@ async function prepareChange(
 }
 
 /**
- * When an edit adds a network share, it writes a variable to the stack file in place of the share's password.
- * This function returns the values of these new variables. Throws `stack.fileUnchanged` if a password is
- * missing or its variable is already in use.
+ * If an edit adds a network share, the stack file gets a variable in place of the share's password. Returns
+ * the values of these new variables. Throws `stack.fileUnchanged` if a password is missing, or if its
+ * variable name is already in use.
  */
 function getSharePasswordVariables(
   stack: string,

@@ -47,7 +47,8 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
       const started = await lab.run({ kind: 'stack.deploy', stack, plan: plan.id })
       const wanted = plan.items.filter(({ kind }) => kind === 'service').map(({ name }) => name)
       expect(wanted).not.toEqual([])
-      // Only check that Docker accepts the services, because the substitute images behave differently.
+      // The substitute images behave differently from the real images, so check only that Docker accepts the
+      // services.
       await eventually(async () => {
         const now = await lab.get(started)
         const existing = dockerOn(1, 'stack', 'services', stack, '--format', '{{.Name}}').split('\n')
@@ -57,8 +58,8 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
     },
   )
 
-  // The test image responds only at / on port 80. Audiobookshelf expects /healthcheck and Uptime Kuma expects
-  // port 3001, so these two templates must be reported as failing.
+  // The test image serves only the path `/` on port 80. Audiobookshelf expects `/healthcheck` and Uptime Kuma
+  // expects port 3001, so these two templates must be reported as failing.
   it.each([
     ['vaultwarden', 'works', 120_000],
     ['audiobookshelf', 'notHealthy', 15_000],

@@ -1,4 +1,4 @@
-// Tests shares from three nodes against real NFS and Samba servers, including each reason for a failure.
+// Mounts shares from real NFS and Samba servers on three nodes, and tests each cause of failure.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { share as shareSchema, type ShareInput, type ShareTest } from '../../../shared/model/networkShare.ts'
 import type { LabApp } from '../../../testing/lab/labApp.ts'

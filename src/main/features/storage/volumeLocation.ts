@@ -22,9 +22,8 @@ export function getVolumeLocation({ driver, options }: DriverConfig): string | n
 
 /**
  * Compares the folders of two volumes. Returns `within` if `to` is inside `from`, and `around` if `from` is
- * inside `to`.
- * An overlap is not detected if the volumes use different names for the same server, because that would
- * require mounting both volumes. The result is then `apart`.
+ * inside `to`. If the volumes use different names for the same server, the result is `apart` even if the
+ * folders overlap. Detecting that overlap would require mounting both volumes.
  */
 export function compareLocations(
   from: DriverConfig,

@@ -13,7 +13,10 @@ export interface Handler {
   readonly params?: z.ZodObject
   readonly query?: z.ZodObject
   readonly body?: z.ZodType
-  /** The schema of the response's `data` field. Use `text` or `document` for a response without that field. */
+  /**
+   * The schema of the response's `data` field. If the response has no `data` field, use `'text'` or
+   * `'document'` instead of a schema.
+   */
   readonly result: z.ZodType | Exclude<RestResponse['kind'], 'data'>
   /** The schemas of additional top-level fields in the response. */
   readonly extra?: z.ZodRawShape

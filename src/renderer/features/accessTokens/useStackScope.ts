@@ -13,8 +13,8 @@ export const useStackScope = (): readonly string[] | null =>
   useConnections().list?.[0]?.connection.stacks ?? null
 
 /**
- * Returns the reason that cluster-wide controls are disabled if the user's token is limited to certain
- * stacks. Otherwise returns null.
+ * If the user's token is limited to certain stacks, returns a message that explains why cluster-wide controls
+ * are disabled. Otherwise returns null.
  */
 export const useStacksBlock = (): string | null =>
   useStackScope() === null ? null : allStacksRequiredMessage

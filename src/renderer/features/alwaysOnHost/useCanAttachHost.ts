@@ -1,4 +1,5 @@
-// Only admins can set up an always-on host. An always-on host cannot have another always-on host of its own.
+// Only admins can set up an always-on host. If this Swarmdeck is itself an always-on host, it cannot set up
+// another.
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery, backgroundQuery } from '../../api/queries.ts'

@@ -9,8 +9,8 @@ import type { LogTarget } from './logSource.ts'
 const columnChoiceSchema = z.object({ isOn: z.boolean(), chosen: z.array(z.string()).readonly() })
 
 /**
- * Tracks which fields of structured log lines are shown as columns. The selection is saved in browser storage,
- * separately for each stack, each node, and each service that is not in a stack.
+ * Tracks which fields of structured log lines are shown as columns. Each stack, node and standalone service
+ * has its own selection, which is saved in browser storage.
  */
 export function useLogColumns(
   target: LogTarget,

@@ -54,7 +54,10 @@ export function findPaletteEntries(
   )
   const current = orderedStates.find(({ connection }) => connection.id === currentConnectionId)
   const groups = new Map<string, { readonly entry: PaletteEntry; readonly distance: number }[]>()
-  /** Returns a function that adds one cluster's entries, and ranks them lower if it is not the current cluster. */
+  /**
+   * Returns a function that adds the entries of one cluster. Entries rank lower if their cluster is not the
+   * current cluster.
+   */
   const addEntryFor =
     ({ connection }: PaletteClusterState): AddEntry =>
     (entry, distance) =>

@@ -11,7 +11,7 @@ export interface CommandDisclosureProps {
   readonly commands: readonly string[]
   /** The step or fix that the commands belong to. Screen readers announce it as "Commands for …". */
   readonly subject: string
-  /** Explains what the commands change and how to undo it. */
+  /** Explains what the commands change and how to undo the change. */
   readonly note?: string
 }
 

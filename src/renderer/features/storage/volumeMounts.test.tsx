@@ -1,4 +1,4 @@
-// Tests adding a volume to a stack file or a service, and showing a stack's failed mounts.
+// Tests how a volume is added to a stack file or a service, and how a stack's failed mounts are shown.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { parse } from 'yaml'

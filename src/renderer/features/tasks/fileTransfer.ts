@@ -108,8 +108,9 @@ interface Uploader {
 }
 
 /**
- * Uploads files to a container and returns an empty list. If some of the files already exist and `replace` is
- * false, uploads nothing and returns their names.
+ * Uploads files to a container. If `replace` is false and any of the files already exist, nothing is
+ * uploaded.
+ * @returns the names of the files that blocked the upload, or an empty list on success
  */
 export async function sendFiles(
   client: Uploader,

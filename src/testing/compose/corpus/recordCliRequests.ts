@@ -1,5 +1,6 @@
-// Records the requests that a Docker CLI sends to deploy a stack. The CLI iterates over Go maps, so the order
-// of the requests changes between runs. They are sorted to make recordings comparable.
+// Records the requests that a Docker CLI sends to deploy a stack. The CLI iterates over Go maps, so its
+// request order changes between runs. The recorded requests are therefore sorted, which makes recordings
+// comparable.
 import { resolve } from 'node:path'
 import { z } from 'zod'
 import { type DockerCli, runCli } from './dockerCli.ts'

@@ -20,7 +20,7 @@ export interface LiveObject {
 
 /** The result of a registry lookup. See `resolveImage` in the service actions. */
 export interface ImageLookup {
-  /** The image reference with its digest. Has no digest if the lookup failed. */
+  /** The image reference. It includes a digest unless the lookup failed. */
   readonly image: string
   readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
 }
@@ -131,7 +131,7 @@ const objectAt = (value: Json, key: string): Json => {
   return isJson(inner) ? inner : {}
 }
 
-/** The image as written in the last deployed file. Empty if the service is not part of a stack. */
+/** The image as written in the stack file at the last deploy. Empty if the service is not part of a stack. */
 const getImageLabel = (spec: Json): string => asString(objectAt(spec, 'Labels')[imageLabel])
 export const imageOf = (spec: Json): string =>
   asString(objectAt(objectAt(spec, 'TaskTemplate'), 'ContainerSpec')['Image'])

@@ -29,7 +29,7 @@ export function exportStack(live: LiveStack): {
     const tree = exportService(context, service, key)
     if (tree !== null) services[key] = tree
   }
-  // Also export the stack's secrets and configs that no service uses.
+  // Also export the stack's unused secrets and configs.
   for (const kind of ['secrets', 'configs'] as const) {
     for (const { ID, Spec } of live[kind]) {
       if (live.stack !== null && Spec.Labels[namespaceLabel] === live.stack) {

@@ -7,7 +7,10 @@ import { clusterHealth } from './health.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import { clusterStatistics } from '../statistics.ts'
 
-/** The summary names this many health problems and only counts the rest, so that it fits on one line. */
+/**
+ * The maximum number of health problems that the summary names. Further problems are only counted, so that
+ * the summary fits on one line.
+ */
 const MAX_SHOWN_FINDINGS = 2
 
 /** The summary fields derived from the cluster state. The omitted fields come from alerts and metrics. */

@@ -59,8 +59,8 @@ export const deno: Detect = async (folder, overrides) => {
   const packageText = (await read('package.json')) ?? ''
   const tasks = { ...config.safeParse(tryParseJsonc(packageText)).data?.scripts, ...denoConfig?.tasks }
   const entry = await findEntry(folder)
-  // Node.js projects can contain Deno files too, for publishing to JSR or for edge functions. So an app with
-  // a Node.js lockfile counts as a Deno app only if its start command runs Deno.
+  // A Node.js project can also contain Deno files, for example to publish to JSR or to define edge functions.
+  // An app with a Node.js lockfile therefore counts as a Deno app only if its start command runs Deno.
   const isDeno = [...paths].some((path) =>
     /^(?:package-lock\.json|pnpm-lock\.yaml|yarn\.lock|bun\.lockb?)$/.test(path),
   )
@@ -177,7 +177,8 @@ async function findStartCommand(
   )
   if (name !== undefined) {
     const command = tasks[name] ?? ''
-    // Run a simple command without `deno task`, so that the app receives the stop signal directly.
+    // If the start command is simple, run it directly instead of through `deno task`. The app then receives
+    // the stop signal itself.
     const isDirect = /^deno (?:run|serve)(?: [\w./=:,-]+)+$/.test(command)
     return { start: isDirect ? command : `deno task ${name}`, because: `the task "${name}"` }
   }

@@ -45,7 +45,8 @@ export const ruby: Detect = async (folder, overrides) => {
   const start = overrides.start || app.start
   const port = overrides.port ?? 3000
   const hasNode = isRails && gems.some((name) => nodeGems.test(name))
-  // Copy all files before `bundle install` if the Gemfile loads other files or uses gems in the repository.
+  // The Gemfile may load other files or refer to gems inside the repository. If so, copy all files before
+  // `bundle install`.
   const needsAllFiles =
     /\b(?:gemspec|eval_gemfile|require_relative|instance_eval)\b|\bpath(?::| *=>| +['"])/.test(gemfile) ||
     [...paths].some((path) => path.startsWith('vendor/cache/'))
@@ -86,7 +87,7 @@ export const ruby: Detect = async (folder, overrides) => {
 const packagesOf = (gem: string): readonly string[] =>
   Object.hasOwn(systemPackages, gem) ? (systemPackages[gem] ?? []) : []
 
-/** Returns the name of the secret key variable that Rails requires in production. */
+/** In production, Rails requires a secret key. Returns the name of the variable for that key. */
 const railsKeyVariable = ({ paths }: AppFolder): string =>
   paths.has('config/credentials.yml.enc') || paths.has('config/credentials/production.yml.enc')
     ? 'RAILS_MASTER_KEY'

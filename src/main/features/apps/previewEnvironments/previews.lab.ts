@@ -120,8 +120,8 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
         result: expect.stringContaining(search),
       })
       await expectPage(search, 'better search')
-      // An app without auto-deploy is polled only every ten minutes, so a recent read shows that the webhook
-      // triggered it.
+      // Without auto-deploy, the app's repository is polled only every ten minutes. If the commits were
+      // fetched recently, the webhook must have triggered the fetch.
       const commits = await lab.app.handlers.apps.commits(cluster(), lab.context)
       expect(commits.filter(({ app, readAt }) => app === 'shop' && (readAt ?? '') >= before)).toHaveLength(1)
       expect(inTasks('shop', 'cat /www/page.txt')).toEqual(['live'])

@@ -106,7 +106,7 @@ registry garbage-collect ${storeConfigPath} >/dev/null
 /**
  * Deletes an app's old versions and frees their layers.
  * @param images the images to keep, referenced by digest
- * @returns the hostname of the registry's node if pruning failed, otherwise an empty list
+ * @returns an empty list on success. If pruning fails, the list contains the hostname of the registry's node.
  */
 export async function pruneRegistry(
   tools: Tools,

@@ -66,8 +66,8 @@ export function createSites(core: Core, getTools: GetTools) {
   }
 
   /**
-   * Starts the site checks that are due and publishes the current results without waiting. A slow site
-   * therefore does not delay the results of other sites.
+   * Starts the site checks that are due, then publishes the current results. It does not wait for the checks,
+   * so a slow site does not delay the results of other sites.
    */
   function refresh(id: string): MonitoredSite[] {
     const monitor = monitorOf(id)
@@ -99,7 +99,8 @@ export function createSites(core: Core, getTools: GetTools) {
       readStatus: async (site, stop) => {
         const limit = AbortSignal.any([stop, AbortSignal.timeout(PROBE_TIMEOUT_MS)])
         const result = await probe(site, limit).catch(() => null)
-        // Ignore Traefik's own 404 page. It means that the service has no route, so the site itself did not respond.
+        // Ignore Traefik's own 404 page. Traefik sends it if the service has no route, so the response does
+        // not come from the site.
         return result?.kind === 'answer' && !result.isPlain404 ? result.code : null
       },
       onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),

@@ -137,8 +137,8 @@ test('reports a failure that a deploy has confirmed on the next poll', async () 
   expect(await respond({ ...ok, code: 500 }, 5)).toEqual(['siteDown service web'])
 })
 
-// The 16 s case simulates a cluster behind a bastion. There, each check times out twice: first through SSH,
-// then over a direct connection.
+// The 16 s case simulates a cluster behind a bastion host, where each check times out twice: first through
+// SSH, then over a direct connection.
 test.each([
   [1, 8000],
   [200, 8000],

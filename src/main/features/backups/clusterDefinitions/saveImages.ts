@@ -98,8 +98,8 @@ export async function saveImages(
   for (const [image, users] of Map.groupBy(services, (each) => textOf(containerField(each, 'Image')))) {
     const isOnlyInSwarm =
       image.startsWith(localImageName('')) || (isInSwarmRegistry(image) && !hasRegistryBackup)
-    // Skip an image whose reference in the service spec includes a digest. Docker adds that digest only if it
-    // found the image in a registry, so the image can be pulled again.
+    // If the service spec includes a digest, Docker found the image in a registry. Skip such an image,
+    // because it can be pulled again.
     if (image === '' || (!isOnlyInSwarm && image.includes('@'))) continue
     const names = users.map(({ name }) => name)
     const subject = `The image used by ${formatList(names)}`

@@ -30,7 +30,10 @@ const neverAborted = new AbortController().signal
  * starting another. The function throws `store.failed` if the folder cannot be read.
  */
 export function createImporter(folder: string): () => Promise<void> {
-  /** Size and ctime of each invalid archive. The import is retried if either changes, as during a slow file copy. */
+  /**
+   * The size and ctime of each invalid archive. If either value changes, the import is retried. For example,
+   * the file may still have been in the middle of a slow copy.
+   */
   const invalidArchives = new Map<string, string>()
   let importing: Promise<void> | null = null
 

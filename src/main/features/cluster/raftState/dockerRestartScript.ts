@@ -1,6 +1,6 @@
-// The script that stops Docker, applies a change and restarts Docker. It runs detached on the node, so a lost
-// connection or Swarmdeck exiting cannot leave Docker stopped. On any failure, it undoes the change and starts
-// Docker. It reports progress as one line in the `status` file of its working directory.
+// The script that stops Docker, applies a change and restarts Docker. It runs detached on the node, so Docker
+// starts again even if the connection drops or Swarmdeck exits. On any failure, it undoes the change and
+// starts Docker. It reports progress as one line in the `status` file of its working directory.
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { serviceCommand, type EngineService } from './dockerServiceCommands.ts'
 import { findEngine, processFunctions } from './inspectScript.ts'
@@ -18,16 +18,17 @@ export interface Job {
   /** A script that runs after Docker restarts. It can call the shell function `set_status` to update the job's status. */
   readonly after: string
   /**
-   * The trial period in seconds. The node rolls the change back after this time unless it was committed or the
-   * node has become a swarm leader. If omitted, the change is permanent immediately.
+   * The trial period in seconds. After this time, the node rolls the change back, unless Swarmdeck has
+   * committed the change or the node has become a swarm leader. Without a trial period, the change is
+   * permanent immediately.
    */
   readonly trial?: number
 }
 
 /**
- * How long a node waits for Swarmdeck to commit a change. After this time, the node rolls the change back.
- * Swarmdeck's own timeout for starting Docker is shorter, so this time runs out only if Swarmdeck has
- * exited or cannot reach the node.
+ * How long a node waits for Swarmdeck to commit a change before the node rolls it back. Swarmdeck stops
+ * waiting for Docker to start sooner than this. The limit is therefore reached only if Swarmdeck has exited
+ * or cannot reach the node.
  */
 export const TRIAL_SECONDS = 300
 
@@ -242,7 +243,10 @@ while kill -0 $work 2>/dev/null; do wait $work; done
 [ ! -e "$dir/down" ] || sh "$dir/work" rescue "$dir" </dev/null >>"$dir/log" 2>&1
 `
 
-/** Deletes the working directory after 15 idle minutes, because it may contain keys. Run as `sh keeper DIR`. */
+/**
+ * The working directory may contain keys, so this script deletes it after 15 idle minutes. Run as `sh keeper
+ * DIR`.
+ */
 export const cleanupScript = String.raw`
 ${processFunctions}
 dir=$1; idle=0

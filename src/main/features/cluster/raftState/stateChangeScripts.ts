@@ -14,7 +14,7 @@ const detachFromSwarm = String.raw`
 
 /** The scripts modify only Docker's data directory (`$root`) and the job's working directory (`$dir`). */
 export const changes = {
-  /** Only restarts Docker and its standalone containers. */
+  /** Changes nothing, so the job only restarts Docker and its standalone containers. */
   nothing: { change: ':', undo: ':', after: ':' },
   /** Copies the swarm directory while Docker is stopped, and archives the copy after the restart to limit downtime. */
   copy: {
@@ -30,8 +30,8 @@ export const changes = {
   set_status "packed $sum $(wc -c <"$dir/archive" | tr -d ' ')"`,
   },
   /**
-   * Replaces the swarm directory with the backup that was unpacked in `$dir/new/swarm`. The old directory is
-   * kept under the name `savedAs`, unless it is empty.
+   * Replaces the swarm directory with the backup that was unpacked in `$dir/new/swarm`. Unless the old
+   * directory is empty, it is kept under the name `savedAs`.
    */
   replace: (savedAs: string) => ({
     change: String.raw`

@@ -13,7 +13,7 @@ import { listVolumeContainers } from '../volumeApi.ts'
 import { specForSide, type Move, type MovedService, type Side } from './moveJournalEntry.ts'
 import { isImageConstraint } from '../../../../shared/apps/appStateLabels.ts'
 
-/** The interval is short, because the services are down while Swarmdeck polls. */
+/** The services are down while Swarmdeck polls, so a short interval keeps the downtime low. */
 const POLL_INTERVAL_MS = 20
 const STARTING_STATES = new Set(['new', 'pending', 'assigned', 'accepted', 'preparing', 'ready', 'starting'])
 
@@ -30,7 +30,10 @@ export async function* requestOrThrow<T>(
   return result.value
 }
 
-/** Returns once the containers have exited, because they can still write during their stop grace period. */
+/**
+ * Stops the services and waits until their containers have exited. A container can still write data during
+ * its stop grace period.
+ */
 export async function* stopServices(move: Move, side: Side, tools: StepTools, signal: AbortSignal): Progress {
   for (const service of move.record.services.filter(({ replicas }) => replicas > 0)) {
     move.stopped.add(service)
@@ -94,9 +97,9 @@ export const isOnTarget = (spec: RawSpec, { constraints }: MovedService): boolea
   )
 
 /**
- * Assigns a stopped service to the source node or the target node, without starting it. A second update
- * starts the service. Swarm rolls back only the latest update, so a rollback can undo the start but not the
- * assignment. This keeps a rollback from returning the service to its old data.
+ * Assigns a stopped service to the source node or the target node, without starting it. A separate update
+ * starts the service later. Swarm rolls back only the latest update, so a rollback can undo the start but
+ * cannot return the service to its old data.
  */
 export async function* switchService(
   move: Move,
@@ -116,7 +119,7 @@ export async function* switchService(
     return pins && side === 'source' ? addPin({ ...raw, Spec }, nodes, tools.state().nodes, pins) : Spec
   }
   yield* requestOrThrow(tools, signal, (engine, each) => updateServiceSpec(engine, id, { apply }, each))
-  // On the target node, the service needs no temporary constraints, because a permanent constraint keeps it
-  // there. Record an empty list, so that no constraint is removed later.
+  // On the target node, a permanent constraint keeps the service in place. Record that the service has no
+  // temporary constraints, so that no constraint is removed later.
   if (side === 'target') pins?.add({ id, name, nodes, constraints: [] })
 }

@@ -51,7 +51,8 @@ function NewPreviewDialog({
       {
         group: 'Pull requests',
         items: pullRequests.map(({ number, title, by, isFork, commit }) => ({
-          // Branch names cannot contain spaces, so this value never matches a branch name.
+          // The value contains a space, which no branch name can, so it never collides with a branch in this
+          // list.
           value: `pull ${number}`,
           label: `#${number} ${title} (${by}${isFork ? ', from a fork' : ''})`,
           input: { ...action, pullRequest: number, ...(isFork && { commit }) },

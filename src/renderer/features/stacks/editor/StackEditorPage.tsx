@@ -71,9 +71,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const { data } = sourceQuery
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
-  // After a successful deploy, discard the draft and load the new revision. Unlike a draft in session
-  // storage, the revision includes the secret variables. After a failed deploy, keep the draft if it has
-  // edits.
+  // After a successful deploy, discard the draft and load the new revision. The revision includes the secret
+  // variables, which a draft in session storage lacks. After a failed deploy, keep the draft if it has edits.
   const isDraftDeployed = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
   useEffect(() => {
     if (!isDraftDeployed) return
@@ -97,7 +96,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     retry: false,
   })
   // Replaces the draft with the latest files from Git or the template. If the draft has edits, `discard`
-  // shows an Undo button that restores them.
+  // shows an Undo button that restores the edits.
   const replaceFiles = (source: StackSource) => {
     if (draft !== null && !isDraftDeployed && isDirty(draft)) discard(address.editStack(connectionId, stack))
     setDraft({ name: stack, source, begun: '' })

@@ -18,8 +18,8 @@ export function resolveMount(context: RuleContext, item: unknown): Mount | null 
 }
 
 /**
- * Returns null for a mount without a source. Also returns null for a long-syntax mount that is not a bind
- * mount.
+ * Returns null if the mount has no source. In the long syntax, also returns null for every type except
+ * `bind`.
  */
 export function parseMount(item: unknown): Mount | null {
   if (isMap(item)) {

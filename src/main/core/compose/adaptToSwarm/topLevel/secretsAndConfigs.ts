@@ -56,8 +56,8 @@ const variablePattern = /\$(?:\$|[A-Za-z_]\w*|\{(?:[^{}]|\{[^{}]*\})*\})/g
 
 /**
  * Interpolates the variables in a config's content as Compose would. This must happen now, because config
- * files are not interpolated at deploy time. Unset variables, and stack variables that may hold a secret, are
- * left as they are and listed in `unresolved`.
+ * files are not interpolated at deploy time. A variable is left as written if it is unset, or if it is a
+ * stack variable that may hold a secret. Such variables are listed in `unresolved`.
  */
 function interpolateContent(
   { stack }: RuleContext,
@@ -116,7 +116,9 @@ function adaptEnvironmentSource(context: RuleContext, kind: 'secrets' | 'configs
   } else setKey(node, 'external', plainScalar('true'))
 }
 
-/** Appends a number if the file exists. The path is relative to the Compose file. */
+/**
+ * If a file with this path exists, adds a number to the file name. The path is relative to the Compose file.
+ */
 function uniquePath(context: RuleContext, path: string): string {
   const isTaken = (each: string): boolean => context.stack.files.has(toProjectPath(context, each))
   if (!isTaken(path)) return path

@@ -1,4 +1,5 @@
-// Builds distribution-specific commands that keep an opened port open after a reboot.
+// Builds the commands that make a firewall change persist across reboots. The commands depend on the Linux
+// distribution.
 import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
 import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
 
@@ -32,8 +33,9 @@ const nftFiles: Partial<Record<OsFamily, readonly [file: string, enable: string]
 }
 
 /**
- * Returns the commands, to be run as root, that keep the port open after a reboot. Returns null if the
- * firewall tool already keeps its rules across reboots, and an empty array if the system is unsupported.
+ * Returns the commands that keep the port open after a reboot. They must run as root.
+ * Returns null if the firewall tool already persists its rules.
+ * Returns an empty array if the system is unsupported.
  * @param commands the commands that opened the port
  */
 export function getPersistCommands(commands: readonly string[], os: MachineFacts['os']): string[] | null {

@@ -16,7 +16,7 @@ export interface MachineReading {
   readonly remoteAccess: RemoteAccess
   /** Empty unless Docker is missing and apt cannot read its sources. */
   readonly aptError: string
-  /** The source files that cause `aptError`. */
+  /** The apt source lists that cause `aptError`. */
   readonly aptFiles: readonly string[]
   /** True if the `docker` command is Podman's compatibility wrapper. */
   readonly podman: boolean
