@@ -73,7 +73,8 @@ function checkDocuments(executable: string): void {
 
 /**
  * Checks that the renderer has its own PID namespace and seccomp filter. Inside a container, every process
- * already has both. So this checks that the renderer has more of each than the main process.
+ * already has both. The renderer must therefore have more PID namespaces and more seccomp filters than the
+ * main process.
  */
 async function checkSandbox({ browser }: RunningApp): Promise<void> {
   const devTools = await browser.newBrowserCDPSession()
@@ -103,8 +104,8 @@ async function checkHistoryWorker({ client, connectionId, folders }: RunningApp)
       'The history has no samples.',
     )
   }).toPass({ timeout: WAIT_TIMEOUT_MS })
-  // The history worker creates this file, so the file proves that the worker loaded. Having samples does not,
-  // because metrics history falls back to memory without the worker.
+  // The history worker creates this file, so the file proves that the worker loaded. Samples alone do not
+  // prove this, because without the worker, the metrics history is kept in memory.
   assert.ok(
     existsSync(join(folders.data, 'swarmdeck.metrics.db')),
     'The history worker did not create its database.',

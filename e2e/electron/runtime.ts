@@ -60,7 +60,8 @@ async function obtainFallback(): Promise<string> {
         // This symlink points to a path on the machine that built the package.
         rmSync(join(dist, 'libGLESv2.so'), { force: true })
         chmodSync(dist, 0o755)
-        // If the kernel does not allow user namespaces, Chromium's sandbox needs this program to be setuid root.
+        // If the kernel does not allow user namespaces, Chromium's sandbox works only if `chrome-sandbox` is
+        // setuid root.
         if (process.getuid?.() === 0) chmodSync(join(dist, 'chrome-sandbox'), 0o4755)
       },
     })

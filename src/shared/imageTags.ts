@@ -21,8 +21,8 @@ const tags = {
   'grafana/grafana': '12.3.1',
   'jellyfin/jellyfin': '10.11.11',
   'louislam/uptime-kuma': '2.5.3',
-  // Never change a database's major version here. Deployed stacks are offered the new tag as an update, and a
-  // new major version may be unable to read their data.
+  // Never change a database's major version here. Swarmdeck offers the new tag as an update for deployed
+  // stacks, and a new major version may be unable to read their data.
   mariadb: '11.8.8',
   matomo: '5.13.0-apache',
   'miniflux/miniflux': '2.3.3',

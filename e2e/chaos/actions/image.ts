@@ -174,7 +174,7 @@ async function push(lab: Lab, source: string, target: string, build: string): Pr
 
 interface ServiceState {
   readonly image: string
-  /** Changes with every service update, even if the update changes nothing or is rolled back. */
+  /** This value changes with every service update, even if the update changes nothing or is rolled back. */
   readonly lastUpdate: string
 }
 

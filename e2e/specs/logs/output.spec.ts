@@ -1,4 +1,4 @@
-// The log viewer with output that only real containers can produce.
+// Tests the log viewer with output that only real containers can produce.
 import { type Docker, waitUntilRunning } from '../../fixtures/docker.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { type DownloadedLine, Logs } from '../../pages/logs.ts'

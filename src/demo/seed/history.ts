@@ -99,8 +99,8 @@ function seedNodeEvents(cluster: Cluster, addEvent: AddEvent): void {
   }
   const from = minutesAgo(cluster, nodePause.ago)
   const until = minutesAgo(cluster, nodePause.ago - nodePause.took)
-  // Pick the node that the seeded history shows as paused for a while. A paused node gets no new tasks, so
-  // none of its tasks may have been created during the pause.
+  // Pick a node to show as temporarily paused in the seeded history. A paused node gets no new tasks, so skip
+  // any node with a task that was created during the pause.
   const pausedNode = cluster.nodeList.find(
     (node) =>
       node !== last &&

@@ -47,7 +47,7 @@ interface OfferOn<Kind extends string, Target, Input> {
   /** Returns null if the action does not currently apply to this object. */
   readonly toAction: (target: Target, context: OfferContext) => Input | null
 }
-/** How the command palette offers an action. */
+/** An action's entry in the command palette. The entry targets a service, a node or the whole cluster. */
 export type Offer<Input> =
   OfferOn<'service', Service, Input> | OfferOn<'node', SwarmNode, Input> | OfferOn<'cluster', null, Input>
 
@@ -55,7 +55,10 @@ export interface ActionDescription<Parsed, Input = Parsed> {
   readonly offers?: readonly Offer<Input>[]
   /** Whether an automation rule may run the action repeatedly. */
   readonly repeats?: boolean
-  /** Whether an automation rule may store this action's secrets. They are masked for users with the Viewer role. */
+  /**
+   * Whether an automation rule may store this action's secrets. The stored secrets are masked for users with
+   * the Viewer role.
+   */
   readonly storesSecretsInRule?: boolean
   /** The minimum role. Default: operator. */
   readonly role?: Role

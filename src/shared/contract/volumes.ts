@@ -92,8 +92,8 @@ export const volumesContract = {
   ),
   profiles: query(z.object({}).optional(), z.array(shareProfile), { clusters: 'none' }),
   /**
-   * If `password` is omitted, an existing profile keeps its password, and a new profile copies the password of the
-   * profile given in `passwordOf`.
+   * If `password` is omitted, an existing profile keeps its password. A new profile instead copies the
+   * password from the `passwordOf` profile.
    * Throws `object.name` if another profile has the same name.
    */
   saveProfile: command(

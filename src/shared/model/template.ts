@@ -55,8 +55,8 @@ export const templateEntry = z.object({
   memory: z.string(),
   storage: z.string(),
   /**
-   * How to expose the app's web UI. `port` is suggested as the published port if the user enters no domain.
-   * Null if the app has no web UI, or if the stack files already expose the UI.
+   * The settings for exposing the app's web UI. If the user enters no domain, Swarmdeck suggests publishing
+   * `port`. Null if the app has no web UI, or if the stack files already expose the UI.
    */
   site: z.object({ port: z.number().int(), domain: z.enum(['needed', 'optional']) }).nullable(),
   /** Which kind of node may store the stack's data. Null if the stack stores no data. */

@@ -34,9 +34,9 @@ export function findSiteTargets(service: Labeled, proxy?: Labeled & ProxyPorts):
   for (const text of label.split(/,?\s+|,(?=\w+:\/\/)/)) {
     if (text === '' || text === 'true') continue
     const parsed = parseUrl(text)
-    // A URL in the label can replace the URL from Traefik's rules if both have the same host and path. This
-    // lets the user correct the port, for example if a load balancer in front of Traefik serves the site on a
-    // different port.
+    // A URL in the label can replace a Traefik URL that has the same host and path. This lets the user
+    // correct the port. For example, a load balancer in front of Traefik may serve the site on a different
+    // port.
     const route = routes.find(({ url }) => hostAndPath(url) === hostAndPath(parsed.url))
     const isOverride =
       route !== undefined &&

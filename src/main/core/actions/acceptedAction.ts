@@ -101,8 +101,8 @@ export interface AcceptedAction {
    */
   readonly leftovers?: () => readonly string[]
   /**
-   * Reverts a temporary change when Swarmdeck quits, after the steps have finished. This is needed if a
-   * stopped operation leaves the change in place for the user to undo, and the user has not done so.
+   * Reverts a temporary change when Swarmdeck quits, after the steps have finished. A stopped operation can
+   * leave such a change in place for the user to undo, and the user may quit without undoing it.
    * @returns a sentence for the audit log, or null if there was nothing to revert
    */
   readonly revertOnQuit?: (engine: Engine, signal: AbortSignal) => Promise<string | null>

@@ -12,9 +12,9 @@ import { readManagerTime } from '../state/read/readManagerClock.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 
 /**
- * Timeouts for connecting directly to a node. The first applies when the user views one node's logs, and the
- * second when Swarmdeck connects to all nodes that have tasks. After a timeout, the node's logs are read
- * through the manager.
+ * Timeouts for connecting directly to a node. After a timeout, the node's logs are read through the manager.
+ * - `TARGET_NODE_TIMEOUT_MS` applies when the user views one node's logs.
+ * - `NODE_TIMEOUT_MS` applies when Swarmdeck connects to all nodes that have tasks.
  */
 const TARGET_NODE_TIMEOUT_MS = 8_000
 const NODE_TIMEOUT_MS = 2_000
@@ -128,9 +128,9 @@ async function connectToNodes(
 }
 
 /**
- * Finds the services whose logs Docker cannot read because of their log driver.
- * @param isEmpty true if no lines were read. If false, services that use the default log driver are not
- * checked.
+ * Finds the services whose log driver prevents Docker from reading their logs.
+ * @param isEmpty true if no lines were read. Services that use the default log driver are checked only in
+ * that case.
  */
 async function findUnreadableServices(
   engine: Engine,

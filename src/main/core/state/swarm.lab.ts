@@ -32,8 +32,8 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     await create('lab-read-web', '--replicas', '2', `${registry}/web:1.0`)
     await create('lab-read-none', '--constraint', 'node.labels.disk==ssd', `${registry}/web:1.0`)
     await create('lab-read-tty', '-t', `${registry}/chatty:1.0`)
-    // Docker keeps only its last 256 events, and a crashing service would push out the events that the tests
-    // expect. The tests read events from node1, so run that service on another node.
+    // Run the crashing service away from node1, where the tests read events. Docker keeps only its last 256
+    // events, so the crashes would push out the events that the tests expect.
     const notOnNode1 = ['--constraint', 'node.hostname!=node1']
     await create('lab-read-crash', '--restart-delay', '1s', ...notOnNode1, `${registry}/crash:1.0`)
     await create('lab-read-chatty', '--replicas', '2', '--env', 'RATE=1000', `${registry}/chatty:1.0`)

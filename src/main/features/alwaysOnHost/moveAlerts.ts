@@ -122,8 +122,8 @@ export async function planAlerts(
 }
 
 /**
- * Copies the alert rules and webhooks to the always-on host. Returns the IDs of the alert rules that are
- * disabled on that host even though an automation rule uses them as a trigger.
+ * Copies the alert rules and webhooks to the always-on host. An alert rule may be disabled on that host even
+ * though it triggers an automation rule. Returns the IDs of such alert rules.
  */
 export async function moveAlerts(
   { rules, webhooks, triggerIds }: AlertPlan,

@@ -203,7 +203,7 @@ export async function previewProxy(
 }
 
 /**
- * True if the request would not change any of Traefik's settings. In that case, the action only updates
+ * True if the request has the same proxy settings as the deployed Traefik. The action then only updates
  * Traefik's other options to the defaults of this Swarmdeck release.
  */
 const hasSameSettings = (labels: Readonly<Record<string, string>>, request: SetUpProxy): boolean =>

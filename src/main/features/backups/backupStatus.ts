@@ -216,8 +216,8 @@ function computeStatus(
   if (excluded) return { state: 'backedUp', why: null }
   const newestBackupMs = Date.parse(newest.createdAt)
   const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
-    // The latest scheduled run may still be in progress, so normally only require a backup from the run
-    // before it. If the latest run has failed, require a backup from that run or later.
+    // Normally, the newest backup must date from the previous scheduled run or later, because the latest run
+    // may still be in progress. If the latest run has failed, the backup must date from that run or later.
     const requiredSince = failed === null ? previous : latest
     return requiredSince !== undefined && newestBackupMs < requiredSince.getTime()
   })

@@ -84,9 +84,11 @@ export const isRunningOn = ({ users }: NodeVolume): boolean =>
 export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
 
 /**
- * Avoids backing up the same data twice. If a database dump covers this volume, removes the nodes from
- * `volume.on` that need no separate backup. A node stays in the list only if the volume is local (not a
- * network share), a running container uses it there, and the database is not running there.
+ * Avoids backing up the same data twice. If a database dump covers this volume, `volume.on` keeps only the
+ * nodes that still need a separate backup. All of the following must be true on such a node:
+ * - The volume is local, not a network share.
+ * - A running container uses the volume.
+ * - The database is not running there.
  */
 function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)

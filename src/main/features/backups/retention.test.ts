@@ -19,7 +19,7 @@ const days = (copies: Iterable<StoredBackup>): number[] =>
 const result = (day: number, passed: boolean) => ({ tested: { at: timeOf(day), passed, detail: '' } })
 const SMALL = { bytes: 1536 }
 
-/** Makes one backup a day and applies retention after each, as a rule does. */
+/** Simulates a backup rule: makes one backup a day, and applies retention after each backup. */
 class History {
   series: StoredBackup[] = []
   day = 0

@@ -80,7 +80,7 @@ describe('autolock', () => {
         'All managers are reachable, so they no longer need the unlock key. Swarmdeck will keep a copy for each backup that requires the key.',
     })
     const accepted = await run(swarm, { kind: 'swarm.autolock', on: false }, tools)
-    // An undo would turn autolock on with a new key that nobody has seen.
+    // No undo is offered, because it would turn autolock on with a new key that nobody has seen.
     expect(accepted.undo).toBeNull()
     expect(saved.size).toBe(0)
     expect(texts(await preview(swarm, { kind: 'swarm.autolock', on: false }, tools))).toEqual([

@@ -231,7 +231,7 @@ export function backupSteps(
     return quorumWithout(await probeManagers(nodes, node.id, { nodeHost }, signal), node.id)
   }
 
-  /** Waits until the job on the node reaches a phase. A job that fails restarts Docker automatically. */
+  /** Waits until the job on the node reaches `phase`. If the job fails, it restarts Docker automatically. */
   async function* waitForPhase(
     phase: 'changing' | 'starting',
     detail: string,

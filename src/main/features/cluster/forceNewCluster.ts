@@ -7,7 +7,7 @@ import { forceNewClusterSteps } from './forceNewClusterSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
-/** Errors from `readSurvivor`, which checks that this manager can force a new cluster, are passed on. */
+/** Calls `readSurvivor` to check that this manager can force a new cluster, and passes on its errors. */
 export async function forceNew(
   engine: Engine,
   action: ForceNewAction,

@@ -56,9 +56,9 @@ export function createServiceSteps(
         signal,
       )
       created.add(spec.Name)
-      // Running services change the data in a restored volume. Once all of a volume's services are created,
-      // remove the volume from the journal. A later restore then treats the volume as existing data instead
-      // of as an unchanged copy of the backup.
+      // Once all services that use a restored volume are created, remove the volume from the journal. These
+      // services will change its data, so a later restore must treat the volume as existing data, not as an
+      // unchanged copy of the backup.
       for (const { node, volume, services } of restores)
         if (services.includes(spec.Name) && services.every((name) => created.has(name)))
           tools.rebuildJournal().forgetVolume(`${node.id}/${volume}`)

@@ -186,9 +186,9 @@ export async function planData(
     shareRestores: shareRestores.toSorted((a, b) => a.share.address.length - b.share.address.length),
     risks,
     /**
-     * Returns the nodes that will hold the service's data. If a backed-up volume comes from a node on which
-     * the service ran, only the replacements of such nodes are returned. A volume with the same name on any
-     * other old node may be stale.
+     * Returns the new nodes that will hold the service's data. Several old nodes may have had a volume with
+     * the same name. The copy on a node that did not run the service may be stale. So if any backed-up copy
+     * comes from a node that ran the service, the other copies are ignored.
      */
     findDataNodes: (service: string): SwarmNode[] => {
       const all = locations.filter(({ services }) => services.includes(service))

@@ -40,7 +40,7 @@ describe.skipIf(!hasLab)('metrics on the lab', () => {
     }
     burn = create('burn', 'while :; do :; done', '--limit-cpu', '0.1')
     hold = create('hold', 'head -c 60000000 /dev/zero >/dev/shm/held; exec sleep 100000')
-    // Exceeds its memory limit repeatedly, so the kernel kills its largest process.
+    // This service repeatedly exceeds its memory limit, so the kernel kills its largest process.
     create(
       'hungry',
       'while :; do head -c 60000000 /dev/zero | tail -c 50000000 >/dev/null; sleep 2; done',

@@ -27,7 +27,7 @@ export interface Server {
   download(pending: PendingUpdates, heldPackages: readonly string[], signal: AbortSignal): Work
   /** The installation continues on the node if the signal aborts or the connection drops. */
   install(pending: PendingUpdates, heldPackages: readonly string[], signal: AbortSignal): Work
-  /** Reboots the node and waits until it is back, which is detected by a new boot ID. */
+  /** Reboots the node and waits until it reports a new boot ID. */
   reboot(signal: AbortSignal): Work
 }
 
@@ -54,8 +54,8 @@ const printLockState = `if [ ! -e ${LOCK_PATH} ] || flock -n ${LOCK_PATH} true; 
 const jobScript = `cd "$1" || exit; . ./proxy; rm proxy; flock -o ${LOCK_PATH} sh install >log 2>&1; echo $? >exit`
 
 /**
- * Starts Docker if its systemd unit is disabled, because Docker then stays down after a reboot. Docker's RPM
- * packages leave the unit disabled.
+ * If Docker's systemd unit is disabled, Docker stays down after a reboot. This script starts Docker in that
+ * case. Docker's RPM packages leave the unit disabled.
  */
 const startDockerScript = `if [ -d /run/systemd/system ] && [ "$(systemctl is-enabled docker.service 2>/dev/null)" = disabled ]
 then systemctl start --no-block docker.service; fi`
@@ -187,7 +187,8 @@ tail -n 15 $dir/log`
           await run(startDockerScript, each)
           return null
         }
-        // Send the reboot command only once, because sudo can fail while the node is shutting down.
+        // Send the reboot command only once. A second attempt could fail in sudo while the node is shutting
+        // down.
         if (!isRequested)
           await run(
             `if [ "$(cat ${BOOT_ID_PATH})" = ${shellQuote(bootId)} ] && [ ! -e ${marker} ]; then : >${marker}; reboot; fi`,

@@ -58,9 +58,9 @@ export async function checkReachability(
 }
 
 /**
- * Like `checkReachability`, but also verifies the node ID if the node is reported as down. Such a node is
- * sent a forced leave. If another server has taken over the node's address, that server must not receive the
- * command.
+ * Like `checkReachability`, but also verifies the node ID if the node is reported as down. Swarmdeck forces
+ * such a node to leave the swarm. Another server may have taken over the node's address, and must not receive
+ * that command.
  */
 export async function checkReachabilityForLeave(
   tools: Pick<ActionTools, 'nodeHost'>,

@@ -1,5 +1,6 @@
-// Tests that a service stays with its local data in two failures: Swarmdeck is killed while the service is
-// stopped, and the node that holds the data is lost.
+// Tests that a service stays with its local data in two failure scenarios:
+// - Swarmdeck is killed while the service is stopped.
+// - The node that holds the data is lost.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'

@@ -159,8 +159,8 @@ export function reportInterrupted({ unfinished, clusters, operations }: Interrup
   const isPartlyUndone = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
     offeredUndos.get(id)?.kind === 'node.role' && undo?.kind === 'node.availability'
   /**
-   * The report of an interrupted operation offers no undo while its node is down. Returns true if an undo has
-   * become available since then, so that the report can be updated.
+   * While a node is down, its interrupted operation cannot be undone. Returns true if the operation was
+   * reported without an undo but can now be undone. The report then needs an update.
    */
   const hasNodeRecovered = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
     offeredUndos.get(id) === null && undo !== null

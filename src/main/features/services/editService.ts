@@ -103,8 +103,8 @@ function createUndoAction(
 }
 
 /**
- * Returns the mounts to restore in an undo. `was` identifies the existing mount that an entry replaces, so it
- * is set to the mount's path after the edit. This lets the undo find that mount and keep its options.
+ * Returns the mounts to restore in an undo. The edit may have changed a mount's path, so each entry's `was`
+ * field is set to the path after the edit. The undo uses that path to find the mount and keep its options.
  */
 const getOriginalMounts = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>) =>
   (from ?? []).map((mount) => {

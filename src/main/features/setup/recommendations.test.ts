@@ -145,8 +145,8 @@ describe('recommendAddresses', () => {
         '10.114.0.2',
         '10.114.3.4',
       ])
-      // Server b is in another region, so the two private addresses have only the first octet in common. The
-      // public addresses are recommended instead.
+      // Server b is in another region. The two private addresses share only their first octet, which suggests
+      // separate networks, so the public addresses are recommended.
       expect(recommended(a, droplet('b', '46.101.7.7', '10.19.0.6', '10.135.0.2'))).toEqual([
         '161.35.1.5',
         '46.101.7.7',

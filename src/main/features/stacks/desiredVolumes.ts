@@ -48,8 +48,8 @@ export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolum
 }
 
 /**
- * `asked` is null for an external volume. A volume counts as external if its mount has neither a driver
- * config nor a stack label.
+ * Reads a volume's driver options from its mount. A mount with neither a driver config nor a stack label
+ * refers to an external volume. In that case, the result's `asked` field is null.
  */
 function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwordMark'> {
   const config = getPath(mount, 'VolumeOptions', 'DriverConfig')

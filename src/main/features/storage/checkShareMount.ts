@@ -110,9 +110,9 @@ export const describeShareFix = (fix: ShareFix): string =>
     : 'the server exports this path for NFS version 3 only; in version 4, paths are relative to the server’s root export (fsid=0)'
 
 /**
- * The script succeeds if the folder is missing and can be created. A successful mount does not prove write
- * access, because NFS 4 also lets clients mount the read-only parent folders of an export. The script
- * therefore creates and removes a test folder.
+ * The script succeeds if the folder is missing and can be created. To check for write access, it creates and
+ * removes a test folder. A successful mount is not enough, because NFS 4 also lets clients mount an export's
+ * parent folders, which are read-only.
  */
 const isMissingScript = (folder: string): string =>
   `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`

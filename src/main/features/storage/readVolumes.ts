@@ -8,7 +8,7 @@ import { groupVolumes } from './groupVolumes.ts'
 import { listNodeVolumes } from './nodeVolumes.ts'
 import { readServiceMounts, type ServiceMounts } from './serviceMounts.ts'
 
-// Measuring sizes may scan a whole disk, so it gets a longer timeout.
+// Measuring volume sizes may scan a whole disk, so it uses the longer `SIZED_TIMEOUT_MS`.
 const TIMEOUT_MS = 15_000
 const SIZED_TIMEOUT_MS = 180_000
 

@@ -59,7 +59,8 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
 
   it('reports a share that fills up, and servers that hang and recover', async () => {
     const path = addExport('small', 'no_root_squash')
-    // Create the volumes outside the service, so that its spec does not show that they are network shares.
+    // Create the volumes before the service. The service's spec then has only the volume names, and does not
+    // reveal that the volumes are network shares.
     const create = (name: string, ...options: string[]) =>
       dockerIn(2, 'volume', 'create', ...options.flatMap((option) => ['-o', option]), name)
     create('small', 'type=nfs', `device=:${path}`, `o=addr=${nfsServer},nfsvers=3,nolock,hard`)
@@ -100,8 +101,8 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
     inVm('iptables', '-I', 'INPUT', '-p', 'tcp', '--dport', '2049', '-j', 'DROP')
     await expectAlert('shareHung', 'Share not responding')
     expect((await metric('share_up')).sort((a, b) => a - b)).toEqual([0, 1])
-    // Retry until listing volumes hangs. Docker can still list them until the NFS client's attribute cache
-    // expires.
+    // Retry until Docker's volume listing hangs. The listing still works until the NFS client's attribute
+    // cache expires.
     await eventually(async () => {
       const reading = await readVolumes()
       expect(reading?.volumes.find(({ name }) => name === 'small')?.shareProblem).toContain('2049')

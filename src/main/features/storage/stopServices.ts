@@ -84,8 +84,8 @@ export function suspendRecovery(
   journal: ReplicaJournal,
 ): () => void {
   for (const { id, name } of stoppedServices) {
-    // Set `from` to 0 before deleting the journal entry. The cleanup at shutdown assumes that a deleted entry
-    // with a nonzero `from` means the service was restarted, but these services are still stopped.
+    // Set the journal entry's `from` count to 0 before deleting the entry. If `from` were nonzero, the
+    // cleanup at shutdown would assume that the service was restarted, but it is still stopped.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }

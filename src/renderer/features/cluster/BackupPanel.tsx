@@ -105,7 +105,10 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   )
 }
 
-/** The age updates every second. It is a separate component so that the rest of the panel does not rerender. */
+/**
+ * Shows the backup's age, which updates every second. This is a separate component so that the rest of the
+ * panel does not rerender.
+ */
 function BackupAgeLabel({ last: latestBackup }: { readonly last: Parameters<typeof backupAge>[0] }) {
   const { status, word } = backupAge(latestBackup, useNow())
   return <StatusLabel status={status}>{word}</StatusLabel>
@@ -131,9 +134,9 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
     choices.length,
     choices.filter((each) => each.reachable).length,
   )
-  // A backup that interrupts quorum needs the user's consent. The user must be able to read the consequences
-  // before consenting, so the preview request sets `consent` in advance. The button still stays disabled
-  // until the user checks the consent box.
+  // A backup that interrupts quorum needs the user's consent, but the user must see the preview first. The
+  // preview request therefore sets `consent` in advance. The button stays disabled until the user checks the
+  // consent box.
   const previewActions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'swarm.backup', node, consent: !keepsQuorum }],
     [node, keepsQuorum],

@@ -23,9 +23,8 @@ export function ForceCheckbox({ force, onChange, label, consequence }: ForceChec
 }
 
 /**
- * Returns render functions for the two places where the force checkbox can appear: below the error message,
- * and in the form. The checkbox first appears below the error. If checking it clears the error, it moves into
- * the form.
+ * Returns render functions for the two positions of the force checkbox. The checkbox first appears below the
+ * error message. If the user checks it and the error disappears, the checkbox moves into the form.
  */
 export function createForceSlots(props: ForceCheckboxProps): {
   readonly inForm: (error: AppErrorData | null) => ReactNode

@@ -48,8 +48,8 @@ const rootAccessLabels: Readonly<Record<Extract<NodeLinkState, { state: 'ready' 
   none: 'No: the user has no root or sudo access, or sudo needs a password that Swarmdeck does not have',
 }
 /**
- * Describes whether Swarmdeck has root access to a node. TLS and demo connections never do, because they
- * cannot run commands.
+ * Describes whether Swarmdeck has root access to a node. TLS and demo connections never have root access,
+ * because they cannot run commands.
  */
 export const describeRootAccess = (root: keyof typeof rootAccessLabels, address: string): string =>
   /^(?:tls|demo) /.test(address) ? 'No: this connection type cannot run commands' : rootAccessLabels[root]

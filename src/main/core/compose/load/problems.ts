@@ -15,9 +15,8 @@ export function formatKeyPath(path: Path): string {
 }
 
 /**
- * Limits the list of problems, because such a long list almost always has a single cause. Warnings never
- * cause an error to be dropped: errors are kept until there are this many errors. This ensures that an
- * invalid file with many warnings still reports its errors.
+ * Limits the list of problems, because such a long list almost always has a single cause. For errors, only
+ * other errors count toward the limit. A file with many warnings therefore still reports its errors.
  */
 const MAX_PROBLEMS = 500
 

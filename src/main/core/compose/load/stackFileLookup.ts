@@ -26,7 +26,7 @@ export class Files {
     return this.#byPath.get(cleanPath(path))
   }
 
-  /** The `.env` file next to the first Compose file, or else the one in the project root. */
+  /** The `.env` file next to the first Compose file. Falls back to the `.env` file in the project root. */
   get dotEnv(): StackFile | undefined {
     if (!this.#readsDotEnv) return undefined
     return this.get(resolveInFolder(this.folder, '.env')) ?? this.get('.env')

@@ -46,7 +46,10 @@ const PREVIEW_DELAY_MS = 500
 const EAGER_TASKS_MAX_NODES = 50
 /** With this many tasks, loading is assumed to be slow. */
 const LARGE_SWARM_TASKS = 20_000
-/** All tasks are loaded if the fraction of unstable services or the fraction of down nodes exceeds this value. */
+/**
+ * All tasks are loaded if too many services are unstable or too many nodes are down. This is the limit for
+ * both.
+ */
 const MAX_UNSTABLE_RATIO = 1 / 4
 /** Tasks are processed in chunks to avoid blocking the event loop. */
 const SERVICES_PER_CHUNK = 500

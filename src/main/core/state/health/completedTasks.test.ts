@@ -9,7 +9,7 @@ const at = (second: number) => ({ createdAt: `2026-01-31T10:00:0${second}Z` })
 const failed = sampleTask({ id: 'first', state: 'failed', desiredState: 'shutdown', ...at(1) })
 const done = sampleTask({ id: 'second', state: 'complete', desiredState: 'shutdown', ...at(2) })
 
-/** A minute later, so that nothing still counts as starting. */
+/** The current time is a minute after the sample tasks, so that no task still counts as starting. */
 const now = Date.parse('2026-01-31T10:01:00Z')
 
 /** The state after the tasks have been polled twice. */

@@ -29,8 +29,8 @@ const frameworks = [
 ] as const
 
 /**
- * If a pattern matches the Cargo files, its Debian packages are added to the build image or the runtime
- * image.
+ * Each entry has a pattern, the Debian packages for the build image and the Debian packages for the runtime
+ * image. The packages are installed if the pattern matches the Cargo files.
  */
 const systemPackages: ReadonlyArray<readonly [RegExp, build: readonly string[], run: readonly string[]]> = [
   [/\b(?:prost|tonic)-build\b/, ['protobuf-compiler'], []],
@@ -49,8 +49,8 @@ export const rust: Detect = async (folder, overrides) => {
   const programs = await findPrograms(folder)
   const program = programs.find(({ name }) => overrides.build?.split(/[\s=]+/).includes(name)) ?? programs[0]
   if (program === undefined) return null
-  // A Node.js or Python project may include a helper tool written in Rust. In such a project, treat the Rust
-  // binary as a tool unless it uses a web framework.
+  // A Node.js or Python project may include a helper tool written in Rust. In such a project, the Rust binary
+  // counts as the app only if it uses a web framework or the user has set the app type.
   const isTool =
     program.framework === undefined &&
     ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) => paths.has(file))
@@ -58,7 +58,8 @@ export const rust: Detect = async (folder, overrides) => {
 
   const toolchain = (await read('rust-toolchain.toml')) ?? (await read('rust-toolchain'))
   const channel = /^\s*(?:channel\s*=\s*["'])?(\d+\.\d+(?:\.\d+)?|nightly|beta)/m.exec(toolchain ?? '')?.[1]
-  // Nightly and beta do not affect the image tag, because rustup downloads them during the build.
+  // The nightly and beta toolchains do not affect the image tag, because rustup downloads them during the
+  // build.
   const isUnstable = channel === 'nightly' || channel === 'beta'
   // `rust-version` in Cargo.toml is ignored, because it is only the minimum supported version.
   const version =

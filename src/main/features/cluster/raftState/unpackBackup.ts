@@ -69,7 +69,7 @@ export interface AdaptOptions {
 }
 
 export interface AdaptedState extends Pick<SavedAddresses, 'listen' | 'dataPath'> {
-  /** True if the node key was encrypted. It has now been decrypted. */
+  /** True if the node key was encrypted in the backup. `adaptState` has since decrypted it. */
   readonly locked: boolean
   /** True if the backup's node certificate has expired. The certificates of the other nodes may have expired too. */
   readonly expired: boolean

@@ -10,9 +10,10 @@ import { isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
 import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
 
 /**
- * Returns the template settings of the last successful deploy, because the settings of a failed deploy may
- * never have been applied. Returns the newest revision's settings if no deploy succeeded, or if the stack has
- * switched to a different template since the last successful deploy.
+ * Returns the template settings of the last successful deploy, because a failed deploy may never have applied
+ * its settings. Falls back to the newest revision's settings in two cases:
+ * - No deploy has succeeded.
+ * - The stack has switched to a different template since the last successful deploy.
  * @param history the stack's revisions, newest first
  */
 export function findDeployedOrigin(history: readonly StoredRevision[]): TemplateOrigin | undefined {

@@ -140,8 +140,9 @@ const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name,
  * Returns a copy of the source that is safe to save in session storage. Files and variables that may contain
  * secrets are removed. After a reload, validation reports them as missing.
  *
- * `.env` is normally kept without its secret values. If a service loads `.env` through `env_file`, the whole
- * file is removed, because validation detects a missing env file but not missing values in it.
+ * `.env` is normally kept without its secret values. But if a service loads `.env` through `env_file`,
+ * validation cannot detect the missing values. The whole file is then removed, so that validation reports it
+ * as missing.
  */
 export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => toStorableFile(source, file) ?? [])

@@ -89,9 +89,9 @@ export async function planPortRestriction(
       'host.rootNeeded',
       `Swarmdeck cannot change the firewall on ${describeFailures(skipped)}.`,
     )
-  // The new allow list is built from the lists saved on the nodes, and is then copied to every node. Ignore
-  // the workers' lists if the managers have any entries, so that editing the list on one worker cannot open
-  // the ports on every node.
+  // The new allow list is built from the lists saved on the nodes, and is then copied to every node. If the
+  // managers' lists have any entries, ignore the workers' lists. Otherwise, someone could open the ports on
+  // every node by editing one worker's list.
   const managerLines = ready.flatMap(({ id, role }) => (role === 'manager' ? (lists.get(id) ?? []) : []))
   const savedLines = [
     ...new Set(managerLines.length > 0 ? managerLines : [...lists.values()].flatMap((list) => list ?? [])),
