@@ -292,7 +292,7 @@ function markAbandoned(
   if (moved.length === 0) return item
   const message = `The volume ${name} on ${node} is no longer used by ${formatList(moved)}, so its data is out of date.`
   const hint =
-    'Choose the volume that is in use now. If a rule runs this backup, edit the rule on the Automation page.'
+    'Back up the volume that the service uses now. For a scheduled backup, change the volume in its rule on the Automation page.'
   return { ...item, abandoned: new AppError('engine.conflict', message, { hint }) }
 }
 

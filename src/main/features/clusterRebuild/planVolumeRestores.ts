@@ -89,7 +89,7 @@ export async function planData(
         shareRestores.push({ backup, node, volume: savedVolume.name, services, labels, share })
         if (referencedBackup === undefined)
           addRisk(
-            `The backup of ${name} that was made with the cluster definition is missing or damaged.`,
+            `The cluster definition refers to a missing or damaged backup of ${name}.`,
             `If the share is empty, the backup from ${formatTime(backup.createdAt)} will be restored instead.`,
           )
         else if (series.some(({ createdAt }) => createdAt > backup.createdAt)) outdated.push(name)
@@ -143,7 +143,7 @@ export async function planData(
       })
       if (referencedBackup === undefined && state === 'absent')
         addRisk(
-          `The backup of ${name} that was made with the cluster definition is missing or damaged.`,
+          `The cluster definition refers to a missing or damaged backup of ${name}.`,
           `The backup from ${formatTime(backup.createdAt)} will be restored instead.`,
         )
       else if (series.some(({ createdAt }) => createdAt > backup.createdAt)) outdated.push(name)

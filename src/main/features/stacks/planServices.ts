@@ -21,7 +21,7 @@ import { getPath, numberOf, recordOf, stableStringify, textOf } from '../../../s
 import { hasNewerCredentials, keepsCredentials } from './serviceRegistryCredentials.ts'
 import { type LiveService, networkNames, type LiveSwarm } from './readLiveSwarm.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
-import { getRedeployEffect } from './redeployEffect.ts'
+import { getRedeployEffect } from './redeployImpact.ts'
 
 /**
  * @param hasCredentials tests whether a service was last deployed with the given registry credentials. It

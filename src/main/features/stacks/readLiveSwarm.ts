@@ -6,7 +6,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { readUnlistedNetworks } from '../../core/state/read/unlistedNetworks.ts'
 import { getPath, listOf as itemsOf, recordOf, textOf } from '../../../shared/util/json.ts'
-import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './redeployEffect.ts'
+import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './redeployImpact.ts'
 import {
   flag,
   labelMap,

@@ -85,7 +85,7 @@ function useMenuCommands(): (command: EventOf<'menu'>['command']) => void {
       notifications.show({
         id: 'host-not-connected',
         title: `Not connected to ${host?.name ?? 'the always-on host'}`,
-        message: 'Wait for the connection, or switch to this computer.',
+        message: 'Wait for the connection, or switch to the clusters on this computer.',
       })
       return
     }

@@ -172,7 +172,7 @@ function partitionStep({ managers, name, connected }: RecoveryContext, leaderInd
         title: `Connect to ${other}`,
         detail:
           connected === 'outside'
-            ? `That manager reports a leader, so the swarm is working. ${name} is not a manager of that swarm.`
+            ? `That manager reports a leader, so the swarm is working. ${name} is not one of its managers.`
             : `That manager reports a leader, so the swarm is working without ${name}. ${expired}If ${name} does not recover, force that node to leave the swarm and rejoin.`,
         manager: leaderIndex,
         commands: [shellLine(['ssh', host])],
