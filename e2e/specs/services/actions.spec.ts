@@ -16,6 +16,8 @@ test(
     const dialog = new ActionDialog(screen.page)
     const field = dialog.field('Replicas')
     await field.click()
+    // Wait for the dialog's opening animation, which moves the field.
+    await expect(dialog.root).toHaveCSS('opacity', '1')
     const position = await field.boundingBox()
     await field.fill('3')
     await expect(dialog.title).toHaveText(/web.*1.*3/)
