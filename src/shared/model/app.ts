@@ -134,7 +134,7 @@ export const app = z.object({
   autoDeploy: z.boolean(),
   /** The full hash of a commit that auto-deploy skips, because the user deliberately deployed a different commit. */
   skipped: z.string().optional(),
-  /** A command that runs once before each new version is deployed. Empty if there is none. */
+  /** A command that runs once before each new version is deployed. Empty if not set. */
   before: z.string(),
   /** Whether new versions start as a canary next to the current one. */
   blueGreen: z.boolean(),

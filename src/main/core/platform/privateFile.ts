@@ -13,8 +13,8 @@ export interface PrivateFileSpec {
 
 /**
  * Reads the file at `path`, and creates it with mode 600 if it is missing.
- * If `path` is null, reads the file that systemd provides through `LoadCredential`, or returns null if there
- * is none.
+ * If `path` is null, reads the file that systemd provides through `LoadCredential`. Returns null if systemd
+ * provides no file.
  * The error messages are written for the user.
  */
 export function readPrivateFile(

@@ -16,7 +16,7 @@ export interface Substitution {
   /** In order of appearance. */
   readonly issues: readonly TemplateIssue[]
   /**
-   * The offset of the last valid variable reference, or -1 if there is none. The Docker CLI ignores all
+   * The offset of the last valid variable reference, or -1 if none is valid. The Docker CLI ignores all
    * interpolation errors before this offset.
    */
   readonly lastValidAt: number

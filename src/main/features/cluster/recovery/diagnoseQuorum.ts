@@ -73,7 +73,7 @@ export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Pro
 }
 
 /**
- * Returns the name of another manager that reports a leader, or null if there is none. The other managers are
+ * Returns the name of another manager that reports a leader, or null if none does. The other managers are
  * queried because a locked or partitioned node cannot tell whether the swarm still has a leader. If a leader
  * exists, forcing a new cluster on the locked or partitioned node would split the swarm in two.
  */
