@@ -97,3 +97,27 @@ test.each([
   await finishAndUnpin('')
   expect({ changes, entry, pin }).toEqual({ changes: expected, entry: null, pin: null })
 })
+
+test('removes the copy of a reverted move after Swarm has deleted the containers of its failed tasks', async () => {
+  const failedTask = { Id: 'c', State: 'exited', Labels: { 'com.docker.swarm.task.id': 't' } }
+  const listings = [[failedTask], [failedTask]]
+  const deleted: string[] = []
+  const fake = await fakeEngine(({ method, path }) => {
+    if (path.includes('/containers/json')) return { body: listings.shift() ?? [] }
+    if (path.includes('/containers')) return { body: [] }
+    if (method === 'DELETE') deleted.push(path)
+    return { body: { Name: volume.target, Driver: 'local', Labels: { [MOVE_LABEL]: record.id } } }
+  })
+  onTestFinished(() => fake.close())
+  const state = { ...emptyClusterState({ state: 'idle' }), nodes: byId([nodeOf('new', { id: 'new' })]) }
+  const move = new Move(
+    { ...record, phase: 'settled', keepsCopies: false, hasAbandonedCopy: true },
+    toolsWith({ clusterState: async () => state, nodeHost: async () => fakeHost({ engine: fake.engine }) }),
+  )
+
+  const tools = { engine: async () => fake.engine, state: () => state }
+  await runToEnd(finishMove(move, tools, new AbortController().signal))
+
+  expect(deleted).toEqual([expect.stringContaining(`/volumes/${volume.target}`)])
+  expect([...move.warnings]).toEqual([])
+})

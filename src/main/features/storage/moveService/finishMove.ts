@@ -5,6 +5,8 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import {
   readService,
   replicasOf,
@@ -14,7 +16,7 @@ import {
 import { updateServiceSpec } from '../../services/index.ts'
 import { removePinCommand } from '../temporaryConstraints.ts'
 import { returnToNode, scaledTo } from '../stopServices.ts'
-import { inspectVolume, removeVolume } from '../volumeApi.ts'
+import { inspectVolume, listVolumeContainers, removeVolume } from '../volumeApi.ts'
 import {
   helperName,
   MOVE_LABEL,
@@ -26,6 +28,8 @@ import {
 import { isOnTarget, requestOrThrow, switchService, type Progress } from './stopAndReassignServices.ts'
 
 const CLEANUP_TIMEOUT_MS = 30_000
+const TASK_DELETION_TIMEOUT_MS = 15_000
+const POLL_INTERVAL_MS = 250
 
 type Specs = ReadonlyMap<MovedService, RawSpec>
 
@@ -201,6 +205,8 @@ async function cleanUpNode(move: Move, side: Side): Promise<void> {
   const signal = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
   if (!(await move.tools.clusterState(signal)).nodes.has(nodes[side].id)) return
   const engine = await move.connect(side, signal)
+  if (side === 'target' && hasAbandonedCopy === true && !keepsCopies)
+    await waitForTaskDeletion(move, engine, signal)
   for (const { [side]: volume } of volumes) {
     await removeContainer(engine, helperName(id, volume), signal)
     if (side === 'source' || hasAbandonedCopy !== true) continue
@@ -213,4 +219,21 @@ async function cleanUpNode(move: Move, side: Side): Promise<void> {
       makePinsPermanent(move, volume)
     }
   }
+}
+
+/**
+ * Swarm deletes the containers of a stopped service shortly after they exit. Until then, Docker refuses to
+ * remove their volumes. A timeout is not an error, because the caller handles volumes that are still in use.
+ */
+async function waitForTaskDeletion({ record }: Move, engine: Engine, signal: AbortSignal): Promise<void> {
+  await waitUntil({
+    read: () => Promise.all(record.volumes.map(({ target }) => listVolumeContainers(engine, target, signal))),
+    isDone: (containers) =>
+      !containers
+        .flat()
+        .some(({ task, copy, running, isRemoving }) => task && !copy && (!running || isRemoving)),
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: TASK_DELETION_TIMEOUT_MS,
+    signal,
+  })
 }
