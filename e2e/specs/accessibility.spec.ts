@@ -235,7 +235,7 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.dialog).toBeHidden()
 
     await screen.goTo('cluster')
-    await expect(screen.region('Raft and scheduling').getByText('Snapshot every')).toBeVisible()
+    await expect(screen.region('Raft and scheduling').getByText('Snapshot interval')).toBeVisible()
     await scan('cluster')
     for (const button of [
       'Rotate the manager token…',

@@ -13,7 +13,7 @@ test(
     await dialog.getByRole('combobox', { name: 'When' }).click()
     await page.getByRole('option', { name: 'Node memory usage' }).click()
     await dialog.getByLabel('Threshold').fill('1')
-    await dialog.getByLabel('For at least').fill('0')
+    await dialog.getByLabel('Minimum duration').fill('0')
     await dialog.getByRole('button', { name: 'Save rule' }).click()
     await expect(screen.main.getByRole('list', { name: 'Rules' })).toContainText(/Any memory.*1 ?%/)
 

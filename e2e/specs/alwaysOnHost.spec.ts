@@ -28,7 +28,7 @@ test('the window can switch to the always-on host', { tag: '@lab' }, async ({ la
   await contact.paste(lab.fingerprint('node2'))
   await contact.accept()
   await expect(bar).toContainText('Swarmdeck on this computer')
-  await button('Move clusters and rules there…').click()
+  await button('Move clusters and rules to host…').click()
   await button('Move 1 cluster').click()
   await button('Done').click({ timeout: 90_000 })
 

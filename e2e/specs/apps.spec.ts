@@ -15,7 +15,7 @@ test(
     await expect(versions.filter({ hasText: '74a2f1c' })).toContainText('Live')
     await expect(screen.main.getByRole('log')).toContainText('npm run build')
     const earlier = versions.filter({ hasText: '0c77be2' })
-    await earlier.getByRole('button', { name: 'More for 0c77be2' }).click()
+    await earlier.getByRole('button', { name: 'More actions for 0c77be2' }).click()
     await page.getByRole('menuitem', { name: 'Start as canary…' }).click()
     await screen.dialog.getByRole('button', { name: 'Start canary' }).click()
     const traffic = screen.main.getByRole('region', { name: 'Traffic' })

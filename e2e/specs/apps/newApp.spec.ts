@@ -23,7 +23,7 @@ test('builds and runs an app from only a repository path', async ({ swarmdeck })
   await expect(page.getByText('Print return labels')).toBeVisible()
   const create = page.getByRole('button', { name: 'Create returns' })
   await expect(create).toHaveAccessibleDescription(/API_KEY/)
-  await page.getByRole('button', { name: 'Leave it out' }).click()
+  await page.getByRole('button', { name: 'Omit variable' }).click()
   await expect(page.getByRole('list', { name: 'What will happen' })).toContainText('3 tasks')
   await create.click()
 

@@ -60,7 +60,7 @@ test('the page shows backups that need attention, and what to do about them', as
   await screen.goTo('storage/+backups?restore=shop_db')
   await expect(dialog.root).toContainText('Restore shop_db')
   await screen.page.keyboard.press('Escape')
-  await expect(screen.main.getByRole('row', { name: /Check size shop_db/ })).toBeVisible()
+  await expect(screen.main.getByRole('row', { name: /Size dropped shop_db/ })).toBeVisible()
   await expect(screen.main.getByRole('row', { name: /Other swarm shop_db/ })).toBeVisible()
 
   await screen.button('Accept size of shop_db').click()

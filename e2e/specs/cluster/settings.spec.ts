@@ -37,10 +37,10 @@ test(
 
     const raft = screen.region('Raft and scheduling')
     await screen.button('Edit the settings…').click()
-    await dialog.field('Snapshot every').fill('0')
-    await expect(dialog.field('Snapshot every')).toHaveAttribute('aria-invalid', 'true')
+    await dialog.field('Snapshot interval').fill('0')
+    await expect(dialog.field('Snapshot interval')).toHaveAttribute('aria-invalid', 'true')
     await expect(dialog.button('Change settings')).toBeDisabled()
-    await dialog.field('Snapshot every').fill('9000')
+    await dialog.field('Snapshot interval').fill('9000')
     await dialog.field('Stopped tasks kept').fill('7')
     await dialog.field('Node certificate lifetime').fill('30')
     await expect(dialog.commands).toHaveText([

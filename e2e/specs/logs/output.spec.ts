@@ -200,7 +200,7 @@ test(
     await expect(logs.lines.getByRole('term').filter({ hasText: 'user.id' })).toBeVisible()
     await logs.lines.getByRole('button', { name: '/p/3' }).click()
     await expect(logs.line('slow answer')).toHaveCount(1)
-    await logs.pane.getByRole('switch', { name: 'Fields as columns' }).click()
+    await logs.pane.getByRole('switch', { name: 'Show fields as columns' }).click()
     await expect(logs.lines).toContainText('{"level":"warn"')
 
     await cluster.open('nodes/node2?tab=logs')

@@ -6,7 +6,7 @@ test('the swarm ports can be restricted from the join panel', async ({ demo }) =
     .getByRole('region', { name: 'Join this swarm' })
     .getByRole('button', { name: 'Restrict swarm ports…' })
   await open.click()
-  const allow = demo.dialog.getByRole('textbox', { name: 'Also allow' })
+  const allow = demo.dialog.getByRole('textbox', { name: 'Addresses to allow' })
   await allow.fill('0.0.0.0/0')
   await allow.blur()
   await expect(demo.dialog).toContainText('Enter an IP address')

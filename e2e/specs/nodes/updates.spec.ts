@@ -16,6 +16,6 @@ test('updating a node clears its pending updates', async ({ demo }) => {
   await expect(demo.dialog).toContainText('the Docker socket')
   await expect(demo.dialog).toContainText('Update demo-node2?')
   await demo.dialog.getByRole('button', { name: 'Update nodes' }).click()
-  await expect(row).toContainText('None known', { timeout: 90_000 })
+  await expect(row).toContainText('No updates found', { timeout: 90_000 })
   await demo.operations.expectDone('Updating nodes')
 })

@@ -97,7 +97,7 @@ test(
       .fill(join(folder, 'docker-compose.yml'))
     await main.getByRole('button', { name: 'Read folder' }).click()
     await stack.name.fill('adapted')
-    await screen.button('See what to adapt').click()
+    await screen.button('Review required changes').click()
     const panel = page.getByRole('complementary', { name: 'Adapt to the swarm' })
     const adapted = (text: RegExp) => panel.getByRole('listitem').filter({ hasText: text })
     for (const text of [

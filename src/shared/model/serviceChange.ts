@@ -80,7 +80,7 @@ const single = <K extends KindName>(kind: K) =>
 function fieldsOf<K extends KindName>(kind: K): readonly [FieldOf<K>, ...FieldOf<K>[]] {
   const isOfKind = (field: SingleField): field is FieldOf<K> => settings[field].kind === kind
   const [first, ...others] = singleFields.filter(isOfKind)
-  if (first === undefined) throw new Error(`No setting is of the kind ${kind}.`)
+  if (first === undefined) throw new Error(`No setting has the type ${kind}.`)
   return [first, ...others]
 }
 

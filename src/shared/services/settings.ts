@@ -339,7 +339,7 @@ export const settings = {
     flag: '--restart-window',
     file: 'restart_policy.window',
     section: 'restart',
-    label: 'Attempt window',
+    label: 'Restart window',
     unset: '',
     placeholder: 'no limit',
     note: 'period in which restart attempts are counted',

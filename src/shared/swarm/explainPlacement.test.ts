@@ -48,7 +48,7 @@ describe('placementTable', () => {
       ['node4', 'hdd', 'Constraint not met'],
       ['node5', 'has 1', 'At max replicas'],
       ['node6', 'has 1', 'At max replicas'],
-      ['node1', 'not set, manager', '2 rules fail'],
+      ['node1', 'not set, manager', '2 rules not met'],
     ])
   })
 

@@ -130,7 +130,7 @@ function verdictOf(candidate: Candidate): string {
   if (failed.length === 0) return 'Fits'
   if (isNear(candidate)) return 'Needs one change'
   const rule = onlyFailedRule(candidate)
-  return rule === null ? `${failed.length} rules fail` : verdicts[rule.obstacle]
+  return rule === null ? `${failed.length} rules not met` : verdicts[rule.obstacle]
 }
 
 function suggestRemedies(

@@ -106,7 +106,7 @@ export class Moves {
     const summary = (): string => `${pluralize(result.moved, 'rule')} moved to ${host}`
     return {
       steps: [
-        moveStep('Hand over the rules', async () => (result = await handovers.resume(connectionId)).problems),
+        moveStep('Transfer the rules', async () => (result = await handovers.resume(connectionId)).problems),
       ],
       closing: {
         done: () => ({ state: result.problems.length === 0 ? 'converged' : 'failed', detail: summary() }),

@@ -203,7 +203,7 @@ export async function prepareMove(
       ...(movePlan.plan.destinations.length > 0 ? [step('Copy backup destinations', copyDestinations)] : []),
       step('Copy stacks and credentials', copyStacks),
       step('Copy alert channels and alert rules', copyAlerts),
-      step('Hand over the rules', handOver),
+      step('Transfer the rules', handOver),
     ],
     closing: {
       done: () =>

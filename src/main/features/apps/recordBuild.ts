@@ -57,10 +57,9 @@ interface UnfinishedOperation {
   readonly who: string
 }
 
-/**
- * Do not change this text. It is stored in the build history, and `shouldResumeDeploy` looks for it there.
- */
-export const INTERRUPTED_DETAIL = 'Swarmdeck was closed in the middle'
+export const INTERRUPTED_DETAIL = 'Swarmdeck exited during the deploy'
+/** The build history stores this text, so the wording of every release must be recognized. */
+const INTERRUPTED_DETAILS = new Set([INTERRUPTED_DETAIL, 'Swarmdeck was closed in the middle'])
 /**
  * A deploy is no longer resumed after this many interruptions, because the deploy itself may be crashing
  * Swarmdeck.
@@ -74,8 +73,8 @@ const MAX_INTERRUPTIONS = 3
 export function shouldResumeDeploy(builds: readonly AppBuild[], commit: string): boolean {
   const commitBuilds = builds.filter((each) => commit.startsWith(each.commit))
   return (
-    commitBuilds[0]?.detail === INTERRUPTED_DETAIL &&
-    commitBuilds.filter(({ detail }) => detail === INTERRUPTED_DETAIL).length < MAX_INTERRUPTIONS
+    INTERRUPTED_DETAILS.has(commitBuilds[0]?.detail ?? '') &&
+    commitBuilds.filter(({ detail }) => INTERRUPTED_DETAILS.has(detail)).length < MAX_INTERRUPTIONS
   )
 }
 

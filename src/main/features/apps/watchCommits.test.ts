@@ -183,9 +183,10 @@ it('retries an interrupted deploy a limited number of times', async () => {
     ...watched,
     service: { labels: claimLabel({ commit: short, by: 'mia', at: startedAt }), update: settled },
   }
-  for (const attempt of [1, 2, 3]) {
-    apps.addBuild('lab', { ...build, state: 'stopped', detail: INTERRUPTED_DETAIL, at: startedAt }, [])
-    await watch.poll(startTime + attempt * MINUTE_MS)
+  const earlierWording = 'Swarmdeck was closed in the middle'
+  for (const [index, detail] of [earlierWording, INTERRUPTED_DETAIL, INTERRUPTED_DETAIL].entries()) {
+    apps.addBuild('lab', { ...build, state: 'stopped', detail, at: startedAt }, [])
+    await watch.poll(startTime + (index + 1) * MINUTE_MS)
   }
   expect(deployed).toEqual(['shop', 'shop'])
 })

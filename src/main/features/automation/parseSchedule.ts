@@ -146,7 +146,7 @@ function parseWindow(texts: readonly string[], stepHours: number, hasDays: boole
     throw invalidSchedule('A time window must start and end on the hour, such as “from 2:00 to 5:00”.')
   const passesMidnight = to.hour !== 0 && to.hour < from.hour
   if (passesMidnight && from.mayBePm && texts[1]?.endsWith('am') === true)
-    throw invalidSchedule('Add am or pm to the start of the time window.')
+    throw invalidSchedule('The start time is ambiguous. Add “am” or “pm”.')
   if (passesMidnight && hasDays)
     throw invalidSchedule(
       'A time window cannot cross midnight if the schedule is limited to certain days. Split it into two rules, one before midnight and one after.',

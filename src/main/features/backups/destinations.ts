@@ -38,7 +38,7 @@ interface DestinationsDeps {
  * point of an unmounted disk, so the destination is treated as unavailable.
  */
 export const MARKER_FILE = '.swarmdeck'
-const MARKER_TEXT = 'Backups by Swarmdeck. Without this file, their disk counts as not mounted.\n'
+const MARKER_TEXT = 'Do not delete this file. Swarmdeck uses it to check that the backup disk is mounted.\n'
 
 export class Destinations {
   readonly #deps: DestinationsDeps

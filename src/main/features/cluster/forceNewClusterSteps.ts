@@ -133,7 +133,10 @@ export function forceNewClusterSteps(
       }
       yield* job.close(signal)
       if (!isLeader) return { state: 'done', detail: 'The node is back in its previous state' }
-      return { state: 'done', detail: key === null ? 'Temporary files deleted' : 'Encrypted by Swarm' }
+      return {
+        state: 'done',
+        detail: key === null ? 'Temporary files deleted' : 'Swarm encrypted the node key',
+      }
     },
   }
   const steps = key === null && !outside ? [force, list] : [prepare, force, list, cleanUp]

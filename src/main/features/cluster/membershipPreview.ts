@@ -85,7 +85,7 @@ export async function joinPreview(
     consequences: [
       consequence(
         'ok',
-        `${name} will join the swarm at ${managers}.`,
+        `${name} will join the swarm by connecting to ${managers}.`,
         'That swarm’s managers can then run anything on this node, as root.',
       ),
       consequence(

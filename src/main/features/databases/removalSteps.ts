@@ -82,6 +82,6 @@ export const removeVolumeStep = (
     await assertNotMounted(await tools.engine(signal), [volume], signal)
     const engine = await engineOn(node.id, nodeAccess, signal)
     const existed = await retryWhileInUse(() => removeVolume(engine, volume, true, signal), signal)
-    return { state: 'done', detail: existed ? 'Removed with its data' : 'Already removed' }
+    return { state: 'done', detail: existed ? 'The volume and its data were removed' : 'Already removed' }
   },
 })

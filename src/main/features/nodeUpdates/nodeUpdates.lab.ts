@@ -74,7 +74,7 @@ wait; docker service update -d --constraint-rm node.hostname==node2 db`,
     const { consequences } = await instance.preview(connectionId, { kind: 'node.update' })
     expect(consequences.map(({ text }) => text)).toEqual(
       expect.arrayContaining([
-        'Will be down during the node update: db.',
+        'Services that will be down during the node update: db.',
         'Docker 99 will not be installed.',
       ]),
     )

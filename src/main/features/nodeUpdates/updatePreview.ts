@@ -125,12 +125,12 @@ function describeDowntime(moves: readonly ServiceMove[]): Consequence[] {
   const isStateless = (move: ServiceMove) => move.fate === 'moves' && !hasLocalData(move)
   return [
     ...describe(
-      'Will be down during the node update',
+      'Services that will be down during the node update',
       'Tasks with local data will stay stopped for the whole upgrade and reboot, usually several minutes.',
       hasLocalData,
     ),
     ...describe(
-      'Will be down or missing replicas',
+      'Services that will be down or have fewer replicas',
       'The affected tasks cannot run on another node.',
       (move) =>
         isStateless(move)
@@ -138,12 +138,12 @@ function describeDowntime(moves: readonly ServiceMove[]): Consequence[] {
           : move.service.mode.kind === 'global' && move.runsOnlyHere,
     ),
     ...describe(
-      'Will be down briefly',
+      'Services that will be down briefly',
       'A service with one task will be down until that task restarts on another node.',
       (move) => isStateless(move) && move.placed > 0 && move.service.desired === 1,
     ),
     ...describe(
-      'Will stop and not restart',
+      'Services that will stop and not restart',
       'The restart policy prevents Docker from replacing the stopped tasks.',
       isNeverReplaced,
     ),

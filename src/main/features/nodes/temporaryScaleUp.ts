@@ -88,7 +88,7 @@ export function createTemporaryScaleUp(
   }
 
   async function* waitForAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-    if (scaledUp.size === 0) return { state: 'skipped', detail: 'Nothing to wait for' }
+    if (scaledUp.size === 0) return { state: 'skipped', detail: 'No service was scaled up' }
     const result = yield* watch(tools, signal, watchServiceUpdates([...scaledUp.values()]))
     if (result === null) return { state: 'stopped' }
     if (result.state === 'converged') return { state: 'done', detail: result.detail }

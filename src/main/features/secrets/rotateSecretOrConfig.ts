@@ -109,7 +109,7 @@ function createSummary({ to, affected }: RotationPlan, updatedServiceIds: Readon
         movedNames.length === 0
           ? `No service uses ${to}`
           : `${formatList(movedNames, 20)} ${movedNames.length === 1 ? 'uses' : 'use'} ${to}`
-      return remaining.length === 0 ? first : `${first}; not moved: ${remaining.join(', ')}`
+      return remaining.length === 0 ? first : `${first}; services not updated: ${remaining.join(', ')}`
     },
   }
 }

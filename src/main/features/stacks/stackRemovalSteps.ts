@@ -292,5 +292,5 @@ async function removeVolume(
     return { state: 'done', detail: 'Already removed' }
   }
   report.removed.push(`volume ${name} on ${hostname}`)
-  return { state: 'done', detail: 'Removed with its data' }
+  return { state: 'done', detail: 'The volume and its data were removed' }
 }

@@ -117,7 +117,7 @@ export function ActionForm(props: ActionFormProps) {
   // An autoscaling rule has no fixed replica count, so the preview's title and consequences do not apply.
   const isAutoscaling = isLater && kind === 'load'
   const title = isAutoscaling
-    ? `Scale ${targetOf(actions[0])} by load`
+    ? `Scale ${targetOf(actions[0])} based on load`
     : ((isLater ? ruleSaver.ruleName : null) ??
       preview?.title ??
       props.provisional ??

@@ -51,7 +51,7 @@ const outcomes: Readonly<Record<AuditEntry['outcome'], LabeledStatus>> = {
   failed: { status: 'bad', word: 'Failed' },
   refused: { status: 'bad', word: 'Refused' },
   superseded: { status: 'idle', word: 'Superseded' },
-  detached: { status: 'idle', word: 'Not watched' },
+  detached: { status: 'idle', word: 'Not monitored' },
   stopped: { status: 'hold', word: 'Stopped' },
 }
 

@@ -71,8 +71,10 @@ function Channel({ channel, onEdit }: { readonly channel: AlertChannel; readonly
             {quiet !== null && `, quiet from ${quiet.from} to ${quiet.to}`}
           </span>
         </div>
-        {!usable && <StatusLabel status="bad">Inactive: enter the address again</StatusLabel>}
-        {isTemporary && <StatusLabel status="warn">Address will be lost when Swarmdeck closes</StatusLabel>}
+        {!usable && <StatusLabel status="bad">Webhook URL is missing. Enter it again</StatusLabel>}
+        {isTemporary && (
+          <StatusLabel status="warn">Webhook URL will be lost when Swarmdeck closes</StatusLabel>
+        )}
         {test.data !== undefined && <StatusLabel status="ok">{test.data.detail}</StatusLabel>}
         <Button size="xs" variant="default" aria-label={`Edit ${name}`} onClick={onEdit}>
           Edit…

@@ -30,7 +30,7 @@ const conditionOptions = [
   { value: 'serviceMemory', label: 'Service memory usage' },
   { value: 'deploy', label: 'A deploy failed' },
   { value: 'automation', label: 'An automation rule or a backup failed' },
-  { value: 'operation', label: 'Any other operation failed' },
+  { value: 'operation', label: 'An operation other than a deploy, rule or backup failed' },
   { value: 'away', label: 'The cluster is unreachable' },
   ...Object.entries(SELF_MONITORING_LABELS).map(([value, label]) => ({ value, label })),
 ]
@@ -154,10 +154,10 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
           error={form.errors['when.over']}
         />
       )}
-      <NumberInput label="For at least" suffix=" min" min={0} max={1440} {...form.field('minutes')} />
+      <NumberInput label="Minimum duration" suffix=" min" min={0} max={1440} {...form.field('minutes')} />
       {kind !== 'away' && !(kind in SELF_MONITORING_LABELS) && (
         <TagsInput
-          label="Only on"
+          label="Limit to"
           description="Names of nodes, services or stacks. Leave empty to include all."
           data={[...names]}
           {...form.field('only')}
@@ -172,7 +172,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
         </Checkbox.Group>
       )}
       <Select
-        label="Remind while firing"
+        label="Reminder interval"
         data={getReminderOptions(rule.remindHours)}
         {...form.select('remindHours')}
       />

@@ -43,8 +43,8 @@ function describePreview({ day, week, basis, highest }: Preview, kind: AlertRule
     return 'No preview is available, because no metrics have been recorded yet.'
   const fired =
     week === 0
-      ? 'Would not have fired in this cluster in the last 7 days'
-      : `Would have fired in this cluster ${formatPlural(day, 'time')} in the last 24 hours and ${formatPlural(week, 'time')} in the last 7 days`
+      ? 'In this cluster, the rule would not have fired in the last 7 days'
+      : `In this cluster, the rule would have fired ${formatPlural(day, 'time')} in the last 24 hours and ${formatPlural(week, 'time')} in the last 7 days`
   return `${fired}, based on ${basis}.`
 }
 

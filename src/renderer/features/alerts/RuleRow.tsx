@@ -47,7 +47,7 @@ export function RuleRow({ rule, channels, alerts, onEdit }: RuleRowProps) {
       <Switch
         checked={rule.on}
         disabled={save.isPending}
-        aria-label={`Watch for ${rule.name}`}
+        aria-label={`Enable ${rule.name}`}
         onChange={(event) => save.mutate({ ...rule, on: event.currentTarget.checked })}
       />
     </li>

@@ -41,7 +41,7 @@ export function describeRule({ when, minutes, only }: AlertRule): string {
 const FAILURE_LABELS = {
   deploy: 'a stack or app could not be deployed',
   automation: 'an automation rule or a backup failed',
-  operation: 'any other operation failed',
+  operation: 'an operation other than a deploy, rule or backup failed',
 } as const
 
 export const SELF_MONITORING_LABELS = {

@@ -98,7 +98,7 @@ function HostDetails({ host: { name, address, running, error } }: { readonly hos
           Switch to {name}
         </Button>
         <Button variant="default" disabled={running === null} onClick={move}>
-          Move clusters and rules there…
+          Move clusters and rules to host…
         </Button>
         <Button variant="subtle" color="gray" loading={detach.isPending} onClick={() => detach.mutate()}>
           Forget host

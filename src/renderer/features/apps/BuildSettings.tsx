@@ -21,10 +21,10 @@ export function BuildSettings({ app }: { readonly app: App }) {
       <Button
         size="xs"
         variant="default"
-        aria-label="Edit build"
+        aria-label="Edit build settings"
         onClick={() =>
           openDialog(
-            `Builds of ${app.name}`,
+            `Build settings of ${app.name}`,
             (control) => (
               <BuildDialog connectionId={connectionId} app={app} nodes={nodes} control={control} />
             ),

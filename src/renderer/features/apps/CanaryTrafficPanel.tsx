@@ -84,8 +84,8 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
             ? renderSplitButton(`Hold at ${percent}%`, percent, false, false)
             : percent < 100 &&
               renderSplitButton('Increase gradually', percent === 0 ? nextShare(0) : percent, true, false)}
-          {renderSplitButton(`All to ${oldName}`, 0)}
-          {renderSplitButton(`All to ${newName}`, 100)}
+          {renderSplitButton(`Send all to ${oldName}`, 0)}
+          {renderSplitButton(`Send all to ${newName}`, 100)}
         </>
       }
     >

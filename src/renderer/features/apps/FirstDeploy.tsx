@@ -52,7 +52,7 @@ export function FirstDeploy({ name, operation, build }: FirstDeployProps) {
                 component={Link}
                 to={`${address.newApp(connectionId)}?again=${encodeURIComponent(name)}`}
               >
-                Change and try again
+                Edit and try again
               </Button>
             )
           }

@@ -173,7 +173,7 @@ function RegistryDialog({ connectionId, choices, control }: RegistryDialogProps)
       confirm="Set up registry"
       isReady={node !== ''}
     >
-      <DataNodeField label="Node for the images" choices={choices} {...form.field('node')} />
+      <DataNodeField label="Storage node" choices={choices} {...form.field('node')} />
     </ActionForm>
   )
 }

@@ -85,7 +85,7 @@ export function VersionsPanel({ app, service, state, isRouted }: VersionsPanelPr
                   </ActionButton>
                   <Menu position="bottom-end">
                     <Menu.Target>
-                      <ActionIcon aria-label={`More for ${version.commit.slice(0, 7)}`}>
+                      <ActionIcon aria-label={`More actions for ${version.commit.slice(0, 7)}`}>
                         <IconDots size={16} stroke={1.6} aria-hidden />
                       </ActionIcon>
                     </Menu.Target>

@@ -56,7 +56,7 @@ export function appColumns(connectionId: string, metrics: ThrottledMetrics): rea
     },
     {
       id: 'name',
-      label: 'App, repository',
+      label: 'App',
       width: 200,
       characters: ({ app }) => Math.max(app.name.length + (app.preview ? 3 : 0), formatSubtitle(app).length),
       hideable: false,

@@ -87,7 +87,7 @@ export function ActionPicker(props: ActionPickerProps) {
       }
     >
       <Select
-        label="What it does"
+        label="Action"
         placeholder="Choose an action"
         data-autofocus
         autoFocus={isForExistingRule}

@@ -58,7 +58,7 @@ const OVERLAP_OPTIONS = [
 const SINGLE_ACTION_TRIGGERS = [
   {
     value: 'load',
-    label: 'By load',
+    label: 'Based on load',
     kind: 'service.scale',
     error: 'An autoscaling rule must have exactly one action: scaling a service.',
   },
@@ -394,7 +394,7 @@ function TriggerChoice({ value, special, onChange }: TriggerChoiceProps) {
   const kinds = [...useTriggerKinds().filter((each) => each.value !== 'now'), ...special]
   return (
     <SegmentedControl
-      aria-label="When it runs"
+      aria-label="Trigger"
       fullWidth
       value={value}
       onChange={onChange}

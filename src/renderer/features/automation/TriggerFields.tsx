@@ -44,11 +44,11 @@ export function TriggerPicker({ trigger, scaleTarget = null }: TriggerFieldsProp
   return (
     <div className={classes.choice}>
       <SegmentedControl
-        aria-label="When it runs"
+        aria-label="Trigger"
         fullWidth
         value={trigger.values.kind}
         onChange={(kind) => trigger.change({ kind })}
-        data={scaleTarget !== null ? [...kinds, { value: 'load', label: 'By load' }] : kinds}
+        data={scaleTarget !== null ? [...kinds, { value: 'load', label: 'Based on load' }] : kinds}
       />
       <TriggerFields trigger={trigger} scaleTarget={scaleTarget} />
     </div>

@@ -132,7 +132,7 @@ describe('the run history of a rule', () => {
     const { inputsOf } = renderPage({ on: false, problem }, {}, <Linked />)
     await runs()
     expect(await screen.findByRole('row', { name: /^Blocked/ })).toHaveTextContent('Token gone')
-    await press('Take over and turn on')
+    await press('Take ownership and turn on')
     expect(inputsOf('automation.change')).toEqual([{ id: 'r1', to: { on: true } }])
   })
 })
@@ -179,7 +179,7 @@ describe('the rule editor', () => {
     await press('Add action…')
     await user.keyboard('{Escape}')
     await press('Add action…')
-    await choose('What it does', 'Pull an image')
+    await choose('Action', 'Pull an image')
     await press('Next')
     await user.click(screen.getByLabelText('Remove action: Scale'))
     await user.keyboard('{Escape}')
@@ -245,7 +245,7 @@ describe('the rule editor', () => {
   it('rejects an autoscaling rule that does anything besides scaling one service', async () => {
     const changes = await edit({ when: { kind: 'load', figure: 'cpu', target: 60, min: 2, max: 4 } })
     await press('Add action…')
-    await choose('What it does', 'Free space')
+    await choose('Action', 'Free space')
     await press('Next')
     await press('Save')
     expect(within(screen.getByLabelText('Actions', { selector: 'div' })).getByRole('alert')).toBeVisible()
@@ -275,7 +275,7 @@ describe('New rule', () => {
       ['Job', 'report'],
       { name: 'Run report', actions: [{ kind: 'service.restart', service: 'report' }] },
     ],
-    ['Scale by load', ['Service', 'api'], { when: { kind: 'load' }, actions: [{ service: 'api' }] }],
+    ['Scale based on load', ['Service', 'api'], { when: { kind: 'load' }, actions: [{ service: 'api' }] }],
     [
       'Deploy a stack from Git',
       ['Stack', 'shop'],
@@ -284,7 +284,7 @@ describe('New rule', () => {
   ] as const)('offers "%s"', async (choice, [label, target], draft) => {
     const { inputsOf } = renderPage({}, { 'stacks.revisions': () => revisions })
     await press('New rule')
-    await choose('What it does', choice)
+    await choose('Action', choice)
     await choose(label, target)
     await press('Next')
     await press('Create rule')
@@ -294,7 +294,7 @@ describe('New rule', () => {
   it('lets the user choose what "Free space" removes', async () => {
     const { inputsOf } = renderPage()
     await press('New rule')
-    await choose('What it does', 'Free space')
+    await choose('Action', 'Free space')
     await press('Next')
     await user.click(screen.getByLabelText('Unused networks'))
     await choose('Nodes', 'node2')

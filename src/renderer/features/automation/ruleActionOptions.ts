@@ -28,7 +28,7 @@ export interface RuleChoice {
   readonly name?: (targetLabel: string) => string
 }
 
-export const SCALE_BY_LOAD = 'Scale by load'
+export const SCALE_BY_LOAD = 'Scale based on load'
 
 export const freeSpaceOnAllNodes = (): Action =>
   freeSpace.schema.parse({ kind: 'image.prune', nodes: [allNodes] })

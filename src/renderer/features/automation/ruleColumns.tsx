@@ -18,8 +18,8 @@ export type RuleRow = AutomationState
 const TRIGGER_LABELS = {
   schedule: 'On a schedule',
   alert: 'On an alert',
-  commit: 'On commits',
-  load: 'By load',
+  commit: 'On new commits',
+  load: 'Based on load',
 } as const
 
 /** Most urgent first. */
@@ -51,7 +51,7 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
   },
   {
     id: 'name',
-    label: 'What it does',
+    label: 'Rule',
     width: 200,
     grow: true,
     hideable: false,

@@ -61,7 +61,7 @@ export function ProblemNotice({ rule }: { readonly rule: AutomationState }) {
         variant="default"
         onClick={() => void client.automation.change({ id, to: { on: true } }).catch(notifyError)}
       >
-        Take over and turn on
+        Take ownership and turn on
       </Button>
     </DisabledReason>
   )

@@ -280,11 +280,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
         </DisabledReason>
       </div>
       {hasSource('volume') && (
-        <Select
-          label="While volumes are read"
-          data={[...SERVICE_MODE_OPTIONS]}
-          {...form.select('meanwhile')}
-        />
+        <Select label="During the backup" data={[...SERVICE_MODE_OPTIONS]} {...form.select('meanwhile')} />
       )}
       {includesClusterDefinition && (
         <>

@@ -30,7 +30,7 @@ function DefinitionName({ cluster, stack, swarmId }: Row) {
 }
 
 function renderStatus({ format, fileProblem, missingCount, lostCount, tested, secretValues }: Row) {
-  if (format !== 1) return <StatusLabel status="idle">From a newer version</StatusLabel>
+  if (format !== 1) return <StatusLabel status="idle">Needs a newer Swarmdeck</StatusLabel>
   if (fileProblem !== undefined) return <StatusLabel status="bad">Damaged</StatusLabel>
   const count = Math.max(missingCount + lostCount, tested?.missingCount ?? 0)
   if (count > 0) return <StatusLabel status="warn">{formatPlural(count, 'item')} missing</StatusLabel>

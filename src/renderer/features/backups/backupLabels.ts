@@ -12,7 +12,7 @@ const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
   none: { status: 'bad', word: 'No backup' },
   untrusted: { status: 'bad', word: 'Test failed' },
   damaged: { status: 'bad', word: 'Damaged' },
-  undersized: { status: 'warn', word: 'Check size' },
+  undersized: { status: 'warn', word: 'Size dropped' },
   unreached: { status: 'warn', word: 'Unreachable' },
   outOfDate: { status: 'warn', word: 'Out of date' },
   backedUp: { status: 'ok', word: 'Backed up' },

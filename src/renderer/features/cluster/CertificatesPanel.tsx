@@ -123,7 +123,7 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
           ),
         },
         {
-          label: 'Node validity',
+          label: 'Certificate lifetime',
           value: (
             <>
               <b className={classes.strong}>{formatSeconds(lifetime)}</b>{' '}
@@ -135,7 +135,7 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
           ? []
           : [
               {
-                label: 'Next to expire',
+                label: 'Earliest expiry',
                 value: (
                   <>
                     <b

@@ -76,7 +76,7 @@ describe('editing the settings', () => {
     const { drawn: view, dialog, type, confirm } = await edit()
     await type(/Node certificate lifetime/, '0.01')
     expect(await dialog.findByText('Enter at least one hour.')).toBeVisible()
-    await type(/Snapshot every/, '0')
+    await type(/Snapshot interval/, '0')
     expect(await dialog.findByText('Enter at least 1.')).toBeVisible()
     expect(confirm()).toBeDisabled()
     expect(view.inputsOf('actions.preview')).toEqual([])

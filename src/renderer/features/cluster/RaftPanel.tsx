@@ -47,7 +47,7 @@ function Facts({ details }: { readonly details: SwarmDetails }) {
   return (
     <FactList
       facts={[
-        { label: 'Snapshot every', value: formatPlural(settings.snapshotInterval, 'entry', 'entries') },
+        { label: 'Snapshot interval', value: formatPlural(settings.snapshotInterval, 'entry', 'entries') },
         { label: 'Old snapshots kept', value: formatCount(settings.keepOldSnapshots) },
         { label: 'Heartbeat', value: formatPlural(heartbeatTicks, 'tick') },
         { label: 'Election', value: formatPlural(electionTicks, 'tick') },

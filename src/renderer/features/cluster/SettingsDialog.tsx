@@ -76,7 +76,7 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
       <div className={classes.twoColumns}>
         {renderNumberField(
           'snapshotInterval',
-          'Snapshot every',
+          'Snapshot interval',
           ' entries',
           'The number of log entries between two Raft snapshots.',
         )}

@@ -248,7 +248,7 @@ function NodeList({ plans, missing, disks, excluded, onExcludedChange, shown, on
     <div className={classes.list}>
       <div className={classes.head}>
         <span>Node</span>
-        <span>To be freed / Free afterward</span>
+        <span>Space to reclaim / Free space afterward</span>
       </div>
       <ul>
         {plans.map(({ nodeId, hostname, bytes }) => (

@@ -69,7 +69,7 @@ function Columns({ all, isOn, chosen, onChange }: ColumnChoice) {
         classNames={{ label: classes.columnsLabel ?? '' }}
         size="xs"
         labelPosition="left"
-        label="Fields as columns"
+        label="Show fields as columns"
         checked={isOn}
         onChange={() => onChange({ isOn: !isOn, chosen })}
       />

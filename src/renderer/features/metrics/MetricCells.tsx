@@ -278,7 +278,7 @@ function LoadNumber({
   const note = isPartial
     ? `Includes only ${load.measured} of ${load.running} running tasks`
     : metric === 'cpu' && throttledPercent >= 1
-      ? `Throttled by its CPU limit ${formatPercent(throttledPercent)} of the time`
+      ? `Throttled ${formatPercent(throttledPercent)} of the time because of its CPU limit`
       : undefined
   return (
     <MetricValue metrics={metrics} at={at} title={note}>

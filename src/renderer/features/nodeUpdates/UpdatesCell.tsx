@@ -20,7 +20,7 @@ export function UpdatesCell({ nodeId }: { readonly nodeId: string }) {
   if (incomplete) return <StatusLabel status="bad">Incomplete</StatusLabel>
   if (packages.length === 0) {
     if (rebootRequired) return <StatusLabel status="warn">Reboot required</StatusLabel>
-    return <span title="According to the package lists that the node last downloaded">None known</span>
+    return <span title="According to the package lists that the node last downloaded">No updates found</span>
   }
   const security = packages.filter((each) => each.security).length
   const count = security === 0 ? `${packages.length}` : `${packages.length} (${security} security)`

@@ -166,8 +166,12 @@ function factsOf(link: NodeLink) {
           { label: 'Root access', value: describeRootAccess(state.root, link.address) },
         ]
       : []),
-    ...(testedAt === null ? [] : [{ label: 'Tested', value: <RelativeTime at={testedAt} suffix="ago" /> }]),
-    ...(state.state === 'untested' ? [{ label: 'Tested', value: 'Not since Swarmdeck started' }] : []),
+    ...(testedAt === null
+      ? []
+      : [{ label: 'Last test', value: <RelativeTime at={testedAt} suffix="ago" /> }]),
+    ...(state.state === 'untested'
+      ? [{ label: 'Last test', value: 'Not tested since Swarmdeck started' }]
+      : []),
   ]
 }
 

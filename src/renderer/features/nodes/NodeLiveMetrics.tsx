@@ -27,7 +27,7 @@ export function NodeLiveMetrics({ nodeId }: { readonly nodeId: string }) {
       ? []
       : [
           {
-            label: 'Time spent waiting, last 10 s',
+            label: 'Resource pressure (last 10 s)',
             value: `CPU ${formatPercent(pressure.cpu)}, memory ${formatPercent(pressure.memory)}, disk ${formatPercent(pressure.io)}`,
           },
         ]),

@@ -63,7 +63,7 @@ describe('machineFacts', () => {
       Kernel: '6.1.0',
       'Storage driver': 'overlay2, in /var/lib/docker',
       Disk: '40 GiB free of 100 GiB',
-      'Up for': '1 d 1 h',
+      Uptime: '1 d 1 h',
       Clock: 'In sync',
       Containers: '3 running of 5 containers',
     })

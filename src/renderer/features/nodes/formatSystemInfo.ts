@@ -32,7 +32,7 @@ export function formatSystemInfo(machine: NodeMachine, now: number): readonly Ma
       disk === null ? null : `${formatBytes(disk.freeBytes)} free of ${formatBytes(disk.totalBytes)}`,
       disk !== null && disk.totalBytes > 0 && disk.freeBytes / disk.totalBytes < LOW_DISK_RATIO,
     ),
-    fact('Up for', uptimeSeconds === null ? null : formatSeconds(uptimeSeconds)),
+    fact('Uptime', uptimeSeconds === null ? null : formatSeconds(uptimeSeconds)),
     clockFact(machine.clockOffsetMs),
     fact(
       'Containers',

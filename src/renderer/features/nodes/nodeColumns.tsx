@@ -212,7 +212,7 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
     },
     {
       id: 'memory',
-      label: 'Memory size',
+      label: 'Total memory',
       width: 96,
       align: 'right',
       priority: 4,

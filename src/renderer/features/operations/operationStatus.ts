@@ -10,7 +10,7 @@ const statuses: Readonly<Record<OperationState, LabeledStatus>> = {
   paused: { status: 'hold', word: 'Paused' },
   failed: { status: 'bad', word: 'Failed' },
   superseded: { status: 'idle', word: 'Superseded' },
-  detached: { status: 'idle', word: 'Not watched' },
+  detached: { status: 'idle', word: 'Not monitored' },
   stopped: { status: 'hold', word: 'Stopped' },
 }
 

@@ -28,7 +28,7 @@ it('creates the sample service and then shows a link to it', async () => {
     },
   })
   expect(screen.getByRole('link', { name: 'New stack' })).toHaveAttribute('href', address.newStack('c1'))
-  await userEvent.click(screen.getByRole('button', { name: 'Create hello…' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Create sample service…' }))
   await userEvent.click(
     await within(await screen.findByRole('dialog')).findByRole('button', { name: 'Create hello' }),
   )

@@ -63,7 +63,7 @@ export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
             title="Try a service"
             sentence="A small web server on port 8080, to check that the swarm works."
           >
-            <ActionButton action={createSample}>Create hello…</ActionButton>
+            <ActionButton action={createSample}>Create sample service…</ActionButton>
           </Step>
         ) : (
           <SampleStep service={firstService} state={state} />

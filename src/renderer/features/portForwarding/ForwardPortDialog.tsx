@@ -27,7 +27,7 @@ interface OpenPortOptions {
 }
 
 export function openForwardPortDialog(options: OpenPortOptions): void {
-  openDialog(`Open a port to ${options.service.name}`, ({ close }) => (
+  openDialog(`Forward a port to ${options.service.name}`, ({ close }) => (
     <LocalOnlyPortForm {...options} onClose={close} />
   ))
 }

@@ -262,7 +262,7 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
                     aria-label={`Move every service to ${each.name}…`}
                     onClick={() => openRotate(connectionId, each, versions, each)}
                   >
-                    Move services here…
+                    Use this version…
                   </Button>
                 </DisabledReason>
               ),

@@ -145,7 +145,7 @@ function MoreActions({ service, connectionId }: ServiceHeaderProps) {
           leftSection={<IconPlugConnected size={15} stroke={1.6} aria-hidden />}
           onClick={() => openForwardPortDialog({ connectionId, service, tasks })}
         >
-          Open a port…
+          Forward a port…
         </Menu.Item>
         <Menu.Item
           disabled={(blocked ?? scopeReason) !== null}

@@ -120,7 +120,7 @@ function placementSettings(record: ServiceSpecRecord): readonly Setting[] {
   return [
     ...listSetting('Constraints', placement?.Constraints),
     ...listSetting(
-      'Spread over',
+      'Spread by label',
       placement?.Preferences?.flatMap((each) => each.Spread?.SpreadDescriptor ?? []),
     ),
   ]

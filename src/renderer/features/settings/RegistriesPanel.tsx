@@ -244,7 +244,7 @@ function RegistryLoginForm({ control, clusters, ...initialValues }: RegistryLogi
         visibilityToggleButtonProps={{ 'aria-label': 'Show the password' }}
       />
       <Select
-        label="Verify with"
+        label="Cluster to test on"
         description="Swarmdeck tests the credentials on the selected cluster, because images are pulled by the cluster."
         data={clusters.map(({ id, name }) => ({ value: id, label: name }))}
         {...form.select('connectionId')}

@@ -122,7 +122,7 @@ export function BuildDialog(props: BuildDialogProps) {
       />
       <div className={classes.two}>
         <Select
-          label="Build on"
+          label="Build node"
           data={[
             { value: '', label: 'The connected Docker host' },
             ...nodes.map(({ id, hostname }) => ({ value: id, label: hostname })),

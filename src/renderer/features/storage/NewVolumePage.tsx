@@ -104,7 +104,7 @@ export function NewVolumePage() {
               />
               {!isLocal && (profiles.data?.length ?? 0) > 0 && (
                 <Select
-                  label="Saved share"
+                  label="Use a saved share"
                   placeholder="None"
                   clearable
                   data={(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name }))}

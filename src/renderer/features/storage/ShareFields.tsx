@@ -89,7 +89,7 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
         <>
           <TextInput label="Share" placeholder="team" {...text('share')} />
           <div className={classes.pair}>
-            <TextInput label="User" placeholder="Guest if empty" {...text('user')} />
+            <TextInput label="User" placeholder="Leave empty for guest access" {...text('user')} />
             <PasswordInput
               label="Password"
               value={form.password}

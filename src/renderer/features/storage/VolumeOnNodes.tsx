@@ -48,7 +48,7 @@ export function VolumeOnNodes({
       }
     >
       <SimpleTable
-        scrollLabel="Options on nodes"
+        scrollLabel="Volume options on each node"
         rows={on}
         rowId={(each) => each.nodeId}
         alignTop

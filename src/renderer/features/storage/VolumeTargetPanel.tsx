@@ -71,7 +71,7 @@ export function VolumeTargetPanel({
           : 'Enter a volume name',
   }
   return (
-    <Panel title="Use the volume">
+    <Panel title="Where to use the volume">
       <div className={classes.form}>
         <TextInput label="Volume name" placeholder="shop_data" {...form.text('name')} spellCheck={false} />
         <SegmentedControl

@@ -124,7 +124,7 @@ describe('volume labels', () => {
         },
       ],
     })
-    expect(volumeStatus(failing)).toEqual({ status: 'bad', word: 'Mount fails' })
+    expect(volumeStatus(failing)).toEqual({ status: 'bad', word: 'Mount failed' })
     expect(describeVolumeProblem(failing)).toBe('web on node2: 10.0.0.5 has no export /x')
     expect(volumeStatus(volume({ differs: [] })).word).toBe('Unused')
     expect(describeVolumeProblem(volume({ differs: ['password'] }))).toBe(

@@ -87,7 +87,7 @@ function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackD
         {stack !== newStackValue && (
           <Select
             label="Mounted by"
-            placeholder="No service yet"
+            placeholder="None"
             data={(stacks.get(stack) ?? []).toSorted()}
             {...form.field('service')}
             clearable

@@ -9,12 +9,12 @@ import { capitalize } from '../../../shared/text/strings.ts'
 export function volumeStatus(volume: Volume): LabeledStatus {
   const { failures, differs, drifted, on, services, space, shareProblem } = volume
   if (shareProblem !== undefined) return { status: 'bad', word: 'No response' }
-  if (failures.length > 0) return { status: 'bad', word: 'Mount fails' }
+  if (failures.length > 0) return { status: 'bad', word: 'Mount failed' }
   if (space !== undefined && isNearlyFull(space)) return { status: 'warn', word: 'Low space' }
   if (differs.length > 0) return { status: 'warn', word: 'Differs' }
   if (drifted.length > 0) return { status: 'warn', word: 'Drifted' }
   if (on.some(({ users }) => users.some(({ running }) => running))) return { status: 'ok', word: 'In use' }
-  if (services.length > 0) return { status: 'idle', word: on.length === 0 ? 'Not seen' : 'Mounted' }
+  if (services.length > 0) return { status: 'idle', word: on.length === 0 ? 'Not found' : 'Mounted' }
   return { status: 'idle', word: 'Unused' }
 }
 

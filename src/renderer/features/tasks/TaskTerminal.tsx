@@ -129,7 +129,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
         title="Terminal is docked"
         action={
           <Button variant="default" onClick={() => moveToPage(dockedTerminal)}>
-            Show it here
+            Show terminal here
           </Button>
         }
       >

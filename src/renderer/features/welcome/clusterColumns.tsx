@@ -59,7 +59,7 @@ export const clusterColumns = (
   },
   {
     id: 'disk',
-    label: 'Fullest disk',
+    label: 'Highest disk usage',
     width: 220,
     highestFirst: true,
     sortBy: ({ glance }) => glance.fullestDisk?.percent ?? null,

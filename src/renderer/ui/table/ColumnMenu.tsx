@@ -30,7 +30,7 @@ export function ColumnMenu({ columns, hidden, dropped, onToggle }: ColumnMenuPro
             checked={!hidden.has(column.id)}
             rightSection={
               !hidden.has(column.id) && dropped.has(column.id) ? (
-                <span className={classes.noRoom}>does not fit</span>
+                <span className={classes.noRoom}>window too narrow</span>
               ) : null
             }
             onChange={() => onToggle(column.id)}

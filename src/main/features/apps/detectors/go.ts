@@ -61,7 +61,7 @@ export const go: Detect = async (folder, overrides) => {
       `EXPOSE ${port}`,
       cmdInstruction(start),
     ),
-    because: mainPackage.path === '.' ? 'go.mod' : `go.mod with ${mainPackage.path.slice(2)}`,
+    because: mainPackage.path === '.' ? 'go.mod' : `go.mod and ${mainPackage.path.slice(2)}`,
   }
 }
 

@@ -88,7 +88,7 @@ async function detectMaven({ paths, read }: AppFolder): Promise<BuildTool | null
     build: `mvn -B -DskipTests${uberJarFlag}${moduleFlags} package`,
     cache: '/root/.m2',
     jars: `${module === undefined ? '' : `${module}/`}target/*.?ar`,
-    because: module === undefined ? 'pom.xml' : `pom.xml with ${module}`,
+    because: module === undefined ? 'pom.xml' : `pom.xml (module ${module})`,
   }
 }
 

@@ -216,7 +216,7 @@ async function detectServer(
         ? 'python manage.py collectstatic --noinput'
         : '',
       start: gunicorn(module),
-      because: `manage.py with ${module}`,
+      because: `manage.py and ${module}`,
     }
   }
   const isAsync = has('fastapi') || has('starlette')
@@ -241,7 +241,7 @@ async function detectServer(
       server: '',
       build: '',
       start: `streamlit run ${main} --server.address 0.0.0.0 --server.port $PORT`,
-      because: `Streamlit with ${main}`,
+      because: `Streamlit app in ${main}`,
     }
   return {
     title: 'Python',

@@ -125,7 +125,7 @@ async function detectServer({ paths, read }: AppFolder, gems: readonly string[])
       title: 'Rails',
       build: hasAssets ? 'SECRET_KEY_BASE=unused bundle exec rails assets:precompile' : '',
       start: usesSqlite ? `bundle exec rails db:prepare && exec ${server}` : server,
-      because: 'Gemfile with config/application.rb',
+      because: 'Gemfile and config/application.rb',
     }
   }
   const title = ['Hanami', 'Sinatra', 'Roda'].find((name) => gems.includes(name.toLowerCase())) ?? 'Rack'
@@ -135,7 +135,7 @@ async function detectServer({ paths, read }: AppFolder, gems: readonly string[])
       title,
       build: '',
       start: `exec bundle exec ${servers[other ?? 'puma']}`,
-      because: 'Gemfile with config.ru',
+      because: 'Gemfile and config.ru',
     }
   }
   for (const file of [...paths].filter((path) => /^[\w-]+\.rb$/.test(path)).toSorted())
@@ -144,7 +144,7 @@ async function detectServer({ paths, read }: AppFolder, gems: readonly string[])
         title: 'Sinatra',
         build: '',
         start: `bundle exec ruby ${file}`,
-        because: `Gemfile with ${file}`,
+        because: `Gemfile and ${file}`,
       }
   return null
 }

@@ -99,9 +99,9 @@ export function ImageDistributionPanel({ edits, errors, onChange }: ImageDistrib
           </div>
         )}
         <Select
-          label="Built on"
+          label="Build node"
           data={[
-            { value: '', label: 'the least loaded node' },
+            { value: '', label: 'Least loaded node' },
             ...readyNodes.map(({ id, hostname }) => ({ value: id, label: hostname })),
           ]}
           value={buildOn}

@@ -215,7 +215,7 @@ export function NewAppPage() {
                     variant="subtle"
                     onClick={() => setEdits((previous) => withoutVariables(previous, formProblem.variables))}
                   >
-                    {formProblem.variables.length === 1 ? 'Leave it out' : 'Leave them out'}
+                    {formProblem.variables.length === 1 ? 'Omit variable' : 'Omit variables'}
                   </Button>
                 )}
               </p>

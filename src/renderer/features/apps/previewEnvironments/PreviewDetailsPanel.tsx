@@ -98,7 +98,7 @@ function getSharingFacts(app: string, shares: PreviewShares): Fact[] {
     ...fact('Shared secrets', shares.secrets),
     ...fact('Shared build secrets', shares.buildSecrets),
     ...fact('Shared networks', shares.networks),
-    ...fact('Shared command', shares.before === '' ? [] : [shares.before]),
+    ...fact('Shared pre-deploy command', shares.before === '' ? [] : [shares.before]),
   ]
   return [
     ...(sharedData.length === 0

@@ -90,7 +90,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
         label="Automatically create previews for open pull requests, except those from forks"
         {...form.checkbox('pullRequests')}
       />
-      <h3 className={classes.head}>What previews get</h3>
+      <h3 className={classes.head}>Settings that previews inherit</h3>
       <MultiSelect
         label={`Variables of ${app.name}`}
         description="Previews get only the variables that you choose. Leave out production credentials."

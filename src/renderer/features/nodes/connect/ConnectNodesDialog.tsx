@@ -17,7 +17,7 @@ import dialog from '../../connections/Dialog.module.css'
 import classes from './ConnectNodes.module.css'
 
 const loginOptions: readonly { readonly value: CredentialsChoice; readonly label: string }[] = [
-  { value: 'connection', label: 'Same as cluster' },
+  { value: 'connection', label: 'Cluster login' },
   { value: 'shared', label: 'Shared login' },
   { value: 'own', label: 'Separate login' },
 ]

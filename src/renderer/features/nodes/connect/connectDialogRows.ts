@@ -88,7 +88,7 @@ function toErrorStatus(error: AppErrorData): LabeledStatus {
   const { code } = error
   if (needsUserInput(error)) return { status: 'warn', word: 'Input required' }
   if (code === 'ssh.hostKeyUnknown') return { status: 'warn', word: 'Host key not confirmed' }
-  if (code === 'nodeLink.none') return { status: 'warn', word: 'Login missing' }
+  if (code === 'nodeLink.none') return { status: 'warn', word: 'No credentials' }
   if (authErrorCodes.has(code)) return { status: 'warn', word: 'Login refused' }
   if (code.startsWith('docker.')) return { status: 'bad', word: 'Docker is not responding' }
   if (code.startsWith('ssh.hostKey')) return { status: 'bad', word: 'Host key changed' }

@@ -22,7 +22,7 @@ export function RestrictPortsDialog({ action, ...props }: RestrictPortsDialogPro
   return (
     <DraftActionForm {...props} action={form.data} confirm="Restrict ports">
       <TextInput
-        label="Also allow"
+        label="Addresses to allow"
         description="Optional. Addresses or subnets of servers that you plan to add to the swarm manually."
         placeholder="10.0.0.7, 10.0.1.0/24"
         {...form.text('allow')}
@@ -30,7 +30,7 @@ export function RestrictPortsDialog({ action, ...props }: RestrictPortsDialogPro
         data-autofocus
       />
       <TextInput
-        label="Stop allowing"
+        label="Addresses to remove"
         description="Optional. Addresses or subnets to remove from the allowed list."
         {...form.text('revoke')}
         {...monoText}

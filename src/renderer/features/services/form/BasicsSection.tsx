@@ -38,8 +38,8 @@ export function BasicsSection({ form }: SectionProps) {
             <SegmentedControl
               aria-label="Mode"
               data={[
-                { value: 'replicated', label: 'Replicas' },
-                { value: 'global', label: 'One on every node' },
+                { value: 'replicated', label: 'Replicated' },
+                { value: 'global', label: 'Global (one task per node)' },
               ]}
               {...form.getInputProps('mode')}
             />

@@ -45,7 +45,7 @@ export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }
   return (
     <section
       className={classes.key}
-      aria-label={singleKey === null ? 'First connections' : `First connection to ${singleKey.label}`}
+      aria-label={singleKey === null ? 'New host keys' : `First connection to ${singleKey.label}`}
     >
       <p className={classes.keyHead}>
         <IconKey size={15} stroke={1.6} aria-hidden />

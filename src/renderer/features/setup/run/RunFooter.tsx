@@ -110,7 +110,7 @@ export function RunFooter({ run, operation, requiredInput }: RunFooterProps) {
       </span>
       {isStopped && (
         <Button size="md" variant="default" onClick={() => setUndoOpen(true)}>
-          {isUndone ? 'Undo the rest…' : 'Undo…'}
+          {isUndone ? 'Continue undoing…' : 'Undo…'}
         </Button>
       )}
       <DisabledReason reason={reason}>

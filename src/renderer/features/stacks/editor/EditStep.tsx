@@ -135,7 +135,7 @@ export function EditStep(props: EditStepProps) {
         <div className={classes.banner} role="status">
           <span>These files were written for a single host. Some settings do not work in Swarm.</span>
           <Button size="xs" variant="default" onClick={() => setAdapting(true)}>
-            See what to adapt
+            Review required changes
           </Button>
         </div>
       )}

@@ -169,7 +169,9 @@ function FileMenu({ source, path, onChange }: FileMenuProps) {
             Merge as compose file
           </Menu.Item>
         )}
-        {order > 0 && <Menu.Item onClick={() => onChange(moveFileUp(source, path))}>Merge earlier</Menu.Item>}
+        {order > 0 && (
+          <Menu.Item onClick={() => onChange(moveFileUp(source, path))}>Move up in merge order</Menu.Item>
+        )}
         {order >= 0 && source.compose.length > 1 && (
           <Menu.Item onClick={() => onChange(withMerged(source, path, false))}>Do not merge</Menu.Item>
         )}

@@ -330,7 +330,7 @@ describe('an existing stack', () => {
         problems: [],
       }),
     })
-    await userEvent.click(await screen.findByRole('button', { name: 'See what to adapt' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Review required changes' }))
     const panel = within(await screen.findByRole('complementary', { name: 'Adapt to the swarm' }))
     expect(await panel.findByText(/Swarm names containers automatically/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
@@ -381,7 +381,7 @@ describe('an existing stack', () => {
         problems: [],
       }),
     })
-    await userEvent.click(await screen.findByRole('button', { name: 'See what to adapt' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Review required changes' }))
     await userEvent.click(await screen.findByRole('button', { name: 'Build reg.lab/web:1…' }))
     expect(within(await screen.findByRole('dialog')).getByLabelText('Image')).toHaveValue('reg.lab/web:1')
     expect(screen.getByText(/^Enter a value for TOKEN\. Values from the last deploy/)).toBeVisible()

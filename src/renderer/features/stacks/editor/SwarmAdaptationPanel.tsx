@@ -42,7 +42,7 @@ const effectStatuses: Readonly<
 > = {
   changed: { status: 'ok', word: 'Changed' },
   dropped: { status: 'warn', word: 'Dropped' },
-  refused: { status: 'bad', word: 'Not possible' },
+  refused: { status: 'bad', word: 'Unsupported' },
   asked: { status: 'hold', word: 'Choose' },
 }
 

@@ -7,7 +7,7 @@ const outcomes: Readonly<Record<StackRevision['outcome'], LabeledStatus>> = {
   rolledBack: { status: 'warn', word: 'Rolled back' },
   failed: { status: 'bad', word: 'Failed' },
   stopped: { status: 'hold', word: 'Stopped' },
-  detached: { status: 'idle', word: 'Not watched' },
+  detached: { status: 'idle', word: 'Not monitored' },
 }
 export const revisionStatus = ({ outcome }: Pick<StackRevision, 'outcome'>): LabeledStatus =>
   outcomes[outcome]

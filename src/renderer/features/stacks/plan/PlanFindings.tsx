@@ -108,7 +108,7 @@ function DnsrrButton({
   if (edited === null || services.length === 0) return null
   return (
     <Button variant="default" size="xs" onClick={() => files.onChange(edited)}>
-      Set dnsrr in file
+      Switch to DNS round robin
     </Button>
   )
 }

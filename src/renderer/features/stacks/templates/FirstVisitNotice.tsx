@@ -27,7 +27,12 @@ interface FirstVisitNoteProps {
 export function FirstVisitNote({ firstVisit: { access, note }, children }: FirstVisitNoteProps) {
   const isOpen = access !== 'login' && access !== 'none'
   return (
-    <div className={classes.firstVisit} data-open={isOpen || undefined} role="note" aria-label="First visit">
+    <div
+      className={classes.firstVisit}
+      data-open={isOpen || undefined}
+      role="note"
+      aria-label="Setup instructions"
+    >
       <StatusGlyph status={isOpen ? 'warn' : 'ok'} size={14} />
       <div>
         <strong>{ACCESS_TITLES[access]}</strong>
@@ -81,7 +86,7 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
           variant="default"
           onClick={() => setHiddenFor(isHidden ? '' : `${services[0]?.id} ${data.access}`)}
         >
-          {isHidden ? 'Show first-visit note' : 'Hide note'}
+          {isHidden ? 'Show setup instructions' : 'Hide instructions'}
         </Button>
       )}
     </div>

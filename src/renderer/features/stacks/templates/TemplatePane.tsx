@@ -165,7 +165,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
           )}
           {template.place !== null && (
             <DataNodeField
-              label="Node for the data"
+              label="Storage node"
               choices={nodeChoices}
               storage={template.storage}
               value={form.node}
