@@ -9,7 +9,7 @@ import { resolve } from 'node:path'
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'electron-vite'
 import type { Plugin } from 'vite'
-import { manualPlugin } from './scripts/manual.ts'
+import { manualPlugin } from './scripts/renderManual.ts'
 
 const fromRoot = (path: string) => resolve(import.meta.dirname, path)
 

@@ -90,7 +90,7 @@ export function fingerprint(folder: string): string {
     // The manual is part of the build.
     'README.md',
     'LICENSE',
-    'scripts/manual.ts',
+    'scripts/renderManual.ts',
     'scripts/manual.css',
     ...filesIn(folder, 'docs'),
   ]) {

@@ -97,7 +97,7 @@ async function serve(args: readonly string[]): Promise<void> {
 /** If this Node is too old, reruns the command in a child process with a newer one. */
 async function runOnSupportedNode(args: readonly string[], work: () => Promise<void>): Promise<void> {
   if (!isNodeTooOld()) return work()
-  const { ensureNode } = await import('./ensureNode.ts')
+  const { ensureNode } = await import('./ensureNodeVersion.ts')
   const { runInstead } = await loadProcessTools()
   const node = await ensureNode(
     `Swarmdeck needs Node.js ${MIN_NODE_VERSION.join('.')} or newer, but you are running ${process.versions.node}`,

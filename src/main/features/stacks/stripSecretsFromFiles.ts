@@ -2,7 +2,7 @@
 import type { StackFile, StackSource } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import { bytesOf } from '../../core/compose/load/decodeText.ts'
-import { parseEnvStatement } from '../../core/compose/load/envStatement.ts'
+import { parseEnvStatement } from '../../core/compose/load/parseEnvStatement.ts'
 import { Files } from '../../core/compose/load/stackFileLookup.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { cleanPath } from '../../core/compose/load/paths.ts'

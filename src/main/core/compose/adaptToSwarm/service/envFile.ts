@@ -1,6 +1,6 @@
 // Adapts `env_file`. Stacks do not support the long syntax, and they parse env files differently from Compose.
 import { isMap, isSeq } from 'yaml'
-import { escapeDollars, parseEnvStatement, type EscapedLookup } from '../../load/envStatement.ts'
+import { escapeDollars, parseEnvStatement, type EscapedLookup } from '../../load/parseEnvStatement.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { toProjectPath, readReferencedFile } from '../referencedFiles.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'

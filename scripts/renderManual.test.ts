@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
-import { renderManual } from './manual.ts'
+import { renderManual } from './renderManual.ts'
 import { root } from './nodeVersion.mjs'
 
 it('has a target for every link, heading anchor and image in the docs', () => {
