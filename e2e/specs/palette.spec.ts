@@ -1,5 +1,6 @@
 // Some commands in the command palette work by clicking a button on a page. They find the button by name, so
 // this test checks that those buttons exist.
+import { address } from '../../src/renderer/api/pageUrls.ts'
 import { pageButtons } from '../../src/renderer/features/palette/pageButtons.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 
@@ -16,10 +17,12 @@ test('the palette finds and clicks page buttons', { tag: '@core' }, async ({ swa
     const button = page.getByRole('main').getByRole('button', { name: buttonLabel, exact: true })
     await expect(button, label).toBeVisible()
   }
-  // Press the first letter before the palette has rendered. That letter must not be lost.
-  await page.evaluate(async () => {
+  await page.evaluate((hash) => (location.hash = hash), address.services(connectionId))
+  const filter = page.getByRole('main').getByRole('textbox', { name: /^Filter/ })
+  // Press the first letter before the palette has rendered, while another text field still has the focus.
+  await filter.evaluate(async (field) => {
     for (const key of [{ key: 'k', code: 'KeyK', ctrlKey: true }, { key: 'f' }]) {
-      document.body.dispatchEvent(new KeyboardEvent('keydown', { ...key, bubbles: true }))
+      field.dispatchEvent(new KeyboardEvent('keydown', { ...key, bubbles: true }))
       await new Promise((resolve) => queueMicrotask(() => resolve(null)))
     }
   })

@@ -25,13 +25,14 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
   const [query, setQuery] = useState('')
   const [isOpen, setOpen] = useState(false)
   const focused = useRef<Element | null>(null)
+  const searchField = useRef<HTMLInputElement>(null)
   // The search field receives focus only after a short delay. Capture any keys that the user presses meanwhile.
   // The listener reads a ref instead of `isOpen`, because a key can arrive before the next render.
   const capturesKeys = useRef(false)
   useEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
       const isLetter = event.key.length === 1 && !event.ctrlKey && !event.metaKey && !event.altKey
-      if (!capturesKeys.current || !isLetter || event.target instanceof HTMLInputElement) return
+      if (!capturesKeys.current || !isLetter || event.target === searchField.current) return
       event.preventDefault()
       event.stopPropagation()
       setQuery((current) => current + event.key)
@@ -65,6 +66,7 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
       attributes={{ content: { 'aria-label': 'Search or run a command' } }}
     >
       <Spotlight.Search
+        ref={searchField}
         placeholder="Search or run a command"
         aria-label="Search or run a command"
         leftSection={<IconSearch size={16} stroke={1.6} aria-hidden />}
