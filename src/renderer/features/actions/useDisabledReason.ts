@@ -25,6 +25,8 @@ import {
  */
 export type RequiredAccess = Role | 'cluster'
 
+export const READ_ONLY_REASON = 'This connection is read-only'
+
 export function getRequiredAccess(actions: readonly ActionInput[]): RequiredAccess {
   const role = highestRole(actions.map(getRequiredRole))
   return role === 'operator' && getAffectedResources(actions) === null ? 'cluster' : role
@@ -99,7 +101,7 @@ export function getBlockedReason(
   if (connection.role !== undefined && !hasRequiredRole(connection.role, role))
     return formatRequiredRole(role)
   if (requiredAccess === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
-  if (connection.readOnly) return 'This connection is read-only'
+  if (connection.readOnly) return READ_ONLY_REASON
   switch (link.state) {
     case 'connected':
       return problem === null ? null : problem.message

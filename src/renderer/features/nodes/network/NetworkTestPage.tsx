@@ -22,7 +22,7 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
-import { useDisabledReason } from '../../actions/useDisabledReason.ts'
+import { READ_ONLY_REASON, useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { notifyError } from '../../connections/notifyError.ts'
 import { AffectedServices } from './AffectedServices.tsx'
 import { cellsOf, describeRun, pairOf, ports, selectVisibleNodes, summarizeTest } from './networkMatrix.ts'
@@ -96,7 +96,7 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
         }}
       />
       {/* The test changes nothing, so it is allowed on read-only connections. */}
-      <DisabledReason reason={blocked === 'This connection is read-only' ? null : blocked}>
+      <DisabledReason reason={blocked === READ_ONLY_REASON ? null : blocked}>
         <Button
           variant="default"
           loading={isRequested || running}
