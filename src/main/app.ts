@@ -287,7 +287,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       caller,
       clusterState: (signal) => clusters.get(connection.id).feed.synced(signal),
       nodeHost: (nodeId, signal) => nodeLinks.host(connection.id, nodeId, signal),
-      connectedHost: (signal) => nodeLinks.connectedHost(connection.id, signal),
+      connectedHost: nodeLinks.pinConnectedHost(connection.id),
       socket: socketOf(clusters.connection(connection.id).endpoint),
       ...features.tools(connection, caller),
     }),

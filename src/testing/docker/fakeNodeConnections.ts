@@ -41,15 +41,17 @@ export function fakeNodeConnections(
       return { ...base, way: null, address: '', state: { state: 'failed', testedAt, error: error.toData() } }
     }
   }
+  const connectedHost = async (): Promise<Host> => {
+    if (options.connected) return options.connected
+    throw new AppError('connection.notConnected', 'Nothing is connected.')
+  }
   const all = (): Promise<NodeLink[]> => Promise.all(Object.keys(nodes).map(link))
   return {
     remembered,
     host: (_, nodeId) => getHost(nodeId),
     hostUnlessRefused: (_, nodeId) => getHost(nodeId),
-    connectedHost: async () => {
-      if (options.connected) return options.connected
-      throw new AppError('connection.notConnected', 'Nothing is connected.')
-    },
+    connectedHost,
+    pinConnectedHost: () => connectedHost,
     watch: async function* () {
       yield await all()
     },

@@ -10,7 +10,10 @@ import type { SiteGuard } from './siteCheckAfterDeploy.ts'
 
 /** Cluster access for multi-step actions. Both methods throw if the cluster is unavailable. */
 export interface StepTools {
-  /** Waits for a lost connection to recover, until `signal` aborts. */
+  /**
+   * Waits for a lost connection to recover, until `signal` aborts. After a failover, the engine belongs to
+   * another manager. To reach a specific node, use `ActionTools.nodeHost`.
+   */
   engine(signal: AbortSignal): Promise<Engine>
   state(): ClusterState
 }

@@ -26,7 +26,10 @@ export interface ActionTools {
    * `nodeLink.*` or `ssh.*` error if the node cannot be reached.
    */
   nodeHost(nodeId: string, signal: AbortSignal): Promise<Host>
-  /** Returns the host that Swarmdeck is connected to, even if it is not in a swarm. Do not close this shared host. */
+  /**
+   * Returns the host that Swarmdeck was connected to when the action started, even if that host is not in a
+   * swarm. A failover to another manager does not change the result. Do not close this shared host.
+   */
   connectedHost(signal: AbortSignal): Promise<Host>
   /** The path of the Docker socket on the connected host. Null if the connection uses no socket. */
   readonly socket: string | null

@@ -150,10 +150,9 @@ export class ClusterNodeLinks {
     return this.host(node, signal)
   }
 
-  /** Returns the host that the cluster connection currently uses, which may be a fallback manager. */
-  async connectedHost(signal: AbortSignal): Promise<Host> {
-    const { other } = this.#deps.route()
-    return other === null ? this.#getSavedHost() : this.host(other.nodeId, signal)
+  /** Returns the fallback manager's host, or the host in the connection settings if `fallback` is null. */
+  async connectedHost(fallback: FallbackManager | null, signal: AbortSignal): Promise<Host> {
+    return fallback === null ? this.#getSavedHost() : this.host(fallback.nodeId, signal)
   }
 
   /**

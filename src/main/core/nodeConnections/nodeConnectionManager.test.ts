@@ -55,6 +55,16 @@ describe('a host', () => {
   it('is shared with the cluster connection for the connected node', async () => {
     expect(await fixture.links.host(id, 'n1', never)).toBe(await fixture.links.connectedHost(id, never))
   })
+  it('stays pinned to the same server after a failover', async () => {
+    const pinned = fixture.links.pinConnectedHost(id)
+    const endpoint = ssh({ host: '10.0.0.12', user: 'ops' })
+    fixture.route = {
+      ...fixture.route,
+      other: { nodeId: 'n2', name: 'node2', endpoint, secrets: { hops: [] } },
+    }
+    expect((await fixture.links.connectedHost(id, never)).address).toBe('ops@10.0.0.12')
+    expect((await pinned(never)).address).toBe('ops@10.0.0.11')
+  })
   it('provides a shell while Docker is down if the node has been reached before', async () => {
     await fixture.links.host(id, 'n2', never)
     fixture.machines.set('ops@10.0.0.12', new AppError('docker.notRunning', 'The engine is not running.'))

@@ -53,8 +53,15 @@ export class AllNodeLinks implements NodeLinks {
   }
 
   async connectedHost(connectionId: string, signal: AbortSignal): Promise<Host> {
-    signal.throwIfAborted()
-    return this.#getLinks(connectionId).connectedHost(signal)
+    return this.pinConnectedHost(connectionId)(signal)
+  }
+
+  pinConnectedHost(connectionId: string): (signal: AbortSignal) => Promise<Host> {
+    const { other } = this.#clusters.route(connectionId)
+    return async (signal) => {
+      signal.throwIfAborted()
+      return this.#getLinks(connectionId).connectedHost(other, signal)
+    }
   }
 
   /**

@@ -65,6 +65,8 @@ export interface NodeLinks {
   hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /** Returns the host that the cluster connection uses, even if that host is not part of a swarm. */
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
+  /** Like `connectedHost`, but the returned function keeps using the same server after a failover. */
+  pinConnectedHost(connectionId: string): (signal: AbortSignal) => Promise<Host>
   /**
    * Yields the list of node connections immediately and after each change, until `signal` aborts. It does not
    * test the connections.

@@ -47,6 +47,7 @@ export function forceNewClusterSteps(
   const { standing, machine, key, outside } = survivor
   const { name } = standing
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
+  const engine = async (signal: AbortSignal) => (await connectedHost(signal)).engine(signal)
   const job = new DockerRestartJob(name, shell)
   const addresses = addressesOf(survivor, requested)
   let isPrepared = false
@@ -57,7 +58,7 @@ export function forceNewClusterSteps(
       key === null
         ? `Restart Docker on ${name} without rejoining the swarm (expired certificate)`
         : `Decrypt the node key on ${name}`,
-    async *run(tools, signal) {
+    async *run(_, signal) {
       const { rootDir, service } = getJobTarget(machine, name)
       if (key !== null) {
         const workDir = await job.getWorkDir(rootDir, signal)
@@ -71,7 +72,6 @@ export function forceNewClusterSteps(
         return { state: 'stopped' }
       }
       isPrepared = true
-      const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
       const isUp = ({ manager, state }: SwarmMembership): boolean =>
         outside ? state === 'inactive' : manager && state !== 'locked'
       yield* waitForMembership(isUp, { engine, name, key: '', signal, timeoutMs: START_TIMEOUT_MS })
@@ -85,8 +85,7 @@ export function forceNewClusterSteps(
   }
   const force: Step = {
     title: onlyManagerTitle(name),
-    async *run(tools, signal) {
-      const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
+    async *run(_, signal) {
       if (isPrepared) {
         // Disable the job's automatic rollback before forcing a new cluster. When the node becomes the
         // leader, Swarm re-encrypts the node key. A rollback after that point would replace the new key file
@@ -105,8 +104,7 @@ export function forceNewClusterSteps(
   }
   const list: Step = {
     title: 'Wait for the node and service lists',
-    async *run(tools, signal) {
-      const engine = (attemptSignal: AbortSignal) => tools.engine(attemptSignal)
+    async *run(_, signal) {
       const { others, services, known: raftAddress } = yield* waitForLeadership({ name, engine }, signal)
       const { advertise } = addresses
       const known = standing.nodeAddress === '' || hostOf(advertise) === standing.nodeAddress

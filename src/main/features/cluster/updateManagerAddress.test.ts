@@ -39,7 +39,11 @@ async function createRestoredSwarm(worker: boolean) {
     }
   }
   const host = fakeHost({ engine: on.engine, run: () => ({}) })
-  const tools = toolsWith({ clusterState: async () => on.tools.state(), nodeHost: async () => host })
+  const tools = toolsWith({
+    clusterState: async () => on.tools.state(),
+    nodeHost: async () => host,
+    connectedHost: async () => host,
+  })
   return { on, host, accepted: runAction(renewal, { engine: on.engine, tools, signal: never }) }
 }
 
@@ -51,7 +55,9 @@ async function runSteps(
   if (follow.kind !== 'steps') throw new Error(`not steps: ${follow.kind}`)
   const end = new AbortController()
   let last: StepStatus | undefined
-  for await (const status of follow.run(on.tools, end.signal)) {
+  // The cluster connection can fail over to the helper while the manager is demoted, so the steps must not use it.
+  const tools = { ...on.tools, engine: () => expect.unreachable() }
+  for await (const status of follow.run(tools, end.signal)) {
     last = status
     if (status.steps.some(({ title, state }) => title === stopAt && state === 'done')) end.abort()
   }

@@ -152,18 +152,24 @@ const ROLE_TIMEOUT_MS = 120_000
 
 function createRenewSteps(
   { old, connected, helper, isTemporary }: RenewContext,
-  { nodeHost }: Pick<ActionTools, 'nodeHost'>,
+  { nodeHost, connectedHost }: Pick<ActionTools, 'nodeHost' | 'connectedHost'>,
 ): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
   const { name } = old
   const manager = { id: old.nodeId, hostname: name }
   /** Tracks what to roll back and report if the operation stops midway. */
   const progress = { detour: false, raised: false, demoted: false, isWorker: false, renewed: false }
 
-  /** Returns a copy of the `StepTools` whose `engine` connects to Docker on the given node. */
-  const toolsFor = (nodeId: string, tools: StepTools): StepTools =>
-    nodeId === connected
-      ? tools
-      : { ...tools, engine: async (signal) => (await nodeHost(nodeId, signal)).engine(signal) }
+  /**
+   * Returns a copy of the `StepTools` whose `engine` connects to Docker on the given node. The cluster
+   * connection is not used, because it can fail over to the helper while the manager is demoted.
+   */
+  const toolsFor = (nodeId: string, tools: StepTools): StepTools => ({
+    ...tools,
+    engine: async (signal) => {
+      const host = await (nodeId === connected ? connectedHost(signal) : nodeHost(nodeId, signal))
+      return host.engine(signal)
+    },
+  })
   const runOnHelper = async (script: string, signal: AbortSignal): Promise<void> => {
     const shell = await (await nodeHost(helper.id, signal)).shell(signal)
     await shell.runOrThrow(script, { signal, asRoot: true })

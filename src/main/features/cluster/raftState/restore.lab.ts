@@ -238,8 +238,7 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     expect(preview.consequences.map(({ text }) => text)).toContainEqual(
       expect.stringMatching(/node3.*manager/),
     )
-    // Docker can take minutes to apply the four role changes on a busy computer.
-    const finished = await swarmdeck.runToEnd(fresh, { kind: 'swarm.renewAddress', node: 'node4' }, 270_000)
+    const finished = await swarmdeck.runToEnd(fresh, { kind: 'swarm.renewAddress', node: 'node4' }, 180_000)
     expect(finished.state, formatOperation(finished)).toBe('converged')
     expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(
       newAddress,
