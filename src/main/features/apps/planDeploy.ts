@@ -12,7 +12,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { checkPortConflicts } from '../services/index.ts'
-import { variablesOf, type AppResources, type DeployApp } from './appSpec.ts'
+import { labelsOf, variablesOf, type AppResources, type DeployApp } from './appSpec.ts'
 import { chooseBuildNode, type Builder } from './chooseBuildNode.ts'
 import { resolveAppResources } from './resolveAppResources.ts'
 import { folderOf } from './inspectSource.ts'
@@ -127,7 +127,15 @@ export async function planDeploy(
       },
     )
   const previewInfo = input.preview ?? existingPreviewInfo
-  const parentApp = services.find(({ name }) => name === previewInfo?.of)
+  // Read the parent app from Docker. The cached state may lack a password or middleware that was just added.
+  const labels =
+    input.preview === undefined
+      ? {}
+      : inheritedLabels(
+          app,
+          input.preview,
+          labelsOf((await readService(engine, input.preview.of, signal)).Spec),
+        )
   assertPortAvailable(input, existing, services)
   const env =
     input.env ??
@@ -172,7 +180,7 @@ export async function planDeploy(
     env,
     buildArgs: Object.fromEntries(Object.entries(env).filter(([name]) => args.includes(name))),
     data,
-    labels: input.preview === undefined ? {} : inheritedLabels(app, input.preview, parentApp?.labels ?? {}),
+    labels,
     storedSecrets: {
       ...(previewInfo?.isFork === false && tools.buildSecrets.get(previewInfo.of)),
       ...tools.buildSecrets.get(app),

@@ -10,7 +10,7 @@ import { contextFromFiles } from '../images/buildContext.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { byId, manager, nodeOf, serviceOf } from '../../../testing/services/swarmFixtures.ts'
 import { withMissingArgHint } from './buildVersion.ts'
-import { withStageHint } from './planDeploy.ts'
+import { planDeploy, withStageHint } from './planDeploy.ts'
 import { previewDeploy } from './previewDeploy.ts'
 
 const deployAction = (overrides: Readonly<Record<string, unknown>>) => {
@@ -31,25 +31,26 @@ const deployAction = (overrides: Readonly<Record<string, unknown>>) => {
   if (parsed.kind !== 'app.deploy') throw new Error('expected an app.deploy action')
   return parsed
 }
-function preview(
-  overrides: Readonly<Record<string, unknown>> = {},
-  engine = engineAt('/nowhere'),
-  services: Service[] = [],
-  unreached: string[] = [],
-) {
+function createTools(services: Service[], unreached: string[] = []) {
   const state = {
     ...emptyClusterState({ state: 'idle' }),
     nodes: byId([manager('node1'), nodeOf('node2')]),
     services: byId(services),
   }
-  const tools = toolsWith({
+  return toolsWith({
     clusterState: async () => state,
     context: () => contextFromFiles([{ path: 'server.js', text: '', encoding: 'utf8' }]),
     logins: async () => null,
     unreachableNodes: () => new Set(unreached),
   })
-  return previewDeploy(engine, deployAction(overrides), tools, new AbortController().signal)
 }
+const { signal } = new AbortController()
+const preview = (
+  overrides: Readonly<Record<string, unknown>> = {},
+  engine = engineAt('/nowhere'),
+  services: Service[] = [],
+  unreached: string[] = [],
+) => previewDeploy(engine, deployAction(overrides), createTools(services, unreached), signal)
 
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
@@ -169,4 +170,27 @@ test("an app can join only the swarm's overlay networks", async () => {
       field: 'networks',
       message: expect.stringContaining(message),
     })
+})
+
+test('a preview environment inherits a middleware that the cached cluster state does not have yet', async () => {
+  const Spec = {
+    Name: 'shop',
+    Labels: { 'traefik.http.routers.shop.middlewares': 'office-only@file' },
+    Mode: {},
+    TaskTemplate: { ContainerSpec: { Image: 'shop' } },
+  }
+  fake = await fakeEngine(({ path }) =>
+    path.includes('/services/shop') ? { body: { ID: 'shop', Version: { Index: 2 }, Spec } } : { body: [] },
+  )
+  const input = {
+    preview: { of: 'shop', branch: 'search', pullRequest: null, isFork: false },
+    proxy: { node: 'node1', email: 'ops@lab.example' },
+  }
+  const { labels } = await planDeploy(
+    fake.engine,
+    deployAction(input),
+    createTools([serviceOf('shop')]),
+    signal,
+  )
+  expect(labels).toMatchObject({ 'traefik.http.routers.returns.middlewares': 'office-only@file' })
 })
