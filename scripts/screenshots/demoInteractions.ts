@@ -49,7 +49,7 @@ export async function editSettings(page: Page): Promise<void> {
   await page.getByRole('textbox', { name: 'Image', exact: true }).fill('registry.example.com/shop/web:4.11.3')
   await page.getByRole('textbox', { name: 'API_URL', exact: true }).fill('http://api:4000')
   await page.getByRole('textbox', { name: 'Memory limit', exact: true }).fill('1 GiB')
-  await page.getByText(/^3 fields change/).waitFor()
+  await page.getByText(/^3 fields will change/).waitFor()
 }
 
 /** Drains the current node and expands the operations list while the drain is running. */

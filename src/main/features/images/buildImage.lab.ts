@@ -113,7 +113,7 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
     )
     expect(done.error, formatOperation(done)).toMatchObject({
       code: 'registry.unreachable',
-      message: expect.stringContaining('is on the connected engine only'),
+      message: expect.stringContaining('is on the connected Docker host only'),
     })
   })
 

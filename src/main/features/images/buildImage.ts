@@ -30,7 +30,7 @@ export async function buildImage(
   const text = await readDockerfile(fullContext, action.dockerfile)
   const context = await applyIgnoreFile(fullContext, action.dockerfile)
   const nodeName =
-    action.node === null ? 'the connected engine' : await getNodeName(action.node, tools, signal)
+    action.node === null ? 'the connected Docker host' : await getNodeName(action.node, tools, signal)
   const getBuildEngine = async (each: AbortSignal): Promise<Engine> =>
     action.node === null ? engine : (await tools.nodeHost(action.node, each)).engine(each)
   let id = ''

@@ -20,7 +20,7 @@ export async function buildPreview(
   await readDockerfile(fullContext, action.dockerfile)
   const context = await applyIgnoreFile(fullContext, action.dockerfile)
   const nodeName =
-    action.node === null ? 'the connected engine' : await getNodeName(action.node, tools, signal)
+    action.node === null ? 'the connected Docker host' : await getNodeName(action.node, tools, signal)
   const { registry } = parseImage(action.image)
   const hasCredentials = action.push && (await tools.logins(action.image)) !== null
   const ignored = context.ignored === 0 ? '' : `; .dockerignore excludes ${context.ignored}`

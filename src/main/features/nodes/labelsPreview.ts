@@ -22,9 +22,9 @@ export function labelsPreview(
     consequences: [
       ...added.map((key) => consequence('ok', `Adds ${key}=${after[key] ?? ''}.`)),
       ...changed.map((key) =>
-        consequence('busy', `Changes ${key} to ${after[key] ?? ''}.`, `from ${node.labels[key] ?? ''}`),
+        consequence('busy', `Changes ${key}=${node.labels[key] ?? ''} to ${key}=${after[key] ?? ''}.`),
       ),
-      ...removed.map((key) => consequence('hold', `Removes ${key}.`, `it was ${node.labels[key] ?? ''}`)),
+      ...removed.map((key) => consequence('hold', `Removes ${key}=${node.labels[key] ?? ''}.`)),
       ...(changedKeys.size === 0 ? [consequence('idle', 'Nothing will change.')] : effects),
     ],
     confirm: `Change labels of ${node.hostname}`,

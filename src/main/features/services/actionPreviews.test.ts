@@ -324,8 +324,8 @@ test('a node label change lists the services whose placement is affected', () =>
   expect(result.destructive).toBe(true)
   expect(texts(result)).toEqual([
     'Adds zone=a.',
-    'Changes disk to hdd.',
-    'Removes rack.',
+    'Changes disk=ssd to disk=hdd.',
+    'Removes rack=1.',
     'db will lose 1 task on this node.',
     'bulk will be able to run on this node.',
     'agent will start a task on this node.',
@@ -383,14 +383,14 @@ test('label and replica edits restart nothing, and placement edits move only tas
   const quiet = edit([label, { field: 'replicas', to: 4 }])
   expect(quiet.settings).toMatchObject({
     headline: 'No tasks will restart',
-    detail: expect.stringContaining('2 fields change.'),
+    detail: expect.stringContaining('2 fields will change.'),
   })
   expect(texts(quiet)).toContain('1 more task will start.')
   const restarting = edit([label, { field: 'env', name: 'DB_PASSWORD', to: 'hush' }])
-  expect(restarting.settings?.headline).toBe('2 fields change; 3 tasks will restart one at a time')
+  expect(restarting.settings?.headline).toBe('2 fields will change; 3 tasks will restart one at a time')
   expect(JSON.stringify(restarting)).not.toContain('hush')
   const placed = edit([{ field: 'constraints', to: ['node.hostname==node1'] }])
-  expect(placed.settings?.headline).toBe('1 field changes; 1 task will move')
+  expect(placed.settings?.headline).toBe('1 field will change; 1 task will move')
 })
 
 test('a service change shows whether the next stack deploy would revert it', () => {

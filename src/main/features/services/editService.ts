@@ -47,7 +47,7 @@ export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], nam
     const current = readSetting(spec, change, names)
     if (isSameSetting(change, current, change.from)) continue
     const field = 'name' in change ? `${change.field}.${change.name}` : change.field
-    const subject = `${field} of ${spec.Name}`
+    const subject = `The ${field} setting of ${spec.Name}`
     // An environment variable may be a password, so its value must not appear in the error.
     if (change.field === 'env')
       throw staleValueError(subject, MASKED_VALUE, MASKED_VALUE, () => 'a hidden value')
@@ -133,7 +133,7 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
   const policy = summarizeSpec(after).update
   const restartCount = restartsTasks(previous, next) ? liveTasks(context.tasks).length : 0
   const [batching = '', time = ''] = restartCount === 0 ? [] : formatPace(restartCount, policy).split('; ')
-  const change = pluralize(fields.length, 'field changes', 'fields change')
+  const change = pluralize(fields.length, 'field will change', 'fields will change')
   const unchanged = pluralize(count - fields.length, 'other field is unchanged', 'other fields are unchanged')
   const replicas = replicasOf(after)
   const changesField = (field: ServiceChange['field']): boolean =>

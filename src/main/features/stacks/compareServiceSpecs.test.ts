@@ -240,7 +240,7 @@ describe('tasks', () => {
     expect(planService('a', sent, null, undefined, context).item).toMatchObject({
       verb: 'create',
       tasks: 2,
-      note: '2 tasks start',
+      note: '2 tasks will start',
     })
     const global = set(sent, ['Mode'], { Global: {} })
     expect(planService('a', global, null, undefined, context).item.tasks).toBe(3)

@@ -3,7 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { StepStatus, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { formatList } from '../../core/actions/previewText.ts'
+import { formatList, pluralize } from '../../core/actions/previewText.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import { watchServiceUpdate, createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
 import type { ProgressPoller, PollStatus } from '../../core/actions/progressPoller.ts'
@@ -296,7 +296,7 @@ function describeProgress(
   const failures = [...results].flatMap(([name, { state, detail }]) =>
     state === 'converged' ? [] : `${name}: ${detail}`,
   )
-  const count = `${results.size - failures.length} of ${services.length} services are up to date`
+  const count = `${results.size - failures.length} of ${pluralize(services.length, 'service')} up to date`
   const [first, ...others] = waitReasons
   const pending =
     first === undefined

@@ -180,7 +180,7 @@ export function planService(
   const count = countTasks(after, context)
   if (live === null) {
     const { fields, count: fieldCount } = diffFields(new Map(), fieldsAfter, undefined)
-    const note = count === 1 ? '1 task starts' : `${count} tasks start`
+    const note = count === 1 ? '1 task will start' : `${count} tasks will start`
     return {
       item: {
         kind: 'service',
@@ -241,17 +241,14 @@ function restartNote(after: Json, count: number): string {
   const policy = after['UpdateConfig']
   const parallelism = policy === undefined ? 1 : numberOf(getPath(policy, 'Parallelism'))
   const delay = numberOf(getPath(policy, 'Delay'))
-  const orderNote =
-    textOf(getPath(policy, 'Order')) === 'start-first'
-      ? 'the new task starts first'
-      : 'the old task stops first'
+  const orderNote = textOf(getPath(policy, 'Order')) === 'start-first' ? 'start-first' : 'stop-first'
   const pace =
     count === 1
       ? 'The task will restart'
       : parallelism === 0 || parallelism >= count
         ? 'All tasks will restart at once'
         : `Tasks will restart ${parallelism} at a time`
-  return `${pace}, ${orderNote}${delay > 0 && count > 1 ? `, ${formatDuration(delay)} apart` : ''}`
+  return `${pace}${delay > 0 && count > 1 ? `, ${formatDuration(delay)} apart` : ''} (${orderNote})`
 }
 
 function inPlaceNote(before: Json, after: Json, count: number, running: number): string {

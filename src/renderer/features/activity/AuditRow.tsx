@@ -29,10 +29,8 @@ export function AuditRow({ entry, withCluster = false, isCurrent = false, childr
         <span className={classes.cluster}>{entry.connectionName}</span>
       )}
       <span className={classes.what} title={entry.command ?? undefined}>
-        <b>{entry.target}</b>
-        {/^(?:connection|rule)\./.test(entry.what) ? ': ' : ' '}
-        {entry.text}
-        {entry.detail === '' ? '' : `: ${entry.detail}`}
+        <b>{entry.target}</b>: {entry.text}
+        {entry.detail === '' ? '' : ` · ${entry.detail}`}
       </span>
       {children}
       <span className={classes.who}>

@@ -31,11 +31,11 @@ export const FINDING_LABELS: Partial<Record<Finding, string>> = {
 }
 export const METRIC_LABELS = { cpu: 'CPU', memory: 'Memory', disk: 'Disk' } as const
 
-/** For example, `A node is down, for 1 min, on node3`. */
+/** For example, `A node is down for 1 min (only node3)`. */
 export function describeRule({ when, minutes, only }: AlertRule): string {
-  const duration = minutes === 0 ? '' : `, for ${minutes} min`
+  const duration = minutes === 0 ? '' : ` for ${minutes} min`
   const [first = '', ...rest] = describeCondition(when)
-  return `${first.toUpperCase()}${rest.join('')}${duration}${only.length === 0 ? '' : `, on ${only.join(', ')}`}`
+  return `${first.toUpperCase()}${rest.join('')}${duration}${only.length === 0 ? '' : ` (only ${only.join(', ')})`}`
 }
 
 const FAILURE_LABELS = {
@@ -57,6 +57,6 @@ function describeCondition(when: AlertRule['when']): string {
   if (when.kind === 'finding')
     return when.findings.map((finding) => FINDING_LABELS[finding] ?? finding).join(', or ')
   return when.of === 'node'
-    ? `${METRIC_LABELS[when.figure]} of a node is over ${when.over}%`
-    : `${METRIC_LABELS[when.figure]} of a service is over ${when.over}% of its limit`
+    ? `${METRIC_LABELS[when.figure]} usage of a node is over ${when.over}%`
+    : `${METRIC_LABELS[when.figure]} usage of a service is over ${when.over}% of its limit`
 }

@@ -143,7 +143,7 @@ export function EnvironmentPanel({ app }: { readonly app: App }) {
               <div key={name}>
                 <dt>{name}</dt>
                 <dd className={classes.faint} title={reachable.join(', ')}>
-                  network{reachable.length > 0 && `, with ${formatNames(reachable)}`}
+                  network{reachable.length > 0 && ` shared with ${formatNames(reachable)}`}
                 </dd>
               </div>
             )

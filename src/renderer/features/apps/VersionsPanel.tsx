@@ -60,7 +60,7 @@ export function VersionsPanel({ app, service, state, isRouted }: VersionsPanelPr
   return (
     <Panel
       title="Versions"
-      count={`${app.versions.length}, stored ${isInSwarmRegistry(app.current) ? 'in the swarm’s registry' : app.registry === '' ? 'on the nodes' : `in ${app.registry}`}`}
+      count={`${app.versions.length} stored ${isInSwarmRegistry(app.current) ? 'in the swarm’s registry' : app.registry === '' ? 'on the nodes' : `in ${app.registry}`}`}
       flush
     >
       <ul className={classes.versions} aria-label="Versions">

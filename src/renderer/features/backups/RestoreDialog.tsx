@@ -112,7 +112,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
       <div className={classes.columns}>
         <fieldset className={classes.column}>
           <legend>
-            Backup from <span className={typography.faint}>{copies.length} available</span>
+            Backup to restore <span className={typography.faint}>{copies.length} available</span>
           </legend>
           <div className={classes.backupList} tabIndex={-1}>
             {copies.map((each) => (
@@ -200,7 +200,10 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                 />
               </div>
               {isUsed && (
-                <Checkbox label={`Then move ${serviceNames} to the new volume`} {...form.checkbox('move')} />
+                <Checkbox
+                  label={`Then switch ${serviceNames} to the new volume`}
+                  {...form.checkbox('move')}
+                />
               )}
             </>
           )}

@@ -75,8 +75,8 @@ export const backupColumns = ({
   },
   {
     id: 'last',
-    label: 'Last good',
-    width: 90,
+    label: 'Last good backup',
+    width: 128,
     align: 'right',
     highestFirst: true,
     sortBy: (data) => findLastGoodBackup(data)?.createdAt ?? null,

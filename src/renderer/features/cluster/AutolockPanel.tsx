@@ -56,7 +56,7 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
             {isEnabled
               ? `On. Each manager must be unlocked with the key after a restart. ${details.unlockKeyKept ? 'The key is saved in Swarmdeck.' : 'The key is not saved in Swarmdeck.'}`
               : "Off. Anyone with a copy of a manager's disk can read its Raft keys. With autolock on, each manager must be unlocked after a restart."}
-            {blocked !== null && <span className={classes.faint}> {blocked}.</span>}
+            {blocked !== null && <span className={classes.faint}> {blocked.replace(/\.?$/, '.')}</span>}
           </p>
           {isEnabled && (
             <div className={classes.buttons}>

@@ -16,7 +16,7 @@ it('lists the managers with state and address, leader first, and shows the quoru
   const rows = screen.getAllByRole('row').map((each) => each.textContent)
   expect(rows[1]).toContain('node1Leader10.20.0.11:2377')
   expect(rows).toHaveLength(4)
-  expect(screen.getByText('Quorum healthy, 1 can fail')).toBeVisible()
+  expect(screen.getByText('Quorum healthy, tolerates 1 failure')).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
 })
 
@@ -34,7 +34,7 @@ it('links an unreachable manager to the recovery page', () => {
     'href',
     '/c/c1/cluster/recovery',
   )
-  expect(screen.getByText('Quorum at risk, none can fail')).toBeVisible()
+  expect(screen.getByText('Quorum at risk, no fault tolerance')).toBeVisible()
 })
 
 it('shows the latency and zone columns only if they have values', async () => {

@@ -9,6 +9,7 @@ import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
+import { formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { QuorumDiagram } from '../../ui/QuorumDiagram.tsx'
@@ -183,6 +184,9 @@ export function managerRows(
 export function summarizeQuorum(quorum: ClusterHealth['quorum']): LabeledStatus {
   const { status, word } = describeQuorum(quorum)
   const spare = quorum.reachable - quorum.needed
-  if (spare < 0) return { status, word: `${word}, ${-spare} must recover` }
-  return { status, word: `${word}, ${spare === 0 ? 'none' : spare} can fail` }
+  if (spare < 0) return { status, word: `${word}, needs ${formatPlural(-spare, 'more manager')}` }
+  return {
+    status,
+    word: `${word}, ${spare === 0 ? 'no fault tolerance' : `tolerates ${formatPlural(spare, 'failure')}`}`,
+  }
 }

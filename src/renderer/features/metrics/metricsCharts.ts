@@ -312,7 +312,7 @@ export function restartsView(
   return {
     id: 'restarts',
     title: 'Restarts',
-    note: 'hollow: replaced; red: failed',
+    note: 'hollow marks are replaced tasks; red marks are failures',
     lines: [],
     band: null,
     breakdown: [],

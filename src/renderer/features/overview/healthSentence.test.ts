@@ -27,7 +27,7 @@ test('intentional changes are mentioned even if the cluster is healthy', () => {
   })
   const updating = reason({ kind: 'serviceUpdating', text: 'web updates' })
   expect(read(health({ ongoing: [draining, updating] }))).toBe(
-    'Both services running, while node7 drains and 1 more change is in progress.',
+    'Both services running; node7 drains, and 1 more change is in progress.',
   )
 })
 
@@ -108,7 +108,7 @@ test('a failure during an update is not presented as the cause of the update', (
     because: 'Its health check fails',
   })
   expect(read(health({ ongoing: [updating] }))).toBe(
-    'Both services running, while web is updating (its health check fails).',
+    'Both services running; web is updating (its health check fails).',
   )
 })
 

@@ -56,13 +56,13 @@ export function healthSentence(
     const temporary = health.ongoing.filter(({ kind }) => !longLived.includes(kind))
     const [change, ...more] = temporary
     if (change !== undefined) {
-      addText(', while ')
+      addText('; ')
       addReason(segments, change)
       if (more.length > 0)
         addText(
           more.length === 1
-            ? ' and 1 more change is in progress'
-            : ` and ${more.length} more changes are in progress`,
+            ? ', and 1 more change is in progress'
+            : `, and ${more.length} more changes are in progress`,
         )
     }
   }

@@ -54,7 +54,7 @@ describe('the value field', () => {
 describe('versions in the table', () => {
   it('are grouped by kind and base name, newest first', () => {
     const rows = objectRows([object('db'), object('db_v3'), object('db_v2', { kind: 'config' })])
-    expect(rows.map(formatVersion)).toEqual(['older, 2 of 2', 'newest of 2', null])
+    expect(rows.map(formatVersion)).toEqual(['older version, 2 of 2', 'newest of 2', null])
   })
 
   it('cannot be removed while in use, or if both secrets and configs are selected', () => {

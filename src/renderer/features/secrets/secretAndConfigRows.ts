@@ -26,11 +26,11 @@ export function objectRows(objects: readonly SwarmObject[]): readonly ObjectRow[
   }))
 }
 
-/** For example, `newest of 3` or `older, 2 of 3`. Null if there is only one version. */
+/** For example, `newest of 3` or `older version, 2 of 3`. Null if there is only one version. */
 export function formatVersion({ object, versions }: ObjectRow): string | null {
   if (versions.length < 2) return null
   const index = versions.indexOf(object)
-  return index === 0 ? `newest of ${versions.length}` : `older, ${index + 1} of ${versions.length}`
+  return index === 0 ? `newest of ${versions.length}` : `older version, ${index + 1} of ${versions.length}`
 }
 
 export const isUsed = ({ users }: SwarmObject): boolean => users.length > 0

@@ -163,7 +163,7 @@ describe('the health of a cluster', () => {
     const service = sampleService({ running: 0, desired: 1, overdue: 0 })
     const health = clusterHealth(sampleState({ services: [service] }))
     expect(health.overall).toBe('healthy')
-    expect(health.ongoing[0]?.text).toBe('web is starting 1 of 1 replica')
+    expect(health.ongoing[0]?.text).toBe('web is starting, with 0 of 1 replica running')
   })
 
   it('treats a crash loop of one replica as critical, as the service list does', () => {

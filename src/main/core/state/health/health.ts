@@ -470,7 +470,7 @@ function checkService(service: Service): Finding[] {
       break
     }
     case 'starting':
-      report('ongoing', 'serviceUpdating', `${name} is starting ${desired - running} of ${replicas}`)
+      report('ongoing', 'serviceUpdating', `${name} is starting, with ${running} of ${replicas} running`)
       break
     case 'degraded':
       if (!isDown) report('degraded', 'serviceDegraded', `${name} is running ${running} of ${replicas}`)

@@ -16,9 +16,9 @@ export const ports: readonly {
   readonly label: string
   readonly purpose: string
 }[] = [
-  { port: 'manage', label: '2377 tcp', purpose: 'manage' },
-  { port: 'gossipTcp', label: '7946 tcp', purpose: 'gossip' },
-  { port: 'gossipUdp', label: '7946 udp', purpose: 'gossip' },
+  { port: 'manage', label: '2377 tcp', purpose: 'management' },
+  { port: 'gossipTcp', label: '7946 tcp', purpose: 'node discovery' },
+  { port: 'gossipUdp', label: '7946 udp', purpose: 'node discovery' },
   { port: 'data', label: '4789 udp', purpose: 'overlay' },
 ]
 

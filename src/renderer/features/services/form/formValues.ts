@@ -140,6 +140,11 @@ const fieldLabels: Readonly<Record<string, string>> = {
   'mounts.source': 'mount source',
   'mounts.target': 'mount path',
   'env.name': 'variable name',
+  constraints: 'constraint',
+  labels: 'label',
+  'labels.key': 'label key',
+  containerLabels: 'container label',
+  'containerLabels.key': 'container label key',
   replicas: 'number of replicas',
 }
 
