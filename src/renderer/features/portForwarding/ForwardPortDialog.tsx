@@ -86,7 +86,7 @@ function OpenPortForm({
   return (
     <ConfirmForm
       intro="Forwards a container port to 127.0.0.1 on the computer that runs Swarmdeck. Traffic goes through Swarmdeck’s connection to the task’s node."
-      confirm="Open port"
+      confirm="Forward port"
       hasField
       waiting={!isPortNumber(port) || !isLocalPortValid || task === ''}
       busy={form.isPending}
@@ -136,7 +136,7 @@ function ForwardResult({
     <div className={classes.opened}>
       <p>
         Port {forward.port} of {forward.name} is available at <code>{address}</code> until you close it in the
-        “Open ports” bar at the bottom of the window.
+        “Forwarded ports” bar at the bottom of the window.
       </p>
       <div className={classes.buttons}>
         <CopyButton text={address} label="Copy the address" variant="text" />

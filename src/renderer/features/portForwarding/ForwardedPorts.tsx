@@ -26,10 +26,10 @@ export function ForwardedPorts() {
   )
   if (forwards.length === 0) return null
   return (
-    <section className={classes.bar} aria-label="Open ports">
+    <section className={classes.bar} aria-label="Forwarded ports">
       <span className={classes.title}>
         <IconPlugConnected size={16} stroke={1.6} aria-hidden />
-        Open ports
+        Forwarded ports
       </span>
       <ul className={classes.list}>
         {forwards.map((forward) => (

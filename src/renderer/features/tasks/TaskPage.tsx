@@ -216,7 +216,7 @@ function Header({ service, task, connectionId }: HeaderProps) {
               leftSection={<IconPlugConnected size={15} stroke={1.6} aria-hidden />}
               onClick={() => openForwardPortDialog({ connectionId, service, tasks: [task] })}
             >
-              Open port
+              Forward port
             </Button>
           </DisabledReason>
           <ActionButton
