@@ -9,7 +9,7 @@ test('the first start offers a clearly labeled demo swarm', { tag: '@core' }, as
 
   await expect(connection.header.getByText('Demo', { exact: true })).toBeVisible()
   await expect(
-    page.getByRole('navigation', { name: 'Clusters' }).getByRole('link', { name: /, demo:/ }),
+    page.getByRole('navigation', { name: 'Clusters' }).getByRole('link', { name: /\(demo\):/ }),
   ).toHaveCount(1)
   await expect(page).toHaveTitle(/\(demo\)/)
   await connection.header.getByRole('button', { name: /switch cluster/ }).click()

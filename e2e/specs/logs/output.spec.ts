@@ -80,7 +80,7 @@ test(
       await expect(logs.line('line 21')).toBeVisible()
       await expect(logs.line('line 20')).toBeHidden()
 
-      await logs.setCustomRange('All since', { since: 'yesterday', tail: '1.5' })
+      await logs.setCustomRange('All lines since', { since: 'yesterday', tail: '1.5' })
       await expect(logs.since).toHaveAttribute('aria-invalid', 'true')
       await expect(logs.tail).toHaveAttribute('aria-invalid', 'true')
     })

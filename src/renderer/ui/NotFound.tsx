@@ -32,7 +32,7 @@ export function NotFound({ kind, reference, list, action, children }: NotFoundPr
   return (
     <EmptyState
       isPage
-      title={`There is no ${kind} ${reference}`}
+      title={`There is no ${kind} “${reference}”`}
       action={
         action ?? (
           <Button component={Link} to={list.to} variant="default">

@@ -107,7 +107,7 @@ const clusterSpec = map(
         ],
         { allowsUnknownSince: 0 },
       ),
-      'Where the volume must be reachable.',
+      'The topologies, such as zones, from which the volume must be reachable.',
     ),
     key(
       'capacity_range',

@@ -304,14 +304,14 @@ export const settings = {
     at: [...restart, 'Condition'],
     kind: 'choice',
     choices: {
-      any: 'is always replaced',
-      'on-failure': 'is replaced after a failure',
-      none: 'is not replaced',
+      any: 'Always restart',
+      'on-failure': 'Restart on failure',
+      none: 'Never restart',
     },
     flag: '--restart-condition',
     file: 'restart_policy.condition',
     section: 'restart',
-    label: 'A task that exits',
+    label: 'Restart condition',
     unset: 'any',
   },
   'restart.delayNs': {

@@ -70,7 +70,7 @@ export function describePlacement(before: RawSpec, after: RawSpec): Consequence[
   const [from, to] = [before, after].map((spec) => placementOf(spec).join(', ') || 'none')
   return from === to
     ? []
-    : [consequence('busy', `${after.Name}’s constraints will change.`, `From ${from} to ${to}.`)]
+    : [consequence('busy', `${after.Name}’s constraints will change.`, `Before: ${from}. After: ${to}.`)]
 }
 
 export const formatTime = (iso: string): string => `${iso.slice(0, 16).replace('T', ' ')} UTC`

@@ -99,7 +99,7 @@ interface AttachOptions {
 }
 
 export const attachStep = ({ app, name, record, former, password }: AttachOptions): Step => ({
-  title: `Attach ${record.app}`,
+  title: `Attach the database to ${record.app}`,
   async *run(tools, signal) {
     const engine = await tools.engine(signal)
     const network = await networkIdOf(engine, name, signal)

@@ -20,7 +20,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
   const stacks = [...new Set(affected.flatMap(({ stack }) => stack ?? []))]
   return {
     subject: from.name,
-    title: existing === null ? `Rotate ${from.base}?` : `Move every service to ${to}?`,
+    title: existing === null ? `Rotate ${from.base}?` : `Switch every service to ${to}?`,
     intro:
       affected.length > 1
         ? 'Services will be updated one at a time. Each update must finish before the next starts. If an update fails, the rotation will stop.'
@@ -33,7 +33,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
         .slice(0, unlistedCount > 1 ? MAX_LISTED_SERVICES : affected.length)
         .flatMap((service) => describeMove(plan, service, context)),
       ...(unlistedCount > 1
-        ? [consequence('busy', `${unlistedCount} more services will move to this version.`)]
+        ? [consequence('busy', `${unlistedCount} more services will switch to this version.`)]
         : []),
       ...(affected.length === 0 && unrelated.length === 0
         ? [
@@ -46,7 +46,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
         consequence(
           'idle',
           `${name} will not change and will still be used by ${formatList([...new Set(users.map(({ service }) => service))], 6)}.`,
-          `${name} was not created by a rotation, so it may be unrelated to ${from.name}. To move all services to one version, select that version in the list of versions.`,
+          `${name} was not created by a rotation, so it may be unrelated to ${from.name}. To switch all services to one version, select that version in the list of versions.`,
         ),
       ),
       ...databasePasswordWarnings(plan, context),
@@ -73,7 +73,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
           ]),
       ...stacks.map((stack) => stackFileWarning(plan, stack)),
     ],
-    confirm: existing === null ? `Rotate ${from.base}` : `Move to ${to}`,
+    confirm: existing === null ? `Rotate ${from.base}` : `Switch to ${to}`,
     destructive: pruned.length > 0,
     typedName: pruned.length > 0 ? from.base : null,
     note: affected.length > 1 ? 'You can stop the rotation between service updates.' : null,
@@ -147,7 +147,7 @@ function describeMove(
         )
       : consequence(
           'busy',
-          `${name} will move from ${sources} to ${to}.`,
+          `${name} will switch from ${sources} to ${to}.`,
           `The ${kind} will still be mounted at ${targets}; ${effect}.`,
         ),
     ...(service !== undefined && !runsAsJob && service.running < service.desired

@@ -179,7 +179,7 @@ describe('a rotation', () => {
     const texts = preview.consequences.map(({ text }) => text)
     expect(texts).toEqual([
       'shop_db_v2 will be created.',
-      'shop_api will move from shop_db to shop_db_v2.',
+      'shop_api will switch from shop_db to shop_db_v2.',
       'shop_db will be removed.',
       'Update the shop stack file to use shop_db_v2.',
     ])

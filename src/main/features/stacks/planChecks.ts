@@ -238,7 +238,7 @@ export function findDrift({ services }: LiveRevisions): PlanFinding[] {
             'warning',
             'plan.drift',
             name,
-            `${name} has changed since revision ${deployedBy.revision.number} was deployed: ${formatList(drift)}.`,
+            `These settings of ${name} have changed since revision ${deployedBy.revision.number}: ${formatList(drift)}.`,
             'Deploying will revert these changes. To keep them, add them to the file.',
           ),
         ],

@@ -60,7 +60,7 @@ interface BadgeProps {
 function Badge({ saved, initials, isCurrent }: BadgeProps) {
   const { connection, glance } = saved
   const { status, word } = getClusterStatus(glance)
-  const name = `${connection.name}${connection.demo ? ', demo' : ''}`
+  const name = `${connection.name}${connection.demo ? ' (demo)' : ''}`
   const description = `${name}: ${glance.link.state === 'connected' ? (glance.summary ?? word) : word}`
   return (
     <li className={classes.cluster} data-current={isCurrent || undefined}>

@@ -70,7 +70,7 @@ export const AccessFields = ({ value, onChange, errors, hasInitialFocus = false 
       {...plainText}
     />
     <Select
-      label="Provide the password"
+      label="Pass the password to the app"
       data={[
         { value: 'variable', label: 'As an environment variable' },
         { value: 'file', label: 'As a file in /run/secrets' },

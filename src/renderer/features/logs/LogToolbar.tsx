@@ -62,7 +62,7 @@ export const levelNames: Readonly<Record<LogLevel, string>> = {
   warn: 'Warn',
   info: 'Info',
   debug: 'Debug',
-  none: 'No level',
+  none: 'Other',
 }
 
 export function LogToolbar(props: LogToolbarProps) {

@@ -46,6 +46,6 @@ export function rangeLabel(range: LogRange): string {
     ({ range: each }) => each.tail === range.tail && each.since === range.since,
   )
   if (preset !== undefined) return preset.label
-  const lines = range.tail === 'all' ? 'All' : `${range.tail} lines`
+  const lines = range.tail === 'all' ? 'All lines' : `${range.tail} lines`
   return range.since === null ? lines : `${lines} since ${range.since}`
 }

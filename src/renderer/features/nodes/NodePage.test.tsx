@@ -72,7 +72,7 @@ it('offers to remove a node that has left the swarm', async () => {
 
 it('shows an unknown node as not found, and returns to the list after a removal', async () => {
   const view = renderPage({ snapshot: { nodes: threeManagers, nodesById: new Map() } })
-  expect(await screen.findByText('There is no node n4')).toBeVisible()
+  expect(await screen.findByText('There is no node “n4”')).toBeVisible()
   view.emitOperation(
     operation({
       connectionId: 'c1',

@@ -65,7 +65,7 @@ describe('machineFacts', () => {
       Disk: '40 GiB free of 100 GiB',
       Uptime: '1 d 1 h',
       Clock: 'In sync',
-      Containers: '3 running of 5 containers',
+      Containers: '3 of 5 containers running',
     })
   })
   it('warns about overdue and expired certificates', () => {

@@ -35,7 +35,7 @@ function failedStatus(code: ErrorCode): LabeledStatus {
 export const linkOrder = ['Failed', 'New key', 'Prompt', 'Testing', 'None', 'Untested', 'Ready'] as const
 
 const routeDescriptions: Readonly<Record<NodeRoute, string>> = {
-  connection: 'Uses the cluster’s own connection',
+  connection: 'Uses Swarmdeck’s existing connection to the cluster',
   direct: 'Directly to the node’s address, with the cluster’s credentials',
   throughManager: 'Through the connected manager as a jump host, with the same credentials',
   own: 'Custom route for this node',

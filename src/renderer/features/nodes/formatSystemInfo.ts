@@ -38,7 +38,7 @@ export function formatSystemInfo(machine: NodeMachine, now: number): readonly Ma
       'Containers',
       containers === null
         ? null
-        : `${containers.running} running of ${formatPlural(containers.total, 'container')}`,
+        : `${containers.running} of ${formatPlural(containers.total, 'container')} running`,
     ),
   ]
 }

@@ -230,8 +230,8 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
       {used.length > 1 && (
         <p className={classes.split}>
           <StatusLabel status="warn">Services use {used.length} different versions.</StatusLabel> A rotation
-          was interrupted, or someone changed a service. Unless this is intentional, move all services to one
-          version.
+          was interrupted, or someone changed a service. Unless this is intentional, switch all services to
+          one version.
         </p>
       )}
       <SimpleTable
@@ -259,7 +259,7 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
                   <Button
                     size="xs"
                     variant="default"
-                    aria-label={`Move every service to ${each.name}…`}
+                    aria-label={`Switch every service to ${each.name}…`}
                     onClick={() => openRotate(connectionId, each, versions, each)}
                   >
                     Use this version…

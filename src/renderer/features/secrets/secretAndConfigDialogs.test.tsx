@@ -43,7 +43,7 @@ const versions = (...all: readonly SwarmObject[]) => {
   return <ObjectVersions connectionId="c1" row={{ object, versions: all }} />
 }
 const responses: FakeHandlers = {
-  'actions.preview': () => preview({ title: 'Move every service to db_v2?', confirm: 'Continue' }),
+  'actions.preview': () => preview({ title: 'Switch every service to db_v2?', confirm: 'Continue' }),
   'actions.run': () => operation(),
 }
 
@@ -52,7 +52,7 @@ describe('the list of versions', () => {
     const view = renderCluster(versions(secret('db_v2', 'web'), secret('db', 'api')), { answers: responses })
     expect(screen.getByText('Services use 2 different versions.')).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
-    await userEvent.click(screen.getByRole('button', { name: 'Move every service to db_v2…' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Switch every service to db_v2…' }))
     await userEvent.click(await screen.findByRole('button', { name: 'Continue' }))
     await waitFor(() =>
       expect(view.inputsOf('actions.run')).toEqual([
@@ -73,7 +73,7 @@ describe('the list of versions', () => {
     renderCluster(versions(secret('db_v2', 'web'), secret('db')), { answers: responses })
     expect(screen.queryByText(/different versions/)).toBeNull()
     expect(screen.getAllByRole('button').map((each) => each.getAttribute('aria-label'))).toEqual([
-      'Move every service to db…',
+      'Switch every service to db…',
     ])
   })
 })

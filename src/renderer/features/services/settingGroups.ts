@@ -134,7 +134,7 @@ function networkSettings(
     ...listSetting(
       'Networks',
       getTaskTemplate(record)?.Networks?.map((each) => {
-        const aliases = each.Aliases?.length ? `, as ${each.Aliases.join(', ')}` : ''
+        const aliases = each.Aliases?.length ? ` (aliases: ${each.Aliases.join(', ')})` : ''
         return `${nameOfNetwork(each.Target ?? '')}${aliases}`
       }),
     ),

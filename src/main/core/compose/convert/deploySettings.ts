@@ -154,7 +154,7 @@ function convertRestartKey(context: ConvertContext, service: ComposeService): Js
     context.report(
       ['services', service.name, 'restart'],
       `The restart policy “${service.restart ?? ''}” for ${service.name} ${problem}`,
-      'Use deploy.restart_policy, with the condition any, on-failure or none.',
+      'Use deploy.restart_policy, with the condition “any”, “on-failure” or “none”.',
     )
     return undefined
   }

@@ -199,7 +199,7 @@ function Result({ state, test }: ResultProps) {
           />
           <p className={classes.legend}>
             {testedPorts.length > 1 &&
-              (test.nodes.length > 12 ? 'Each cell combines:' : 'Ports in each cell:')}
+              (test.nodes.length > 12 ? 'Each cell combines these ports:' : 'Ports in each cell:')}
             {testedPorts.map(({ port, label, purpose }) => (
               <span key={port}>
                 <Square state="open" /> {port === 'data' ? (dataPort ?? label) : label} {purpose}

@@ -16,7 +16,7 @@ export function RestartSection({ form }: SectionProps) {
     <FormSection
       title="Restart"
       fields={['restart']}
-      summary={set ? `a task that exits ${outcome}${condition === 'none' ? '' : `, after ${delayNs}`}` : ''}
+      summary={set ? `${outcome.toLowerCase()}${condition === 'none' ? '' : `, after ${delayNs}`}` : ''}
       action={
         isNew && (
           <Switch

@@ -174,7 +174,9 @@ export function describeMissingFields(errors: FieldErrors, values: FormValues): 
   )
   const all = [...labels]
   const listed =
-    all.length < 3 ? all.join(' and ') : `${all.slice(0, 2).join(', ')} and ${all.length - 2} more`
+    all.length < 3
+      ? all.join(' and ')
+      : `${all.slice(0, 2).join(', ')} and ${all.length - 2} more ${all.length === 3 ? 'field' : 'fields'}`
   return `${listed} ${all.length === 1 ? 'is' : 'are'} ${isEmpty ? 'set' : 'valid'}`
 }
 

@@ -151,7 +151,7 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
       {steps.length === 0 &&
         state.fixedOnPeer.map((each) => (
           <StatusLabel key={each.about} status="idle">
-            {each.text}: will be fixed on the other server
+            {each.text}. A fix on the other server will open the port.
           </StatusLabel>
         ))}
       {hasLoginFailed && !hasJoined && (

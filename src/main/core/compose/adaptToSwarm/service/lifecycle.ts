@@ -88,7 +88,7 @@ function adaptRestart(context: RuleContext): void {
     effect: 'changed',
     title: isAlreadySet
       ? 'restart is removed because deploy.restart_policy is already set'
-      : `“restart: ${value}” becomes the restart policy ${policy.condition}${policy.attempts === null ? '' : ` (max_attempts: ${policy.attempts})`}`,
+      : `“restart: ${value}” becomes the restart policy “${policy.condition}”${policy.attempts === null ? '' : ` (max_attempts: ${policy.attempts})`}`,
     reason:
       value === 'unless-stopped'
         ? 'Swarm uses deploy.restart_policy instead. A service scaled to 0 stays stopped.'
@@ -115,7 +115,7 @@ function adaptRestartCondition(context: RuleContext): void {
     key: 'deploy',
     idSuffix: 'deploy.restart_policy.condition',
     effect: 'changed',
-    title: `The restart condition ${value} becomes ${condition}`,
+    title: `The restart condition “${value}” becomes “${condition}”`,
     reason: 'Swarm supports only the restart conditions “any”, “on-failure” and “none”.',
     at: valueOf(policy, 'condition'),
   })
@@ -136,7 +136,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
     effect: isOneOff ? 'changed' : 'asked',
     title: (choice) =>
       choice.way === 'once'
-        ? 'The restart policy becomes on-failure so that the service runs once'
+        ? 'The restart policy becomes “on-failure” so that the service runs once'
         : 'The service is restarted whenever it exits',
     reason: isOneOff
       ? 'Other services wait for this service to complete. By default, Swarm would restart it indefinitely.'
