@@ -150,7 +150,7 @@ export class ClusterNodeLinks {
     return this.host(node, signal)
   }
 
-  /** Returns the fallback manager's host, or the host in the connection settings if `fallback` is null. */
+  /** @param fallback the manager that the connection has failed over to, or null to use the saved address */
   async connectedHost(fallback: FallbackManager | null, signal: AbortSignal): Promise<Host> {
     return fallback === null ? this.#getSavedHost() : this.host(fallback.nodeId, signal)
   }

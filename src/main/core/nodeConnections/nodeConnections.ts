@@ -65,7 +65,10 @@ export interface NodeLinks {
   hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /** Returns the host that the cluster connection uses, even if that host is not part of a swarm. */
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
-  /** Like `connectedHost`, but the returned function keeps using the same server after a failover. */
+  /**
+   * Returns a function that always connects to the server that is in use now. The function does not follow
+   * the cluster connection if it later fails over to another manager.
+   */
   pinConnectedHost(connectionId: string): (signal: AbortSignal) => Promise<Host>
   /**
    * Yields the list of node connections immediately and after each change, until `signal` aborts. It does not

@@ -55,7 +55,7 @@ async function runSteps(
   if (follow.kind !== 'steps') throw new Error(`not steps: ${follow.kind}`)
   const end = new AbortController()
   let last: StepStatus | undefined
-  // The cluster connection can fail over to the helper while the manager is demoted, so the steps must not use it.
+  // Fail if a step uses the cluster connection. After a failover, that connection leads to the wrong node.
   const tools = { ...on.tools, engine: () => expect.unreachable() }
   for await (const status of follow.run(tools, end.signal)) {
     last = status

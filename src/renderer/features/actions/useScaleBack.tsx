@@ -1,4 +1,4 @@
-// The "Time to scale back" field. It schedules a one-time automation rule that restores the current replica count.
+// The "Restore the replica count at" field. It schedules a one-time automation rule that restores the current replica count.
 import { TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
@@ -31,7 +31,7 @@ export function useScaleBack(connectionId: string): ScaleBack {
     isReady: input.trim() === '' || isParsed,
     field: (
       <TextInput
-        label="Time to scale back"
+        label="Restore the replica count at"
         placeholder="Never, or a time such as 18:00"
         inputWrapperOrder={['label', 'input', 'description', 'error']}
         description={

@@ -31,11 +31,11 @@ export const FINDING_LABELS: Partial<Record<Finding, string>> = {
 }
 export const METRIC_LABELS = { cpu: 'CPU', memory: 'Memory', disk: 'Disk' } as const
 
-/** For example, `A node is down for 1 min (only node3)`. */
+/** For example, `A node is down (for 1 min), only on node3`. */
 export function describeRule({ when, minutes, only }: AlertRule): string {
-  const duration = minutes === 0 ? '' : ` for ${minutes} min`
+  const duration = minutes === 0 ? '' : ` (for ${minutes} min)`
   const [first = '', ...rest] = describeCondition(when)
-  return `${first.toUpperCase()}${rest.join('')}${duration}${only.length === 0 ? '' : ` (only ${only.join(', ')})`}`
+  return `${first.toUpperCase()}${rest.join('')}${duration}${only.length === 0 ? '' : `, only on ${only.join(', ')}`}`
 }
 
 const FAILURE_LABELS = {

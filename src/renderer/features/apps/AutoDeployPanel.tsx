@@ -71,7 +71,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
             label: 'Last checked',
             value: (
               <>
-                {commits?.readAt ? <RelativeTime at={commits.readAt} suffix="ago" /> : 'never'}
+                {commits?.readAt ? <RelativeTime at={commits.readAt} suffix="ago" /> : 'not yet'}
                 <span className={classes.faint}> (every {app.autoDeploy ? 'minute' : '10 min'})</span>
               </>
             ),

@@ -184,7 +184,7 @@ export function managerRows(
 export function summarizeQuorum(quorum: ClusterHealth['quorum']): LabeledStatus {
   const { status, word } = describeQuorum(quorum)
   const spare = quorum.reachable - quorum.needed
-  if (spare < 0) return { status, word: `${word}, needs ${formatPlural(-spare, 'more manager')}` }
+  if (spare < 0) return { status, word: `${word}, needs ${formatPlural(-spare, 'manager')} back online` }
   return {
     status,
     word: `${word}, ${spare === 0 ? 'no fault tolerance' : `tolerates ${formatPlural(spare, 'failure')}`}`,

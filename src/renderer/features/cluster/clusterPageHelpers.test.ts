@@ -88,7 +88,7 @@ describe('the managers', () => {
     [{ managers: 3, reachable: 3, needed: 2 }, 'Quorum healthy, tolerates 1 failure', 'ok'],
     [{ managers: 3, reachable: 2, needed: 2 }, 'Quorum at risk, no fault tolerance', 'warn'],
     [{ managers: 1, reachable: 1, needed: 1 }, 'One manager, no fault tolerance', 'ok'],
-    [{ managers: 3, reachable: 1, needed: 2 }, 'Quorum lost, needs 1 more manager', 'bad'],
+    [{ managers: 3, reachable: 1, needed: 2 }, 'Quorum lost, needs 1 manager back online', 'bad'],
   ])('summarize quorum %o as %s', (quorum, word, status) => {
     expect(summarizeQuorum(quorum)).toEqual({ word, status })
   })

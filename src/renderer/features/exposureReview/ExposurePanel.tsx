@@ -94,7 +94,7 @@ function Review({ data, exposure }: { readonly data: ExposureReview; readonly ex
       <Group className={failure.rest ?? ''} gap="xs">
         <span className={typography.faint}>
           Last node check:{' '}
-          {data.checkedAt === null ? 'never' : <RelativeTime at={data.checkedAt} suffix="ago" />}
+          {data.checkedAt === null ? 'not yet' : <RelativeTime at={data.checkedAt} suffix="ago" />}
         </span>
         {Math.max(open.length, unchecked.length) > MAX_ROWS && (
           <Button size="xs" variant="subtle" aria-expanded={showsAll} onClick={toggleAll}>

@@ -14,6 +14,7 @@ import {
 import { shellWords } from '../../../../shared/text/shellWords.ts'
 import { parseBytes } from '../../../../shared/text/units.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
+import { formatPlural } from '../../../ui/format.ts'
 
 /**
  * The text in each form field that holds a single value. A dotted name such as `limits.nanoCpus` becomes a
@@ -176,7 +177,7 @@ export function describeMissingFields(errors: FieldErrors, values: FormValues): 
   const listed =
     all.length < 3
       ? all.join(' and ')
-      : `${all.slice(0, 2).join(', ')} and ${all.length - 2} more ${all.length === 3 ? 'field' : 'fields'}`
+      : `${all.slice(0, 2).join(', ')} and ${formatPlural(all.length - 2, 'more field')}`
   return `${listed} ${all.length === 1 ? 'is' : 'are'} ${isEmpty ? 'set' : 'valid'}`
 }
 
