@@ -53,7 +53,8 @@ const fakeEngineFunctions =
  * exists or the test folder is deleted, and then runs the shell command in `then`.
  */
 export const blockingChange = (then: string): string =>
-  `: >"$FAKE/reached"; while [ -d "$FAKE" ] && [ ! -e "$FAKE/go" ]; do sleep 0.05; done; ${then}`
+  `read -r pid _ </proc/self/stat; process_identity $pid >"$FAKE/change"; : >"$FAKE/reached"
+  while [ -d "$FAKE" ] && [ ! -e "$FAKE/go" ]; do sleep 0.05; done; ${then}`
 
 export const waitForExit = (child: ChildProcess): Promise<void> =>
   new Promise((resolve) => {
@@ -85,7 +86,7 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
 
   /** Starts the job and returns the process that supervises it. */
   function start(job: JobScripts): ChildProcess {
-    for (const name of ['status', 'changed', 'finished', 'trial', 'kept', 'undone']) {
+    for (const name of ['status', 'changing', 'changed', 'finished', 'trial', 'kept', 'undone']) {
       rmSync(join(dir, name), { force: true })
     }
     const service = { kind: 'systemd', units: ['docker.service', 'docker.socket'] } as const
@@ -97,7 +98,7 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
     writeFileSync(join(dir, 'work'), work)
     const withShell = guardScript.replaceAll('sh "$dir/work"', `${[program, ...flags].join(' ')} "$dir/work"`)
     writeFileSync(join(dir, 'guard'), withShell)
-    guard = spawn(program, [...flags, join(dir, 'guard'), dir], { env, stdio: 'ignore' })
+    guard = spawn(program, [...flags, join(dir, 'guard'), dir], { env, stdio: 'ignore', detached: true })
     return guard
   }
   const shell = (script: string): string =>
@@ -139,14 +140,15 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
       eventually(() => {
         if (!existsSync(join(fake, 'reached'))) throw new Error('the change has not started')
       }),
+    /** Whether the process of a `blockingChange` still exists. */
+    isChangeRunning: (): boolean =>
+      shell(`${processFunctions}\n! is_running "$(cat "$FAKE/change")" || echo running`) !== '',
     workerId: (): string => readFileSync(at('swarmdeck.lock', 'who'), 'utf8').split(' ')[0] ?? '',
     close: (): void => {
-      guard?.kill('SIGKILL')
-      // Kill the job, which could otherwise wait several minutes for Swarmdeck to confirm the change.
-      shell(
-        `${processFunctions}\nwork=$(cat "$dir/worker" 2>/dev/null); ! is_running "$work" || kill -KILL "\${work%% *}"`,
-      )
-      rmSync(baseDir, { recursive: true, force: true })
+      // Kill the job's process group, which could otherwise wait several minutes for a commit.
+      if (guard?.pid !== undefined) shell(`kill -KILL -${guard.pid} 2>/dev/null || :`)
+      // The process that restarts containers has its own session, and may still be writing here.
+      rmSync(baseDir, { recursive: true, force: true, maxRetries: 5 })
     },
   }
 }

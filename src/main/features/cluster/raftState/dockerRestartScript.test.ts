@@ -59,7 +59,8 @@ describe.each(shells)('a job run by $shell', ({ words }) => {
       process.kill(Number(machine.workerId()), signal)
       if (signal === 'SIGHUP') writeFileSync(join(machine.fake, 'go'), '')
       await waitForExit(guard)
-      writeFileSync(join(machine.fake, 'go'), '')
+      // A change that is still running could overwrite the state after the rollback.
+      expect(machine.isChangeRunning()).toBe(false)
       expect(machine.runs()).toBe(true)
       // SIGHUP only means that the SSH session ended, so the job continues.
       expect(existsSync(join(machine.fake, 'undone'))).toBe(signal !== 'SIGHUP')
@@ -89,7 +90,7 @@ describe.each(shells)('a job run by $shell', ({ words }) => {
     expect(readFileSync(join(machine.fake, 'undone'), 'utf8').trim()).toBe(isUp ? '2' : '1')
     expect(machine.ask()).toMatchObject({ phase: 'failed' })
     expect(existsSync(machine.at('swarmdeck.lock'))).toBe(false)
-    writeFileSync(join(machine.fake, 'go'), '')
+    expect(machine.isChangeRunning()).toBe(false)
   })
 })
 
@@ -113,7 +114,16 @@ describe('a job', () => {
     await waitForExit(guard)
     expect(machine.status()).toEqual({ phase: 'failed', reason: 'stopped' })
     expect(machine.runs()).toBe(true)
-    writeFileSync(join(machine.fake, 'go'), '')
+    expect(machine.isChangeRunning()).toBe(false)
+  })
+
+  it('lets a short change finish before rolling it back if the job is killed', async () => {
+    await machine.run({
+      change: 'kill -KILL $$; sleep 0.1; echo change >>"$root/order"',
+      undo: 'echo undo >>"$root/order"',
+      after: ':',
+    })
+    expect(machine.text('order')).toBe('change\nundo\n')
   })
 
   it('does not stop Docker if a stop was already requested', async () => {
@@ -233,7 +243,6 @@ describe('a job', () => {
       await machine.reached()
       process.kill(Number(machine.workerId()), 'SIGKILL')
       await waitForExit(guard)
-      writeFileSync(join(machine.fake, 'go'), '')
       expect(machine.text('swarm', 'raft', 'wal')).toBe('present')
       expect(machine.runs()).toBe(true)
     })

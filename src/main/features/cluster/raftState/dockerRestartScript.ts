@@ -152,6 +152,14 @@ is_leader() {
   [ "$output" = true ]
 }
 keep_change() { rm -f "$dir/down"; unlock; set_status started; }
+# The change runs in a subshell that outlives a killed job, and it must not overlap with the rollback.
+# It gets 5 seconds to finish, so that it is not interrupted between two renames.
+stop_change() {
+  waited=0
+  while [ ! -e "$dir/changed" ] && [ $waited -lt 25 ]; do short_sleep; waited=$((waited+1)); done
+  subshell=$(cat "$dir/changing")
+  ! is_running "$subshell" || kill -KILL "${'$'}{subshell%% *}"
+}
 abort_job() {
   reason=$1
   if [ -e "$dir/trial" ]; then
@@ -162,6 +170,7 @@ abort_job() {
   if [ -e "$dir/kept" ]; then keep_change; : >"$dir/finished"; rm -f "$dir/busy"; return; fi
   if [ -e "$dir/down" ]; then
     if [ -e "$dir/changing" ]; then
+      stop_change
       ${undo === ':' ? '' : '! is_engine "$(find_engine)" || stop_engine || stop_engine # Docker is running during a trial and after a reboot'}
       undo
     fi
@@ -197,10 +206,15 @@ stop_engine || fail 'Docker could not be stopped'
 stop_requested && fail stopped
 : >"$dir/changing"
 set_status changing
-( trap - EXIT; change; echo $? >"$dir/changed" ) &
+(
+  trap - EXIT
+  read -r pid _ </proc/self/stat # in a subshell, $$ is the parent's PID
+  process_identity $pid >"$dir/changing"
+  change; echo $? >"$dir/changed"
+) &
 work=$!
 while [ ! -e "$dir/changed" ] && kill -0 $work 2>/dev/null; do
-  if stop_requested; then kill $work 2>/dev/null; wait $work; fail stopped; fi
+  stop_requested && fail stopped
   short_sleep
 done
 wait $work

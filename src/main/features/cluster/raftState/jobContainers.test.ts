@@ -40,7 +40,6 @@ describe('standalone containers', () => {
     expect(machine.containers()).toEqual([])
     process.kill(Number(machine.workerId()), 'SIGKILL')
     await waitForExit(guard)
-    writeFileSync(join(machine.fake, 'go'), '')
     await waitForContainers()
   })
 
