@@ -1,4 +1,4 @@
-// Local path helpers that need `node:path`. Helpers that the renderer also uses are in `shared/localPath.ts`.
+// Local path helpers that need `node:path`. The others are in `src/shared/text/localPath.ts`.
 import { homedir } from 'node:os'
 import { posix, win32 } from 'node:path'
 import { cleanTypedPath, toPosixPath } from '../../../shared/text/localPath.ts'
