@@ -47,8 +47,8 @@ export interface ConfirmFormProps {
   /** Disables the confirm button and shows no explanation. Use it while loading or while a field shows an error. */
   readonly waiting?: boolean
   /**
-   * True while the action's preview is loading. If the user presses Enter in a field during this time, the
-   * form is submitted after the preview has loaded, unless the action is destructive.
+   * True while the action's preview is loading. Pressing Enter in a field queues the submit until the preview
+   * has loaded. Destructive actions are never queued.
    */
   readonly pending?: boolean
   readonly error?: AppErrorData | null

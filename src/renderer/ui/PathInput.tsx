@@ -68,9 +68,8 @@ export function PathInput({ kind, onChange, suggestions, error, ...props }: Path
 }
 
 /**
- * Returns the path at which the file picker opens. Uses the field's value if that is an absolute path.
- * Otherwise uses the field's placeholder if it starts with `~/`, because hidden folders such as `~/.ssh` are
- * hard to find in the picker.
+ * Returns the path at which the file picker opens. Hidden folders such as `~/.ssh` are hard to find in the
+ * picker, so a placeholder that starts with `~/` serves as the fallback.
  */
 function startPath(value: string, placeholder = ''): string | undefined {
   if (ABSOLUTE_PATH.test(value)) return value

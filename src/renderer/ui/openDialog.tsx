@@ -43,8 +43,8 @@ export function openDialog(title: string, content: (control: DialogControl) => R
 }
 
 /**
- * If a menu item has focus, moves focus to the button that opened the menu. A closing dialog returns focus to
- * the element that had it before. A menu item no longer exists by then, but the button does.
+ * When a dialog closes, it returns focus to the previously focused element. A menu item would be gone by
+ * then, so focus the menu's button before opening the dialog.
  */
 function focusMenuButton(): void {
   const button = document.activeElement?.closest('[role="menu"]')?.getAttribute('aria-labelledby')

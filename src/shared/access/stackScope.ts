@@ -65,8 +65,8 @@ export function canUseResource(
 }
 
 /**
- * Returns a resource's owners: the services that use the resource, plus the resource itself if it belongs to
- * a stack. Access checks compare each owner's `stack` field with the token's stacks.
+ * A resource is owned by its own stack and by the stacks of the services that use it. Returns objects whose
+ * `stack` fields name these stacks, for use in access checks.
  */
 export const ownersOf = (
   resource: { readonly stack: string | null },

@@ -155,8 +155,7 @@ export const deployApp = describeAction(
     /** Set by `app.preview` to mark the app as a preview. Unchanged if omitted. */
     preview: previewMark.optional(),
     /**
-     * True if auto-deploy started this action. An automatic deploy is rejected if a deploy of the same commit
-     * has already been attempted.
+     * True if auto-deploy started this action. Auto-deploy may not retry a commit that was already attempted.
      */
     automatic: z.boolean().default(false),
     acceptDataLoss,
@@ -275,8 +274,8 @@ export const changeApp = describeAction(
     /** The container port. */
     port: z.number().int().min(1).max(65_535).optional(),
     /**
-     * If true, requests the app's certificates again. This works by changing Traefik's configuration, because
-     * Traefik retries failed certificate requests after a configuration change.
+     * If true, changes Traefik's configuration, which makes Traefik retry the app's failed certificate
+     * requests.
      */
     asksCertificates: z.literal(true).optional(),
     ...settingsFields,

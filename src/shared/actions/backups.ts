@@ -7,9 +7,8 @@ import { volumeName } from './storage.ts'
 const onVolume = labelsFor('volume')
 const onService = labelsFor('service')
 /**
- * The fields that identify one backup. All clusters share the backup destinations, so these fields can name a
- * backup of any cluster. An action that has these fields must therefore set `isShared`, which blocks tokens
- * that are limited to certain clusters.
+ * Identifies one backup. Destinations are shared, so the backup can belong to any cluster. Actions with these
+ * fields must set `isShared` to keep out tokens that are limited to specific clusters.
  */
 const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
 const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
@@ -23,9 +22,8 @@ export const backUpData = describeAction(
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * The services to cover in the backup report. The report lists any of their data that cannot be backed
-     * up, such as data in an unsupported mount or on an unreachable node. This field affects only the report.
-     * `sources` selects the data to back up.
+     * If these services have data that cannot be backed up, for example in an unsupported mount or on an
+     * unreachable node, the backup report lists that data. This field does not change what is backed up.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,

@@ -133,9 +133,8 @@ export const forceNewCommand = (advertiseAddr: string | undefined): string =>
   ])
 
 /**
- * Returns the commands that force a new cluster on a manager whose certificate has expired. With an expired
- * certificate, Docker accepts `--force-new-cluster` only if the engine is not in a swarm. The commands
- * therefore move `docker-state.json` out of the swarm directory first, but keep the Raft state.
+ * Forces a new cluster on a manager with an expired certificate. Docker allows this only if the engine is not
+ * in a swarm. Moving `docker-state.json` aside takes the engine out of the swarm but keeps its Raft state.
  */
 export const forceExpiredCommands = (advertiseAddr: string | undefined): string[] => [
   stopEngineCommand,

@@ -8,9 +8,8 @@ import { describeAction, labelsFor } from './describeAction.ts'
 export const volumesConfirmation = 'volumes'
 
 /**
- * A wildcard that selects all nodes that are ready when the action runs.
- * Exception: an automation rule can free disk space in response to a node alert. In such a rule, the wildcard
- * selects only the nodes that the alert names.
+ * Selects all nodes that are ready when the action runs. In an automation rule that frees disk space after a
+ * node alert, it selects only the nodes named in the alert.
  */
 export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>
@@ -49,8 +48,7 @@ export const freeSpace = describeAction(
       const nodesLabel = formatNodes(nodes)
       return labelsFor('image')(nodesLabel, `Freeing space on ${nodesLabel}`, 'free space')
     },
-    // The images to remove differ by node and are not known here, so the command is only a placeholder. The
-    // backend adds the images.
+    // This is a placeholder, because only the backend knows which images to remove from each node.
     commands: ({ images, buildCache, keepHours }) => [
       ...(images === 'none'
         ? []
@@ -100,7 +98,10 @@ export const pullImage = describeAction(
   },
 )
 
-/** Builds an image on a node and pushes it. The context can be large, so `builds.hold` uploads it first. */
+/**
+ * Builds an image on a node and pushes it. The build context can be large, so it is prepared beforehand with
+ * the `builds.hold` API call.
+ */
 export const buildImage = describeAction(
   z.object({
     kind: z.literal('image.build'),

@@ -158,8 +158,8 @@ export const removeNode = describeAction(
     force: z.boolean().default(false),
     together,
     /**
-     * The node's role before the removal started. The backend sets this field. A manager is demoted before it
-     * is removed, so after an interrupted removal, this field shows that the node used to be a manager.
+     * The node's original role, set by the backend. A manager is demoted before it is removed, so an
+     * interrupted removal would otherwise lose this information.
      */
     was: role.optional(),
     acceptDataLoss,

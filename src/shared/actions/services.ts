@@ -18,7 +18,10 @@ export const scaleService = describeAction(
     kind: z.literal('service.scale'),
     service: reference,
     replicas: replicaCount,
-    /** The replica count that the user last saw. If the current count differs, the action fails with `engine.conflict`. */
+    /**
+     * The replica count that the user last saw. If the current count differs, the action fails with error
+     * code `engine.conflict`.
+     */
     from: replicaCount.optional(),
     stackFile,
     acceptDataLoss,
@@ -69,9 +72,9 @@ export const changeImage = describeAction(
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     /**
-     * If set, `image` is ignored and the new image is derived from the service's current tag. The value
-     * `build` selects the latest digest of that tag. The values `patch` and `minor` also allow a newer patch
-     * or minor version.
+     * Updates the service's current image instead of using `image`:
+     * - `build`: to the latest digest of the same tag.
+     * - `patch`, `minor`: also to a newer patch or minor version.
      */
     newest: z.enum(['build', 'patch', 'minor']).optional(),
     /** Images to skip. An automation rule adds an image here if deploying that image failed or was rolled back. */
@@ -114,9 +117,8 @@ export const changeImage = describeAction(
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
 /**
- * Returns the existing mounts that the user edited. The Docker command in the preview shows a warning for
- * each of these mounts: `--mount-add` would drop the mount's other options, such as NFS settings, whereas
- * Swarmdeck keeps them.
+ * Returns the existing mounts that the user edited, so that the displayed Docker command can warn about them.
+ * Unlike Swarmdeck, `--mount-add` drops a mount's other options, such as NFS settings.
  */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'

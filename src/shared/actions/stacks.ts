@@ -14,8 +14,8 @@ const deployCommands = ({ stack }: { readonly stack: string }): string[] => [
 ]
 
 /**
- * Applies a plan from `stacks.plan`. Throws `stack.planGone` if the plan has expired, and `engine.conflict`
- * if the stack changed after the plan was made.
+ * Applies a plan from `stacks.plan`. Fails with error code `stack.planGone` if the plan has expired, and
+ * `engine.conflict` if the stack changed after the plan was made.
  */
 export const deployStack = describeAction(
   z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: planId, acceptDataLoss }),
@@ -29,8 +29,8 @@ export const deployStack = describeAction(
 
 /**
  * Plans and deploys the latest commit of the stack's repository.
- * Throws `stack.blocked` if the plan has errors, removes something or is unsafe to deploy unattended. Can
- * also throw `compose.invalid` or a `git.*` error.
+ * Fails with error code `stack.blocked` if the plan has errors, removes something or is unsafe to deploy
+ * unattended. Can also fail with `compose.invalid` or a `git.*` error.
  */
 export const deployNewest = describeAction(
   z.object({

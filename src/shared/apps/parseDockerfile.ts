@@ -52,10 +52,9 @@ export const isClientVariable = (name: string): boolean =>
 const runtimeOnlyPattern = /^(?:PORT|HOST|HOSTNAME|PATH|NODE_ENV)$|_FILE$/
 
 /**
- * Adds an ARG to a generated Dockerfile for each variable that the build may embed in client-side code.
- * Normally, those are the variables with a bundler prefix (see `isClientVariable`). For a static site, they
- * are all variables except the runtime-only ones. A Dockerfile from the repository is not changed, because it
- * declares its own ARGs.
+ * Adds an ARG to a generated Dockerfile for each variable that the build may embed in client-side code. A
+ * static site can embed almost any variable. Other apps embed only variables with a bundler prefix (see
+ * `isClientVariable`). A Dockerfile from the repository declares its own ARGs and is not changed.
  * @param variables the names of the app's variables
  */
 export function withArgs(text: string, type: AppType, variables: readonly string[]): string {

@@ -45,7 +45,8 @@ export const alertsContract = {
   addChannel: command(channelDraft, alertChannel, { role: 'admin' }),
   /**
    * Updates a notification channel. The channel stays assigned to the same alert rules unless `to.rules` is
-   * set. Throws `engine.notFound` if the channel does not exist.
+   * set.
+   * Fails with error code `engine.notFound` if the channel does not exist.
    */
   changeChannel: command(z.object({ id: z.string(), to: channelChange }), z.void(), { role: 'admin' }),
   /** Also removes the channel from all rules. */

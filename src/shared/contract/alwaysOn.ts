@@ -21,8 +21,9 @@ export const alwaysOnContract = {
    */
   get: query(z.void(), alwaysOnHost.nullable(), admin),
   /**
-   * Tests the connection to a server, then saves the server as the always-on host. Throws `port.closed` if
-   * the Swarmdeck service is not running there. `ssh.*` and `host.*` errors are passed on.
+   * Tests the connection to a server, then saves the server as the always-on host.
+   * Fails with error code `port.closed` if the Swarmdeck service is not running there. `ssh.*` and `host.*`
+   * errors are rethrown.
    */
   attach: command(z.object({ endpoint }), alwaysOnHost, admin),
   /** Disconnects from the always-on host without stopping it. */
@@ -30,13 +31,13 @@ export const alwaysOnContract = {
   /**
    * Opens an RPC transport through which the UI calls the always-on host. The stream ends when the connection
    * closes.
-   * Throws `host.otherVersion` if the host runs a different Swarmdeck version, and `engine.notFound` if
-   * `name` is not the configured host. Can also throw the same errors as `attach`.
+   * Fails with error code `host.otherVersion` if the host runs a different Swarmdeck version, and
+   * `engine.notFound` if `name` is not the configured host. Can also fail with the same errors as `attach`.
    */
   wire: stream('lossless', z.object({ name: z.string() }), relayMessage, admin),
   /**
-   * Sends one RPC frame over the transport that `alwaysOn.wire` opened. Throws `rpc.disconnected` if the
-   * transport is closed.
+   * Sends one RPC frame over the transport that `alwaysOn.wire` opened. Fails with error code
+   * `rpc.disconnected` if the transport is closed.
    */
   send: command(z.object({ id: z.string(), frame: z.string() }), z.void(), admin),
   /** Opens the always-on host's web UI in the local browser. Throws the same errors as `attach`. */
@@ -55,8 +56,8 @@ export const alwaysOnContract = {
     admin,
   ),
   /**
-   * Called on the always-on host. Imports an automation rule with its ID, state and run history. Can throw
-   * `connection.readOnly` or `engine.conflict`.
+   * Called on the always-on host. Imports an automation rule with its ID, state and run history. Can fail
+   * with error code `connection.readOnly` or `engine.conflict`.
    */
   takeRule: command(movedRule, z.void(), admin),
   /** Called on the always-on host. Returns the start time of each stack's latest revision. */
@@ -93,8 +94,8 @@ export const heartbeatContract = {
   set: command(heartbeatInput, heartbeat, admin),
   remove: command(z.void(), z.void(), admin),
   /**
-   * Sends one heartbeat now. Throws `engine.notFound` if no URL is set, and `alert.undelivered` if the
-   * request fails.
+   * Sends one heartbeat now. Fails with error code `engine.notFound` if no URL is set, and
+   * `alert.undelivered` if the request fails.
    */
   test: command(z.void(), heartbeat, admin),
 }

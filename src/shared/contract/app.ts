@@ -25,9 +25,8 @@ export const appContract = {
         persistent: z.boolean(),
         reason: z.string().nullable(),
         /**
-         * Connections and registries whose saved passwords were deleted because they were not stored
-         * securely. Swarmdeck remembers these passwords until it closes. After that, the user must enter them
-         * again.
+         * Connections and registries whose passwords were deleted from disk because they were not stored
+         * securely. The passwords stay in memory, so the user must enter them again only after a restart.
          */
         deleted: z.array(z.string()).optional(),
       }),
@@ -46,8 +45,8 @@ export const appContract = {
       /** True if this process runs the background work. */
       here: z.boolean(),
       /**
-       * The always-on host, which runs Swarmdeck as a service. If `alwaysOn.here` is true, this computer is
-       * the always-on host. Otherwise, the field describes the host that is configured in Settings.
+       * The host that runs Swarmdeck as a service: either this computer (`here`) or the server configured in
+       * Settings.
        */
       alwaysOn: z
         .object({

@@ -23,12 +23,13 @@ export const appsContract = {
   /** The results of the most recent repository checks. */
   commits: query(onConnection, z.array(appCommits)),
   /**
-   * Checks an app's repository for its latest commit now. Throws `engine.notFound` if the app does not exist.
+   * Checks an app's repository for its latest commit now. Fails with error code `engine.notFound` if the app
+   * does not exist.
    */
   lookUp: command(onApp, appCommits),
   /**
-   * Lists the commits and refs that can be deployed. Throws `engine.notFound` if the app does not exist.
-   * `git.*` errors are passed on.
+   * Lists the commits and refs that can be deployed. Fails with error code `engine.notFound` if the app does
+   * not exist. `git.*` errors are rethrown.
    */
   offers: query(
     onApp,
@@ -49,7 +50,7 @@ export const appsContract = {
   errors: query(onApp, z.object({ present: z.number().nullable(), next: z.number().nullable() })),
   /**
    * Sends one request to the app from this computer. `domain` defaults to the app's first domain.
-   * Throws `engine.notFound` if the app or the address does not exist.
+   * Fails with error code `engine.notFound` if the app or the address does not exist.
    */
   ask: query(onApp.extend({ domain: z.string().optional() }), siteCheck),
   /** Resolves a domain from this computer. The list is empty if there is no DNS record. */
@@ -58,8 +59,8 @@ export const appsContract = {
     z.object({ addresses: z.array(z.string()) }),
   ),
   /**
-   * Saves credentials for the URL's Git server. Throws `input.invalid` if this kind of URL does not support
-   * credentials.
+   * Saves credentials for the URL's Git server. Fails with error code `input.invalid` if this kind of URL
+   * does not support credentials.
    */
   saveLogin: command(
     z.object({
@@ -80,7 +81,8 @@ export const appsContract = {
   refs: query(z.object({ url: appSource.shape.url }), repositoryRefs, { role: 'operator', clusters: 'none' }),
   /**
    * Clones the repository and detects the app type. The files are kept for an hour, for use by `app.deploy`.
-   * Throws `input.invalid` on the `type` field if no app is detected. `git.*` errors are passed on.
+   * Fails with error code `input.invalid` on the `type` field if no app is detected. `git.*` errors are
+   * rethrown.
    */
   look: command(
     appSource.extend(appOverrides.shape),
@@ -94,11 +96,13 @@ export const appsContract = {
     { clusters: 'none' },
   ),
   /**
-   * Generates the build settings and the Dockerfile from the user's overrides and the files that `apps.look`
-   * cloned.
-   * Only the type and port overrides are saved with the app. A custom version, build command or start command
-   * applies to later builds only if the Dockerfile is saved too (`keepsDockerfile`).
-   * Throws `input.invalid` if the cloned files have expired, or if they are not an app of the given `type`.
+   * Generates the build settings and Dockerfile for the files that `apps.look` cloned, using the user's
+   * overrides.
+   *
+   * The app saves only the type and port overrides. To keep the other overrides for later builds, save the
+   * Dockerfile too (`keepsDockerfile`).
+   *
+   * Fails with error code `input.invalid` if the files have expired or do not match `type`.
    */
   plan: query(appOverrides.extend({ context: z.string() }), appPlan, { role: 'operator', clusters: 'none' }),
 }

@@ -100,8 +100,8 @@ export const automationContract = {
         connectionId,
         runs: runs.map((run) => visibleRun(run, access, connectionId)),
       }),
-      // The handler filters by stack itself, so no filter is declared here. A filter here would run after the
-      // handler has truncated the list, and the truncated list might contain only runs of other stacks.
+      // The handler filters by stack before it truncates the list. Filtering here would be too late, because
+      // runs of other stacks could already have filled the list.
       stacks: { about: () => [] },
     },
   ),
@@ -111,8 +111,8 @@ export const automationContract = {
    */
   cronjobProposals: query(onConnection.extend({ timeZone: z.string().max(100) }), cronjobProposals),
   /**
-   * Parses a cron expression or text such as `weekdays at 8`, and returns the next run times. Throws
-   * `input.invalid` if the schedule cannot be parsed.
+   * Parses a cron expression or text such as `weekdays at 8`, and returns the next run times. Fails with
+   * error code `input.invalid` if the schedule cannot be parsed.
    */
   readSchedule: query(
     z.object({ schedule: z.string().max(200), timeZone: z.string().max(100) }),
@@ -120,8 +120,8 @@ export const automationContract = {
     { clusters: 'none', stacks: stackIndependent },
   ),
   /**
-   * Simulates an autoscaling rule on the metrics of the last day or week. Throws `engine.notFound` if the
-   * service does not exist.
+   * Simulates an autoscaling rule on the metrics of the last day or week. Fails with error code
+   * `engine.notFound` if the service does not exist.
    */
   previewLoad: query(
     onConnection.extend({ service: reference, when: loadTrigger, range: z.enum(['day', 'week']) }),
@@ -136,12 +136,13 @@ export const automationContract = {
   /**
    * Creates a rule.
    *
-   * If `keepId` is set, the rule gets that ID and is saved even if its service or alert does not exist. Only
-   * admins may set `keepId`, because backups belong to a rule by ID: the new rule would own all backups made
-   * under that ID.
+   * `keepId` sets the rule's ID and skips the check that its service or alert exists. This requires an admin,
+   * because the rule takes ownership of all backups made under that ID.
    *
-   * Throws `input.invalid` if an action cannot run automatically, or if the service or alert does not exist.
-   * Throws `engine.conflict` if the ID is taken. Can also throw `connection.readOnly`.
+   * Error codes:
+   * - `input.invalid`: an action cannot run automatically, or the service or alert does not exist.
+   * - `engine.conflict`: the ID is taken.
+   * - `connection.readOnly`
    */
   add: command(automationDraft.extend({ keepId: z.uuid().optional() }), automationRule, {
     needs: ({ keepId, actions }) =>
@@ -169,8 +170,8 @@ export const automationContract = {
   /** Throws `engine.notFound` if the rule does not exist. */
   remove: command(byId, z.void(), { ...ruleAccess, stacks: scopedById('rule') }),
   /**
-   * Runs a rule now. Returns the run when it finishes or after `waitSeconds`, whichever comes first. Throws
-   * `engine.conflict` if the rule is already running.
+   * Runs a rule now. Returns the run when it finishes or after `waitSeconds`, whichever comes first. Fails
+   * with error code `engine.conflict` if the rule is already running.
    */
   run: command(byId.extend({ waitSeconds: z.number().min(0).max(3600).optional() }), automationRun, {
     ...ruleAccess,

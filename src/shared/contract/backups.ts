@@ -27,9 +27,9 @@ export const backupsContract = {
    */
   newest: query(onConnection, z.array(newestBackup)),
   /**
-   * Lists the saved cluster definitions of all swarms, newest first. A token that is limited to specific
-   * clusters sees only this swarm's definitions. An unavailable destination is skipped, unless the caller
-   * named it in `destination`.
+   * Lists the cluster definitions (configuration backups) of all swarms, newest first. A token that is
+   * limited to specific clusters sees only this swarm's definitions. Unavailable destinations are skipped if
+   * `destination` is omitted.
    */
   definitions: query(
     onConnection.extend({ destination: destinationName.optional() }),
@@ -45,9 +45,10 @@ export const backupsContract = {
     consequence,
   ),
   /**
-   * Confirms that a drop in backup size is expected. This resolves the alert about the drop, and lets the
-   * retention policy delete the last backup from before the drop.
-   * Can throw `backup.notFound` or `connection.readOnly`. Errors from the destination are passed on.
+   * A sudden drop in backup size suggests data loss, so it raises an alert and protects the previous backup
+   * from pruning. This call confirms that the drop is expected, which clears the alert and the protection.
+   * Can fail with error code `backup.notFound` or `connection.readOnly`, or with an error from the
+   * destination.
    */
   acceptSize: command(onConnection.extend({ dataId: z.string().min(1).max(2000) }), z.void()),
   /**
@@ -58,8 +59,8 @@ export const backupsContract = {
   /**
    * Saves a destination after testing it by writing, reading and deleting a small file. Omitted secrets keep
    * their saved values.
-   * Throws `input.invalid` if a setting is wrong or the passphrase cannot decrypt any existing backup. Throws
-   * `object.name` if the name is taken. `ssh.*` errors are passed on.
+   * Fails with error code `input.invalid` if a setting is wrong or the passphrase cannot decrypt any existing
+   * backup, and `object.name` if the name is taken. `ssh.*` errors are rethrown.
    */
   saveDestination: command(destinationDraft.extend({ isNew: z.boolean() }), backupDestination, admin),
   /** The backups at the destination are not deleted. Throws `object.inUse` if a rule uses the destination. */

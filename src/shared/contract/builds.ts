@@ -36,12 +36,12 @@ export const buildsContract = {
   /**
    * Prepares a build context for `image.build`.
    * - `dockerfile` adds a Dockerfile from another source, such as a Compose file. It replaces any file at the
-   * same path.
+   *   same path.
    * - `dockerfilePath` selects the Dockerfile to build. If `<dockerfilePath>.dockerignore` exists, that file
-   * overrides `.dockerignore`.
+   *   overrides `.dockerignore`.
    *
-   * Throws `input.invalid` if the origin is not a folder, is empty or is too large. `git.*` errors are passed
-   * on.
+   * Fails with error code `input.invalid` if `origin` is not a folder, is empty or is too large. `git.*`
+   * errors are rethrown.
    */
   hold: command(
     z.object({

@@ -11,10 +11,7 @@ export const configsContract = {
   list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),
   /** Finds a config by ID or name. Throws `engine.notFound` if it does not exist. */
   get: query(onConfig, swarmObject, { stacks: { ...scopedByField('config'), show: filterObjectUsers } }),
-  /**
-   * Emits the full list of configs after every change to a config, and after every change to a service that
-   * may use a config.
-   */
+  /** Emits the full list after every change to a config or to a service that may use a config. */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),
   read: query(onConfig, z.object({ name: z.string(), base64: z.string() }), {
     stacks: scopedByField('config'),

@@ -13,9 +13,8 @@ interface StackInputRule<I extends Schema> {
   /** Returns the objects that must belong to the token's stacks. */
   about(input: z.output<I>): StackResources
   /**
-   * If true, the caller needs permission to change the objects, even though this call only reads them. An
-   * action preview is one example. With this flag, the call is also rejected if any of the objects is shared
-   * with a stack that the token cannot access.
+   * If true, a read-only call, such as an action preview, is checked as if it changed the objects. The token
+   * must have access to every stack that shares them.
    */
   readonly toChange?: boolean
 }

@@ -46,9 +46,8 @@ export const nodesContract = {
   /** Emits the state of all node connections on every change. Does not test the connections. */
   watchLinks: stream('latest', onConnection, z.array(nodeLink)),
   /**
-   * Tries each connection method for a node and saves the method that works. If `node` is omitted, all nodes
-   * are tested. Set `ask` if a user is present to respond to SSH login prompts. Otherwise the login fails at
-   * the first prompt.
+   * Finds and saves a working connection method for `node`, or for all nodes by default. Set `ask` if a user
+   * is present to respond to SSH login prompts. Without `ask`, a prompt fails the login.
    */
   testLink: command(
     onConnection.extend({ node: z.string().min(1).optional(), ask: z.boolean().optional() }),

@@ -9,8 +9,8 @@ const onApp = onConnection.extend({ app: z.string() })
 
 export const previewsContract = {
   /**
-   * Lists the branches and pull requests that can be previewed. Can throw `engine.notFound` or a `git.*`
-   * error.
+   * Lists the branches and pull requests that can be previewed. Can fail with error code `engine.notFound` or
+   * a `git.*` error.
    */
   offers: query(
     onApp,

@@ -10,7 +10,7 @@ export const registriesContract = {
   /**
    * Verifies the credentials through the cluster's Docker Engine (POST /auth) and stores them encrypted. The
    * cluster pulls the images, so the check must use its proxies, CAs and network access.
-   * Can throw `registry.refused`, `registry.unreachable` or a connection error.
+   * Can fail with error code `registry.refused` or `registry.unreachable`, or with a connection error.
    */
   logIn: command(
     z.object({

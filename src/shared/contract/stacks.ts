@@ -39,8 +39,8 @@ export type StackSummary = z.infer<typeof stackSummary>
 const onStack = onConnection.extend({ stack: z.string().min(1) })
 
 /**
- * `variablesOf` names an earlier revision from which the stack files inherit their variables. Returns that
- * revision, if any, as a resource for the access check.
+ * Stack files can inherit variables from an earlier revision, so the caller also needs access to that
+ * revision.
  */
 const variablesIn = ({ source: { variablesOf } }: { readonly source: StackSource }) =>
   variablesOf === undefined ? [] : toStackResources('revision', variablesOf)
@@ -81,8 +81,8 @@ export const stacksContract = {
   /**
    * Compares the files with the running stack without changing anything. The main process keeps the plan for
    * an hour, for use by `stack.deploy`.
-   * Throws `compose.invalid` if the files have errors, which are listed in `details.problems`. Docker errors
-   * are passed on.
+   * Fails with error code `compose.invalid` if the files have errors, which are listed in `details.problems`.
+   * Docker errors are rethrown.
    */
   plan: query(
     onConnection.extend({
@@ -108,11 +108,11 @@ export const stacksContract = {
     },
   ),
   /**
-   * Plans a redeploy of a revision, using the variables that were saved with it. Their values are never sent
-   * to the UI. `resolveImage` defaults to the revision's setting. If `prune` is omitted, services that later
-   * revisions added are removed.
-   * Throws `stack.revisionNotFound` if the revision is no longer stored, and `compose.invalid` if its saved
-   * variables are lost. Docker errors are passed on.
+   * Plans a redeploy of a revision with its saved variables, whose values are never sent to the UI. By
+   * default, the plan uses the revision's `resolveImage` setting and removes services that later revisions
+   * added.
+   * Fails with error code `stack.revisionNotFound` if the revision is no longer stored, and `compose.invalid`
+   * if its saved variables are lost. Docker errors are rethrown.
    */
   planRevision: query(
     onStack.extend({
@@ -167,11 +167,10 @@ export const stacksContract = {
   }),
   /**
    * Returns the stack files from the latest commit or template version, with local edits reapplied. Secrets
-   * and configs with changed content get a new name.
-   * Set `from` to read a different repository, branch or path. The stack tracks that location once the files
-   * are deployed.
-   * Throws `compose.invalid` if the stack came from a template and its saved variables are lost. Can also
-   * throw `input.invalid` or a `git.*` error.
+   * and configs with changed content get a new name. Set `from` to read a different repository, branch or
+   * path. The stack tracks that location once the files are deployed.
+   * Fails with error code `compose.invalid` if the stack came from a template and its saved variables are
+   * lost. Can also fail with `input.invalid` or a `git.*` error.
    */
   newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {
     stacks: scopedByField('stack'),

@@ -35,8 +35,9 @@ export type ComposeProject = z.infer<typeof composeProject>
 
 export const standaloneContract = {
   /**
-   * Returns the Compose command and version on the host. Throws `standalone.noCompose` if Compose is not
-   * installed, and `host.noShell` if the connection cannot run commands.
+   * Returns the Compose command and version on the host.
+   * Fails with error code `standalone.noCompose` if Compose is not installed, and `host.noShell` if the
+   * connection cannot run commands.
    */
   compose: query(onConnection, z.object({ command: z.string(), version: z.string() })),
   /** Derived from the labels that Compose sets on containers. Sorted by name. */
@@ -56,8 +57,8 @@ export const standaloneContract = {
     { needs: ({ folder }) => (folder === undefined ? { clusters: 'none' } : { role: 'admin' }) },
   ),
   /**
-   * Lists the unset variables that the Compose files use. A variable is unset if neither the files nor the
-   * host give it a value. `held` is the ID that `standalone.hold` returned.
+   * Lists the variables that the Compose files use but that have no value in the files or on the host. `held`
+   * is the ID that `standalone.hold` returned.
    */
   unset: query(onConnection.extend({ project: stackName, held: z.string().min(1) }), z.array(z.string())),
 }

@@ -28,8 +28,8 @@ export const UPLOAD_CHUNK_BYTES = 768 * 1024
 
 export const tasksContract = {
   /**
-   * Returns the raw Docker object for the task or its container. Throws `engine.notFound` if it does not
-   * exist.
+   * Returns the raw Docker object for the task or its container. Fails with error code `engine.notFound` if
+   * it does not exist.
    */
   inspect: query(onTask.extend({ of: z.enum(['task', 'container']).default('task') }), z.unknown(), {
     stacks: scopedByField('task'),
@@ -41,15 +41,15 @@ export const tasksContract = {
   /** Throws `engine.notFound` if the task does not exist, and `engine.conflict` if it is not running. */
   processes: query(onTask, z.array(containerProcess), { stacks: scopedByField('task') }),
   /**
-   * Throws `engine.notFound` if the task or path does not exist, and `engine.invalid` if the path is not a
-   * folder.
+   * Fails with error code `engine.notFound` if the task or path does not exist, and `engine.invalid` if the
+   * path is not a folder.
    */
   files: query(onTask.extend({ path }), containerFolder, { role: 'operator', stacks: scopedByField('task') }),
   /**
    * Streams a file, or a folder as a tar archive. The first item has the name and size, and the remaining
    * items are base64 chunks.
-   * Throws `engine.notFound` if the task or path does not exist, and `input.invalid` if the download is too
-   * large.
+   * Fails with error code `engine.notFound` if the task or path does not exist, and `input.invalid` if the
+   * download is too large.
    */
   download: stream(
     'lossless',
@@ -65,8 +65,8 @@ export const tasksContract = {
    * Starts an upload into a folder, creating subfolders as needed. Send the contents with
    * `tasks.uploadPiece`, one file after another. If a name already exists and `replace` is false, the upload
    * does not start.
-   * Throws `input.invalid` if the upload is too large. Can also throw `connection.readOnly` or an `engine.*`
-   * error.
+   * Fails with error code `input.invalid` if the upload is too large. Can also fail with
+   * `connection.readOnly` or an `engine.*` error.
    */
   upload: command(
     onTask.extend({

@@ -12,8 +12,8 @@ export const templatesContract = {
     stacks: stackIndependent,
   }),
   /**
-   * Clones a catalog, even if it was added before. Throws `input.invalid` if the catalog has no templates.
-   * `git.*` errors are passed on.
+   * Clones a catalog, even if it was added before. Fails with error code `input.invalid` if the catalog has
+   * no templates. `git.*` errors are rethrown.
    */
   addCatalogue: command(catalogSource, catalog, { role: 'admin' }),
   /** Checks the catalog's repository for a newer commit. Throws the same errors as `addCatalogue`. */
@@ -23,8 +23,8 @@ export const templatesContract = {
   /**
    * Renders the files for a new stack from a template, using the user's answers and generated passwords.
    * Nothing is deployed.
-   * Throws `engine.notFound` if the template does not exist, and `input.invalid` if a field is invalid.
-   * `git.*` errors are passed on.
+   * Fails with error code `engine.notFound` if the template does not exist, and `input.invalid` if a field is
+   * invalid. `git.*` errors are rethrown.
    */
   files: query(
     onConnection.extend({

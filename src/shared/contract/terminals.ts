@@ -52,8 +52,8 @@ export const terminalsContract = {
     },
   }),
   /**
-   * Returns without waiting for the shell to start. Use `terminals.watch` to get the outcome. Can throw
-   * `connection.readOnly` or `engine.notFound`.
+   * Returns without waiting for the shell to start. Use `terminals.watch` to get the outcome. Can fail with
+   * error code `connection.readOnly` or `engine.notFound`.
    */
   open: command(
     onConnection.extend({

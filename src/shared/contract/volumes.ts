@@ -62,7 +62,8 @@ export const volumesContract = {
   mounted: query(onConnection, z.array(mountedShare)),
   /**
    * Lists the server's NFS exports by running `showmount -e` on one node after another, until the server
-   * replies. Can throw `volume.mountFailed` or `host.commandFailed`.
+   * replies.
+   * Can fail with error code `volume.mountFailed` or `host.commandFailed`.
    */
   exports: query(onConnection.extend({ server: z.string().trim().min(1).max(255) }), exportList, {
     role: 'operator',
@@ -92,9 +93,9 @@ export const volumesContract = {
   ),
   profiles: query(z.object({}).optional(), z.array(shareProfile), { clusters: 'none' }),
   /**
-   * If `password` is omitted, an existing profile keeps its password. A new profile instead copies the
-   * password from the `passwordOf` profile.
-   * Throws `object.name` if another profile has the same name.
+   * Saves a network share as a profile. `password` defaults to the profile's current password or, for a new
+   * profile, to the password of the profile given in `passwordOf`.
+   * Fails with error code `object.name` if the name is taken.
    */
   saveProfile: command(
     z.object({

@@ -36,8 +36,7 @@ export const appOverrides = z.object({
     .optional(),
   port: z.number().int().min(1).max(65_535).optional(),
   /**
-   * The build command. If this is empty and the language requires a build, the detected command is used. For
-   * other languages, an empty command skips the build step.
+   * An empty command skips the build step. Languages that require a build use the detected command instead.
    */
   build: commandLine.optional(),
   /** If empty, the detected command is used. */

@@ -82,7 +82,7 @@ export const previewShares = z.object({
   /** Excludes Traefik's network. */
   networks: z.array(z.string()),
   volumes: z.array(z.string()),
-  /** The pre-deploy command that the preview shares with the app. Empty if they do not share a command. */
+  /** The app's pre-deploy command, if the preview runs it too. Otherwise empty. */
   before: z.string(),
   /** Resources that the app has but the preview does not. */
   lacks: z.object({

@@ -116,13 +116,13 @@ export const backupManifest = z.object({
   /** The last test or restore of this backup. */
   tested: restoreTest.optional(),
   /**
-   * The last test result of an earlier backup of the same data. This copy of the result remains after the
-   * earlier backup is deleted.
+   * The last test result for this data, copied from an earlier backup so that deleting that backup does not
+   * lose it.
    */
   earlierTest: restoreTest.optional(),
   /**
-   * The creation time of the last backup whose unusually small size the user confirmed as expected. Size
-   * drops up to that time are no longer reported. Each later backup inherits this value.
+   * When the user accepts a drop in size, this is set to the small backup's creation time. Drops up to this
+   * time are no longer reported. Later backups inherit the value.
    */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })

@@ -31,7 +31,9 @@ export const backupSummary = backupManifest
      * expected.
      */
     undersized: z.boolean().optional(),
-    /** True for the last backup before an unexpected drop in size. The retention policy does not delete it. */
+    /**
+     * A sudden drop in size suggests data loss, so the last backup before the drop is protected from pruning.
+     */
     protected: z.boolean().optional(),
   })
 export type BackupSummary = z.infer<typeof backupSummary>
@@ -67,8 +69,7 @@ export const dataWithBackups = clusterData.extend({
   /** Explains the problem in one or two sentences. Null if there is no problem. */
   why: z.string().nullable(),
   /**
-   * If another swarm made the backups, its name. Null if this swarm made them. The name may be the same as
-   * this swarm's name.
+   * The name of the swarm that made the backups, or null for this swarm. Two swarms can have the same name.
    */
   cluster: z.string().nullable(),
   /**

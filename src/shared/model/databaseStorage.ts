@@ -24,8 +24,8 @@ export const databaseStorage = z.object({
   /** The target of `mount`, or the path where a volume must be mounted. */
   mountAt: z.string(),
   /**
-   * A mount on a parent of the data folder that never receives the database's files. Docker mounts an
-   * anonymous volume at a deeper path, and the database writes to that volume instead.
+   * A mount that appears to hold the database's files but does not. It is on a parent of the data folder, and
+   * Docker mounts an anonymous volume below it, which receives the files instead.
    */
   hiddenMount: dataMount.nullable(),
   /** If `mount` is null, explains why and names the path to mount. */

@@ -24,8 +24,7 @@ export const stoppedContainer = z.object({
   id: z.string(),
   name: z.string(),
   /**
-   * The container's service. Null for a standalone container, which someone may start again. A task's
-   * container is never restarted.
+   * Null for a standalone container. Unlike a task's container, a standalone container may be started again.
    */
   service: z.string().nullable(),
   /** Null if unknown. */

@@ -76,8 +76,7 @@ export const nodeMachine = z.object({
   disk: z.object({ totalBytes: z.number(), freeBytes: z.number() }).nullable(),
   uptimeSeconds: z.number().nullable(),
   /**
-   * How far the node's clock is ahead of this computer's clock. The error is at most half the round-trip
-   * time.
+   * How far the node's clock is ahead of this computer's clock, accurate to within half the round-trip time.
    */
   clockOffsetMs: z.number().nullable(),
   containers: z.object({ running: z.number().int(), total: z.number().int() }).nullable(),

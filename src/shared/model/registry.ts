@@ -47,8 +47,8 @@ export type RegistrySecret = z.infer<typeof registrySecret>
 
 export const registryLogin = z.object({
   /**
-   * The registry, such as `docker.io`. If a global credential helper could not list its registries, it gets
-   * one placeholder entry, and this field is empty.
+   * The registry, such as `docker.io`. Empty if this entry stands for a global credential helper that could
+   * not list its registries.
    */
   server: z.string(),
   /** Empty if only the credential helper knows the username. */

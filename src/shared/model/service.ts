@@ -217,9 +217,8 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
 /**
- * Marks a regular service that Swarmdeck has run as a job. Before the first run, `isRunOnce` recognizes the
- * service by its replica count of 0. A run raises the replica count, so afterward `isRunOnce` relies on this
- * label.
+ * Marks a regular service that Swarmdeck has run as a job. Such a service is normally recognized by its
+ * replica count of 0, but the first run raises that count.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 

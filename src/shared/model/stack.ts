@@ -58,8 +58,8 @@ export function lastReadFromGit(
   const readAt = (origin: GitOrigin): string => origin.readAt ?? ''
   const latest = origins.reduce((found, each) => (readAt(each) > readAt(found) ? each : found))
   if (latest.readAt !== undefined) return latest
-  // Older releases did not record `readAt`, so use the newest revision that is not a rollback. A revision
-  // counts as a rollback if an older revision has the same commit.
+  // Older releases did not record `readAt`. Use the newest revision that introduced a new commit, because a
+  // repeated commit indicates a rollback.
   return origins.find(({ commit }, index) =>
     origins.slice(index + 1).every((older) => older.commit !== commit),
   )

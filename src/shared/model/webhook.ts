@@ -17,8 +17,8 @@ export const webhookDelivery = z.object({
 export type WebhookDelivery = z.infer<typeof webhookDelivery>
 
 /**
- * The public URL of the browser host, without a trailing slash. If empty, the address of the page that is
- * open in the browser is used.
+ * The public URL of Swarmdeck's web server, without a trailing slash. If empty, the address of the current
+ * page is used.
  */
 export const publicAddress = z
   .string()

@@ -16,8 +16,7 @@ export interface DnsNameConflict {
 }
 
 /**
- * Ignores a name if all services that use it are in one stack, because the stack file must have declared the
- * name on purpose.
+ * Services within one stack are assumed to share a name on purpose, so that is not a conflict.
  * @param idOf resolves a network to its ID, because services can also refer to a network by name
  */
 export function findDnsNameConflicts(

@@ -34,9 +34,8 @@ export function findSiteTargets(service: Labeled, proxy?: Labeled & ProxyPorts):
   for (const text of label.split(/,?\s+|,(?=\w+:\/\/)/)) {
     if (text === '' || text === 'true') continue
     const parsed = parseUrl(text)
-    // A URL in the label can replace a Traefik URL that has the same host and path. This lets the user
-    // correct the port. For example, a load balancer in front of Traefik may serve the site on a different
-    // port.
+    // The port in a Traefik URL can be wrong, for example behind a load balancer. The user can correct it by
+    // adding a URL with the same host and path to the label.
     const route = routes.find(({ url }) => hostAndPath(url) === hostAndPath(parsed.url))
     const isOverride =
       route !== undefined &&

@@ -19,8 +19,9 @@ export interface FoundMethod {
 }
 
 /**
- * Looks up a method by its full name, such as `services.list`. Throws `rpc.unknownMethod` if the contract has
- * no such method. Inherited properties such as `constructor` never match.
+ * Looks up a method by its full name, such as `services.list`.
+ * Throws an error with the code `rpc.unknownMethod` if the contract has no such method. Inherited properties
+ * such as `constructor` never match.
  */
 export function findMethod<C extends Contract>(
   contract: C,
@@ -75,7 +76,10 @@ export interface OpenStream {
   readonly strip: (item: unknown) => unknown
 }
 
-/** Throws `input.invalid` if the input does not match the schema. Errors from the handler are passed on. */
+/**
+ * Throws an error with the code `input.invalid` if the input does not match the schema. Errors from the
+ * handler are rethrown.
+ */
 export function openStream(found: FoundMethod, input: unknown, context: HandlerContext): OpenStream {
   if (found.method.kind !== 'stream') {
     throw new AppError('rpc.unknownMethod', `${found.name} is not a stream. Use call instead of listen.`)
@@ -115,9 +119,10 @@ const stackScopeError = (): AppError =>
   })
 
 /**
- * If the caller's token is limited to specific stacks, checks that it may access the requested objects.
- * Returns null if there is nothing to check. Throws `access.denied` if the token lacks permission, or
- * `engine.notFound` if an object belongs to another stack.
+ * Checks that a token limited to specific stacks may access the requested objects. Returns null if there is
+ * nothing to check.
+ * Fails with error code `access.denied` if the token lacks permission, and `engine.notFound` if an object
+ * belongs to another stack.
  */
 function checkStacks(
   { kind, rules }: Method,

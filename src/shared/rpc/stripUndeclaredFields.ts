@@ -30,9 +30,8 @@ const BATCH_SIZE = 2_000
 const cleanItems = new WeakMap<Method, WeakSet<object>>()
 
 /**
- * Like `stripResponse`, but processes a long list in batches so that the event loop is not blocked. The items
- * of a frozen list are assumed to be immutable, so an item is skipped if an earlier call found no undeclared
- * fields in it.
+ * Like `stripResponse`, but processes a long list in batches so that the event loop is not blocked. Items in
+ * a frozen list are assumed to be immutable, so an item that passed once is not checked again.
  */
 export async function stripResponseInBatches(
   namedMethod: NamedMethod,

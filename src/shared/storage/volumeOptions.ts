@@ -23,10 +23,7 @@ const KNOWN_OPTION = `(?:(?:no)?${anyOf(FLAGS)}|(?:${anyOf(KEYS)}=|${PASSWORD_KE
 const passwordPattern = (end: string, flags: string): RegExp =>
   new RegExp(`(${PASSWORD_KEY})(?:[^,]|,,|,(?!,))*?(?=(?:,${KNOWN_OPTION})*${end})`, flags)
 const passwordInOptions = passwordPattern('$', 'gi')
-/**
- * Matches a password in a Docker mount error. In such an error, the mount options are followed by `:
- * <cause>`.
- */
+/** Matches a password in a Docker mount error, which ends with `<options>: <cause>`. */
 const passwordInMessage = passwordPattern(String.raw`(?:: [^:,\n]*)?$`, 'gim')
 const isPassword = (key: string): boolean => /pass/i.test(key)
 
@@ -46,9 +43,9 @@ export const maskMountError = (text: string): string => text.replace(passwordInM
 /** Masks `password=` and `pass=` within one option's value. */
 export const maskOptionValue = (value: string, mask = '…'): string =>
   value.replace(passwordInOptions, (match, name: string) => {
-    // The match can include unknown options after the password. These options are normally masked too,
-    // because a password can contain commas. They stay visible only if the password is the placeholder `…` or
-    // a variable such as `${NAME}`, because then it is clear where the password ends.
+    // A password can contain commas, so unknown options after it may be part of it and are masked too. The
+    // placeholder `…` and variables such as `${NAME}` have a clear end, so the options after them stay
+    // visible.
     const rest = /^(?:…|\$+\{\w+\})(,[^,].*)$/s.exec(match.slice(name.length))?.[1] ?? ''
     return `${name}${mask}${maskOptionValue(rest, mask)}`
   })

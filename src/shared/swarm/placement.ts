@@ -306,10 +306,8 @@ export function assignTasks(
 }
 
 /**
- * Detects a `start-first` update that would hang because the old tasks still hold the ports or resources that
- * the new task needs. Returns one failure for each node that the old tasks block.
- * Returns null if some node can take the new task now. Also returns null if stopping the old tasks would not
- * help.
+ * A `start-first` update hangs if the old tasks hold the ports or resources that the new task needs on every
+ * eligible node. In that case, returns the reason for each node. Otherwise returns null.
  * @param service the new service settings, with the ID of the running service
  */
 export function findStartFirstObstacles(

@@ -51,8 +51,8 @@ export interface ThreeNodes {
   readonly folder: string
   readonly engines: ReadonlyMap<string, FakeEngine>
   /**
-   * What a test finds when it connects to each address: a node, an error, or no response (`silent`). A node
-   * can require a one-time code.
+   * The result of connecting to each address: a node, an error, or no response (`silent`). `code` is a
+   * one-time code that the node requires at login.
    */
   readonly machines: Map<string, { nodeId: string; code?: string } | AppError | 'silent'>
   /** Every host that was opened, in order. */

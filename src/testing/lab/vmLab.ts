@@ -112,8 +112,8 @@ export function resetServers(): void {
 }
 
 /**
- * Removes a node's containers and volumes, and prints any that remain. It checks Docker's folders first,
- * because starting the Docker CLI takes seconds in the VM.
+ * Removes a node's containers and volumes, and prints any that remain. The Docker CLI takes seconds to start
+ * in the VM, so the script runs it only if Docker's folders contain something to remove.
  */
 const CLEAN_NODE_SCRIPT = [
   'cd /var/lib/docker',

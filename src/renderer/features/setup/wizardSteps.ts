@@ -3,9 +3,8 @@ import type { Setup } from '../../../shared/model/setup.ts'
 export type SetupStepId = 'machines' | 'check'
 
 /**
- * Chooses the wizard page to show. The servers page is unavailable while setup is running.
- * The check page is unavailable until there is at least one server.
- * A URL with a step name from an earlier release opens the check page.
+ * Chooses the wizard page to show. Unknown step names, such as those in URLs from earlier releases, are
+ * treated as `check`.
  */
 export function resolveWizardPage(
   { state, choices }: Pick<Setup, 'state' | 'choices'>,

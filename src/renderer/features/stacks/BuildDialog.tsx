@@ -206,8 +206,7 @@ function ConfirmBuild({
       },
     ]
   }, [form, stagedContext])
-  // The query cache stores this copy of the action. The copy omits the build arguments, because they often
-  // contain passwords.
+  // Build arguments often contain passwords, so the query cache gets a copy of the action without them.
   const redactedActions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'image.build', context: stagedContext.id, image: form.image.trim() }],
     [form, stagedContext],

@@ -25,7 +25,10 @@ export interface MountDialogProps {
   readonly volume?: {
     readonly name: string
     readonly options: Readonly<Record<string, string>>
-    /** The ID of the saved share that holds the password. `options` then contains only a placeholder for it. */
+    /**
+     * The ID of the saved network share that holds the password. If set, the password in `options` is a
+     * placeholder.
+     */
     readonly profile?: string | undefined
   }
 }

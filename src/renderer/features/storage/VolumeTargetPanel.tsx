@@ -25,7 +25,10 @@ type Options = Readonly<Record<string, string>>
 export interface VolumeTargetPanelProps {
   /** Null until the share form is valid. */
   readonly options: Options | null
-  /** The ID of the saved share that holds the password. `options` then contains only a placeholder for it. */
+  /**
+   * The ID of the saved network share that holds the password. If set, the password in `options` is a
+   * placeholder.
+   */
   readonly profile: string | undefined
   /** The password that the user entered. If the volume is added to a stack, the password becomes a variable. */
   readonly password: string

@@ -12,7 +12,7 @@ const acceptableOutcomes: ReadonlySet<MountOutcome | null> = new Set([
   'not-tried',
 ])
 
-/** Returns null if the form is incomplete, a test is running, or the share works on every node. */
+/** Returns a warning if the network share is untested or failed its test on any node. */
 export function getShareWarning(
   share: Share | null,
   { test, testedShare, running }: Pick<ShareTestRun, 'test' | 'testedShare' | 'running'>,

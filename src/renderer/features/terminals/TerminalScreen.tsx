@@ -295,8 +295,8 @@ function suppressQueryReplies({ parser }: Xterm): void {
 }
 
 /**
- * Reports an error to the user, except in two cases: the terminal is already closed, or the connection to the
- * backend was lost. A banner already reports a lost connection.
+ * Errors from a closed terminal are not reported. Neither is a lost backend connection, which has its own
+ * banner.
  */
 function reportUnexpectedError(error: unknown): void {
   const isExpected =

@@ -24,7 +24,7 @@ export function useTerminals(): readonly Terminal[] | null {
 }
 
 /**
- * Opens a terminal, and buffers keystrokes until it is ready. Errors from `terminals.open` are passed on.
+ * Opens a terminal, and buffers keystrokes until it is ready. Rejects if the terminal cannot be opened.
  * @param show a callback that displays and focuses the terminal
  */
 export async function openTerminal(

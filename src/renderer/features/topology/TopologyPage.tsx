@@ -241,9 +241,8 @@ const SCROLL_STEP_PX = 200
 const NO_EXPANDED_GROUPS: readonly string[] = []
 
 /**
- * Returns the groups (stacks or zones) to expand: the group that contains the selected item, and the groups
- * that match the filter. If the selected item belongs to no group (`selectedGroup` is null), the group of the
- * previously selected item stays expanded.
+ * Returns the stacks or zones to expand because they contain the selected item or match the filter. Selecting
+ * an item that has no group leaves the previous group expanded.
  */
 function useExpandedGroups(
   selected: MapItemRef | null,

@@ -160,10 +160,7 @@ export const zoneOf = ({ zoneKey }: Pick<Topology, 'zoneKey'>, { labels }: Swarm
 export interface MapHighlight {
   /** The IDs of the services that belong to the selected item, such as the services on a selected node. */
   readonly chosen: ReadonlySet<string>
-  /**
-   * The IDs of related services. A service is related if it shares a network with the selected service or
-   * matches the filter.
-   */
+  /** The IDs of services that share a network with the selected service or match the filter. */
   readonly related: ReadonlySet<string>
   readonly networks: ReadonlySet<string>
   readonly nodes: ReadonlySet<string>

@@ -95,8 +95,8 @@ export function spreadOut(positions: readonly number[], minGap: number, height: 
 }
 
 /**
- * Returns true if the upper half of the chart has no more points than the lower half, near sample `index`.
- * The tooltip is placed in the emptier half, so that it covers less data.
+ * Whether the upper half of the chart is the emptier half near sample `index`. The tooltip goes in the
+ * emptier half, so that it covers less data.
  */
 export function isUpperHalfFree(
   lines: readonly { readonly values: Values }[],

@@ -129,9 +129,8 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 
   const overscanPx = (OVERSCAN_ROWS + 1) * rowHeight
-  // During fast scrolling, some cells are left blank to save time. Rows that were on screen when the
-  // scrolling started keep all their cells. If any column wraps its text, no cells are left blank, because
-  // that would change the row heights.
+  // To keep up with fast scrolling, rows that scroll into view leave some cells blank. Tables with wrapping
+  // text always render all cells, because blank cells would change the row heights.
   const rendersFully = ({ start }: { readonly start: number }): boolean =>
     fastScrollStart === null ||
     hasWrappingColumn ||

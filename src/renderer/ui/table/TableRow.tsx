@@ -103,8 +103,8 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
 }
 
 /**
- * Returns false if a modifier key is held, or if the click was on a control or the checkbox cell. Also returns
- * false if the click bubbled up from a menu or dialog in a React portal.
+ * Whether this is a plain click on the row, outside its controls. React also bubbles clicks from menus and
+ * dialogs in portals, and those do not count.
  */
 const isOnRowItself = ({ target, currentTarget, ctrlKey, metaKey, shiftKey }: MouseEvent): boolean =>
   target instanceof Element &&

@@ -36,8 +36,8 @@ export interface ColumnWidths {
 }
 
 /**
- * Gives each column its minimum width, and then widens it toward its preferred width.
- * Any remaining space goes to the columns that set `grow` but not `characters`.
+ * Gives each column its minimum width, and then widens it toward its preferred width. Any remaining space
+ * goes to `grow` columns that are not sized by their text (`characters`).
  */
 export function columnWidths<Row>(
   columns: readonly Sized<Row>[],

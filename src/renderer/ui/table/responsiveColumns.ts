@@ -31,10 +31,7 @@ export function findColumnsThatFit(columns: readonly ColumnSize[], available: nu
 const widthOf = (columns: readonly ColumnSize[]): number =>
   columns.reduce((sum, column) => sum + column.width, 0)
 
-/**
- * Returns the next column to hide: the one with the largest `priority` value, or the last of them if several
- * tie. Returns undefined if no column can be hidden.
- */
+/** Returns the rightmost column with the largest `priority`, or undefined if no column can be hidden. */
 function findColumnToDrop(columns: readonly ColumnSize[]): ColumnSize | undefined {
   const highest = Math.max(0, ...columns.map((column) => column.priority ?? 0))
   return highest === 0 ? undefined : columns.findLast((column) => column.priority === highest)

@@ -1,6 +1,5 @@
 // Docker CLI releases differ in a few request fields that have no effect. Swarmdeck imitates the CLI release
-// that matches the daemon's API version, but some expected requests were recorded with a CLI newer than the
-// daemon. Tests ignore these fields when they compare against such a recording.
+// that matches the daemon, so tests ignore these fields in recordings made with a newer CLI.
 import type { RecordedRequest } from './recordingEngine.ts'
 
 export const cliByApiVersion = { '1.41': '20.10', '1.45': '26.1', '1.51': '28.5' } as const

@@ -21,7 +21,9 @@ export interface SecretPrompt {
   readonly rejection: string | null
   /** The text of the SSH server's interactive prompt. Empty unless `kind` is `code`. */
   readonly question: string
-  /** True if SSH key authentication failed, so Swarmdeck will log in to this server with the password instead. */
+  /**
+   * True if the server rejected the SSH key, so entering a password switches it to password authentication.
+   */
   readonly changesLogin: boolean
 }
 
@@ -85,8 +87,8 @@ function promptForError(
       if (auth?.kind === 'password')
         return { ...defaults, kind: 'password', rejection: `${defaults.target} did not accept the password.` }
       const methods = authMethodsSchema.safeParse(error.details).data?.accepts ?? []
-      // The server accepted the SSH key but rejected the user's answer to an interactive prompt. The server
-      // will prompt again on the next login attempt.
+      // A password would not help here, because the server rejected the answer to an interactive prompt, not
+      // the SSH key. The server prompts again on the next login attempt.
       if (
         auth?.kind === 'interactive' ||
         (auth?.kind !== 'auto' && methods.join() === 'keyboard-interactive')

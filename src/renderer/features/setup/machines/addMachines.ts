@@ -45,9 +45,8 @@ export function withConfiguredUsers(
 }
 
 /**
- * Adds servers to the setup. A server uses the shared SSH settings unless the user typed different settings.
- * If these are the first servers and they all have the same username, that username is saved in the shared
- * settings.
+ * Adds servers to the setup. If the first servers added all have the same username, it becomes the default in
+ * the shared SSH settings.
  */
 export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): AddResult {
   const usernames = new Set(hosts.map((each) => each.user))
@@ -96,7 +95,7 @@ function toRoute(host: ParsedHost, shared: SharedLogin): Route {
   }
 }
 
-/** Returns null unless the endpoint is SSH or a local socket, because the setup must run shell commands. */
+/** Setup runs shell commands, which requires SSH or a local socket. Returns null for other endpoints. */
 export function routeForEndpoint(endpoint: Endpoint): Route | null {
   if (endpoint.kind === 'ssh') return { kind: 'own', endpoint }
   return endpoint.kind === 'local' ? { kind: 'local', socket: endpoint.socket } : null

@@ -71,8 +71,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const { data } = sourceQuery
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
-  // After a successful deploy, discard the draft and load the new revision. The revision includes the secret
-  // variables, which a draft in session storage lacks. After a failed deploy, keep the draft if it has edits.
+  // Once the draft is deployed, replace it with the new revision. Unlike a draft restored from session
+  // storage, the revision includes the secret variables.
   const isDraftDeployed = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
   useEffect(() => {
     if (!isDraftDeployed) return

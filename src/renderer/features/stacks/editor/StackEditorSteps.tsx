@@ -91,9 +91,8 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
             const key = draftKey(connectionId, stack)
-            // Link the draft to the deploy, so that the draft is deleted if the deploy succeeds. Do not link
-            // it if the user has edited the files since submitting them, because deleting the draft would
-            // lose those edits.
+            // A draft with an operation ID is deleted when that deploy succeeds. If the user has edited the
+            // files since submitting them, omit the ID so that the edits are kept.
             if ((readDraft(key) ?? draft).source === draft.source)
               onDraft({ ...draft, operation: accepted.id })
             moveDraft(key, draftKey(connectionId, name))

@@ -116,8 +116,8 @@ function hashOf(source: StackSource): string {
 }
 
 /**
- * Returns true if the draft is no longer needed because its deploy succeeded. Also returns true if the deploy
- * failed but the draft has no edits worth keeping.
+ * Whether the draft can be discarded: its deploy succeeded, or the deploy failed and there are no edits to
+ * lose.
  */
 export function isDeployed(
   draft: StackDraft,
@@ -137,12 +137,11 @@ export const isDirty = (draft: StackDraft): boolean => fingerprint(draft.source)
 const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name, value) || /key/i.test(name)
 
 /**
- * Returns a copy of the source that is safe to save in session storage. Files and variables that may contain
- * secrets are removed. After a reload, validation reports them as missing.
+ * Returns a copy for session storage, without the files and variables that may contain secrets. After a
+ * reload, validation reports them as missing.
  *
- * `.env` is normally kept without its secret values. But if a service loads `.env` through `env_file`,
- * validation cannot detect the missing values. The whole file is then removed, so that validation reports it
- * as missing.
+ * Normally, only the secret values are removed from `.env`. If a service loads it through `env_file`, the
+ * whole file is removed, because validation would not notice individual missing values.
  */
 export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => toStorableFile(source, file) ?? [])

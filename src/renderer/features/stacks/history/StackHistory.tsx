@@ -152,8 +152,8 @@ interface RollBackButtonProps {
   readonly to: string
   readonly number: number
   /**
-   * True if this is the latest revision and its deploy succeeded, even if services were changed manually
-   * since.
+   * True for the latest revision if its deploy succeeded. Later manual changes to services are not
+   * considered.
    */
   readonly isLive: boolean
 }

@@ -40,8 +40,8 @@ export function StackRollbackPage() {
       ? `The editor has undeployed changes to ${stack}. Discard those changes first`
       : null
   const edit = () => {
-    // Mark the draft as edited, because these files may differ from the latest revision. A draft counts as
-    // edited if the hash of its files differs from `begun`. An empty `begun` never matches a hash.
+    // These files may differ from the latest revision, so the draft must count as edited. An empty `begun`
+    // (the hash of the original files) has that effect.
     saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }

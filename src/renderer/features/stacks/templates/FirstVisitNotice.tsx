@@ -67,8 +67,7 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
       query?.queryKey[1] === connectionId && query.queryKey[3] === stack ? previous : undefined,
     retry: false,
   })
-  // When the user hides the note, store the ID of one of the stack's services. The note stays hidden only
-  // while that service exists. If the stack is recreated, its services get new IDs, so the note appears
+  // The hidden state is tied to a service ID. A recreated stack has new service IDs, so its notice appears
   // again.
   const [hiddenFor, setHiddenFor] = useLocalStorage({
     key: `swarmdeck.firstVisitHidden.${connectionId}.${stack}`,
