@@ -25,8 +25,8 @@ const SERVICE_COUNT = 6
 /** A pause before each sample, so that the previous method's connections and processes can close. */
 const SETTLE_MS = 100
 /**
- * Swarmdeck is also timed for this many requests in a row, with no pause between them. This shows its latency
- * without the cold-start overhead that follows a pause.
+ * A request is slower after a pause, so Swarmdeck is also timed for this many requests with no pause between
+ * them.
  */
 const BACK_TO_BACK_REQUESTS = 5
 const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')

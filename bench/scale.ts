@@ -16,8 +16,8 @@ import { simulateViewer } from './helpers/simulateViewer.ts'
 import { getResourceUsage } from './helpers/appProcess.ts'
 
 /**
- * Idle CPU usage is measured for MEASURE_MS, starting SETTLE_MS after the cluster state has loaded. That is
- * long enough for Swarmdeck to poll the metrics twice, even in the largest swarm.
+ * After the cluster state has loaded, the benchmark waits for SETTLE_MS, then measures idle CPU usage for
+ * MEASURE_MS. The measurement covers two metrics polls, even in the largest swarm.
  */
 const SETTLE_MS = 30_000
 const MEASURE_MS = 125_000

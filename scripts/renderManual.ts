@@ -15,8 +15,8 @@ interface Page {
 }
 
 /**
- * The license lists that Vite generates. The manual is rendered after the last bundle, so both files already
- * exist.
+ * The license lists that Vite generates for each bundle. The manual is rendered after all bundles are built,
+ * so both files exist by then.
  */
 const BUNDLE_LICENSES = ['out/main/licenses.md', 'out/renderer/licenses.md']
 const CONTENT_TYPES: Readonly<Record<string, string>> = {

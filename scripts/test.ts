@@ -54,8 +54,8 @@ async function testBuild(): Promise<void> {
 }
 
 /**
- * Runs the Playwright tests in two groups, which may overlap. Tests on the simulated swarm start immediately.
- * Tests on a real swarm start after the Vitest tests on a real swarm have finished.
+ * Runs the Playwright tests. The group that uses the simulated swarm starts immediately. The group that needs
+ * a real swarm waits for Vitest's lab tests to finish.
  */
 async function runSpecs(hosts: SpecHosts): Promise<void> {
   // Without virtual displays, run one spec at a time, because parallel windows would share focus and the clipboard.

@@ -104,8 +104,8 @@ async function checkHistoryWorker({ client, connectionId, folders }: RunningApp)
       'The history has no samples.',
     )
   }).toPass({ timeout: WAIT_TIMEOUT_MS })
-  // The history worker creates this file, so the file proves that the worker loaded. Samples alone do not
-  // prove this, because without the worker, the metrics history is kept in memory.
+  // Check for the database file, which the history worker creates. Samples would exist even if the worker had
+  // failed to load, because the history falls back to memory.
   assert.ok(
     existsSync(join(folders.data, 'swarmdeck.metrics.db')),
     'The history worker did not create its database.',

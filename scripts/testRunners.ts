@@ -9,7 +9,7 @@ import { type Counts, type Failure, type FileTime, zeroCounts, readReport } from
 
 const reports = join(root, 'test-results', 'reports')
 const modules = join(root, 'node_modules')
-/** Each test job starts a new runner, so the compile cache saves CPU time on every job. */
+/** Each test job starts a new Node.js process, so a shared compile cache saves CPU time on every job. */
 const sharedEnv = { FORCE_COLOR: '0', NODE_COMPILE_CACHE: join(modules, '.cache', 'swarmdeck', 'node') }
 
 export interface Outcome {
@@ -17,7 +17,10 @@ export interface Outcome {
   readonly output: string
   readonly failures?: readonly Failure[]
   readonly files?: readonly FileTime[]
-  /** True for a type, lint or format check. These are ignored when checking that at least one test ran. */
+  /**
+   * True for a type, lint or format check. A run must include at least one test, and static checks do not
+   * count as tests.
+   */
   readonly isStaticCheck?: boolean
 }
 

@@ -69,8 +69,8 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   }
   try {
     await once(createInterface(engine.stdout!), 'line')
-    // The simulation first has to catch up with the time that passed during startup. The demo engine responds
-    // to a ping only after that, so wait for the response.
+    // Wait until the simulation has caught up with the time that passed during startup. The demo engine does
+    // not respond to a ping until then.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
     // A real manager runs on another machine, so the demo engine should not take CPU time from the browser.
     if (pages !== undefined && engine.pid !== undefined) lowerPriority(engine.pid)

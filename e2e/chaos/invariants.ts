@@ -45,9 +45,9 @@ const summarize = (ids: readonly string[]): string =>
 const formatLocation = ({ node, volume }: Task): string => `${volume} on ${node}`
 
 /**
- * Returns whether Swarm restarted the `floating` workload on another node after the original node was killed.
- * The workload then sees an empty or outdated volume. That is not data loss, as long as each write still
- * exists in one of the workload's volumes.
+ * Returns whether Swarm rescheduled the `floating` workload because its node was killed. Local volumes do not
+ * follow a task, so the workload sees an empty or outdated volume on the new node. This is not data loss, as
+ * long as each write still exists on some node.
  */
 export function movedBySwarm(
   { workload, taskBefore, taskAfter, during }: Omit<History, 'anywhere'>,

@@ -50,8 +50,9 @@ export function observe(lab: Lab, workload: WorkloadName): Promise<Snapshot> {
 }
 
 /**
- * Resets the workloads, so that every step starts from the same conditions. Each workload has bulk data. The
- * `floating` workload has no placement constraint, and shares its node with the filler service.
+ * Restores the starting conditions for the next step:
+ * - Each workload has enough data to make backups and moves slow.
+ * - The `floating` workload has no placement constraint, and runs on the same node as the filler service.
  */
 export async function prepareWorkloads(lab: Lab, snapshots: Snapshots): Promise<Snapshots> {
   // Swarmdeck adds a placement constraint when it moves a service or restores it to a new volume. Remove that

@@ -144,9 +144,8 @@ export class DesktopApp {
   }
 
   /**
-   * Makes all app instances in the session share Chromium's code cache, through a symlink. `#env` points
-   * Node's compile cache and XDG_CACHE_HOME to the session's cache folder too. Sharing these caches cuts the
-   * CPU time for startup by 25%.
+   * Shares Chromium's code cache between all app instances in the session. `#env` does the same for Node's
+   * compile cache and XDG_CACHE_HOME. Together, the shared caches cut the CPU time for startup by 25%.
    */
   #shareCodeCache(): void {
     const shared = join(this.session.cacheDir, 'chromium')

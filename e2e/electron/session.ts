@@ -20,7 +20,10 @@ export interface DesktopSession {
   readonly runtime: ElectronRuntime
   /** The non-root user who runs Electron. Null if Electron runs as the current user. */
   readonly user: { readonly uid: number; readonly gid: number } | null
-  /** The app folder to pass to Electron. It may be a copy, so build the app before starting the session. */
+  /**
+   * The app folder to pass to Electron. The session may copy this folder when it starts, so build the app
+   * first.
+   */
   readonly appDir: string
   /** The `executablePath` for Playwright's `_electron.launch`. Undefined on Windows, where the default works. */
   readonly playwrightExecutable: string | undefined

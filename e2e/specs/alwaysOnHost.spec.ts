@@ -48,8 +48,8 @@ test('the window can switch to the always-on host', { tag: '@lab' }, async ({ la
   await lab.exec('node2', 'sh', '-c', start)
   await expect(rule).toBeVisible()
 
-  // Switching back to this computer reopens the page that was last open there. This computer must have no
-  // automation rules, because the rule exists only on the always-on host.
+  // Switching back to this computer reopens its last page. The rule was created on the always-on host, so
+  // this computer must not list it.
   await bar.getByRole('button', { name: 'Switch to this computer' }).click()
   await expect(page.getByRole('heading', { name: 'Always-on host' })).toBeVisible()
   await page.getByRole('navigation', { name: 'Clusters' }).getByRole('link', { name: /^lab/ }).click()

@@ -75,8 +75,8 @@ test('no control is covered by another element', async ({ swarmdeck }) => {
     await check(route)
     const tabs = await screen.main.getByRole('tab').allInnerTexts()
     for (const tab of tabs.slice(1)) {
-      // On a stack's page, the files tab opens a separate page that does not have these tabs. If the next tab
-      // is missing, go back to the route first.
+      // Clicking a stack's files tab opens a separate page without the other tabs. If the next tab is
+      // missing, return to the original page first.
       await expect(async () => {
         if (!(await screen.tab(tab).isVisible())) await screen.goTo(route)
         await screen.tab(tab).click({ timeout: 5_000 })

@@ -19,7 +19,8 @@ test('the palette finds and clicks page buttons', { tag: '@core' }, async ({ swa
   }
   await page.evaluate((hash) => (location.hash = hash), address.services(connectionId))
   const filter = page.getByRole('main').getByRole('textbox', { name: /^Filter/ })
-  // Press the first letter before the palette has rendered, while another text field still has the focus.
+  // Type the first letter of the query before the palette has rendered, while another text field still has
+  // the focus.
   await filter.evaluate(async (field) => {
     for (const key of [{ key: 'k', code: 'KeyK', ctrlKey: true }, { key: 'f' }]) {
       field.dispatchEvent(new KeyboardEvent('keydown', { ...key, bubbles: true }))

@@ -24,8 +24,8 @@ async function cancelDialog(page: Page): Promise<void> {
 }
 
 /**
- * Captures the certificates and the details that are read from the node itself. The demo has no data for
- * these pages.
+ * Captures the cluster's certificates and a node's Machine tab. These screenshots need a real swarm, because
+ * the demo has no data for them.
  */
 async function captureHostDetails(page: Page, clusterPath: string, camera: Camera): Promise<void> {
   await goTo(page, `${clusterPath}/cluster`)

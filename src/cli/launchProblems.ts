@@ -26,10 +26,9 @@ export function explainLaunchFailure(electron: string, stderr: string): string |
 }
 
 /**
- * Chromium's sandbox needs either user namespaces or a setuid root helper. AppArmor can block user namespaces
- * unless a program's profile allows them.
- * Only starting Electron would show whether its profile allows them. As an approximation, this function
- * assumes that any profile that mentions Electron allows user namespaces.
+ * Chromium's sandbox needs either user namespaces or a setuid root helper. AppArmor can restrict user
+ * namespaces to programs with a suitable profile. An exact check would require starting Electron, so any
+ * profile that mentions Electron is assumed to be suitable.
  * @param root the file system root, which is `/` except in tests
  */
 export function isSandboxBlocked(electron: string, root: string): boolean {

@@ -68,8 +68,8 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
     ...(isCopied
       ? ([
           ['mkdir', '-p', installDir],
-          // Node.js or the script may already be running from the install folder. Skip the copy in that case,
-          // because replacing the destination would delete the source files.
+          // Do not copy Node.js or the script if it is already in the install folder. The `rm` before the
+          // copy would delete the source.
           ...(node === nodePath
             ? []
             : ([

@@ -154,9 +154,8 @@ async function readContainerVariables(lab: Lab): Promise<string> {
 }
 
 /**
- * Waits until the commit is deployed or Swarmdeck raises an alert. After an alert, the outcome is `refused`
- * if the commit is invalid, and `failed` if it is valid. The test accepts `failed` only in a step that
- * injects a failure.
+ * Waits until the commit is deployed or Swarmdeck raises an alert. An alert is the correct response to an
+ * invalid commit, so in that case the outcome is `refused` instead of `failed`.
  */
 async function waitForAutoDeploy(
   { lab, swarmdeck }: Context,
@@ -200,8 +199,8 @@ async function readStatus(swarmdeck: Swarmdeck) {
     .find(({ name }) => name === RULE)?.last
   const open = alerts.parse(await swarmdeck.data('GET', '/api/alerts?state=open'))
   const alert = open.find(({ link }) => link?.kind === 'stack' && link.name === STACK)
-  // An open alert may still be about an earlier commit, if Swarmdeck has not reevaluated its alerts yet.
-  // Accept the alert only if it contains the error from the rule's latest run.
+  // Alerts are updated with a delay, so an open alert may still be about an earlier commit. Accept the alert
+  // only if it contains the error from the rule's latest run.
   return {
     last,
     alert: last?.outcome === 'failed' && alert?.because?.includes(last.detail) ? last.detail : undefined,

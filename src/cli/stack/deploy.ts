@@ -111,9 +111,8 @@ async function waitForDeploy(
 }
 
 /**
- * Returns a message for each unhealthy service that the deploy did not change. The deploy itself does not
- * monitor an unchanged service whose tasks are running. It can therefore miss a crash-looping service, whose
- * tasks run briefly between crashes.
+ * Returns a message for each unhealthy service that the deploy did not change. The deploy checks only that
+ * such a service's tasks are running, so it can miss a crash loop.
  */
 async function checkUnchangedServices(
   { client, connectionId, options }: Session,

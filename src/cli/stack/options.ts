@@ -148,9 +148,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     prune: isOn('prune'),
     withRegistryAuth: isOn('with-registry-auth'),
     /**
-     * Docker does not return the stored registry credentials, so Swarmdeck cannot tell whether they differ.
-     * Renewing them therefore always counts as a change. This field is always false for `plan`, which would
-     * otherwise report changes on every run.
+     * Always false for `plan`, which would otherwise report a change on every run. Docker does not return a
+     * service's registry credentials for comparison, so renewing them always counts as a change.
      */
     renewCredentials: verb === 'deploy' && isOn('with-registry-auth'),
     exitCode: isOn('exit-code'),

@@ -11,8 +11,9 @@ import type { SiteGuard } from './siteCheckAfterDeploy.ts'
 /** Cluster access for multi-step actions. Both methods throw if the cluster is unavailable. */
 export interface StepTools {
   /**
-   * Waits for a lost connection to recover, until `signal` aborts. After a failover, the engine belongs to
-   * another manager. To reach a specific node, use `ActionTools.nodeHost`.
+   * Returns the Docker client. If the connection is lost, waits until it recovers or `signal` aborts. The
+   * client may point to another manager after a failover, so use `ActionTools.nodeHost` to reach a specific
+   * node.
    */
   engine(signal: AbortSignal): Promise<Engine>
   state(): ClusterState
@@ -104,8 +105,8 @@ export interface AcceptedAction {
    */
   readonly leftovers?: () => readonly string[]
   /**
-   * Reverts a temporary change when Swarmdeck quits, after the steps have finished. A stopped operation can
-   * leave such a change in place for the user to undo, and the user may quit without undoing it.
+   * A stopped operation can leave a temporary change for the user to undo. If the user quits Swarmdeck
+   * without undoing the change, this function reverts it. Runs after the steps have finished.
    * @returns a sentence for the audit log, or null if there was nothing to revert
    */
   readonly revertOnQuit?: (engine: Engine, signal: AbortSignal) => Promise<string | null>

@@ -60,8 +60,8 @@ export interface ActionTools {
    */
   imageRegistry(): Promise<ImageRegistry>
   /**
-   * Finds the newest patch or minor version of an image. Throws `registry.refused` or `registry.unreachable`
-   * if the tags cannot be listed.
+   * Finds the newest patch or minor version of an image. Throws an error with the code `registry.refused` or
+   * `registry.unreachable` if the tags cannot be listed.
    */
   newestImage(
     image: string,
@@ -75,9 +75,9 @@ export interface ActionTools {
    */
   readonly replicaJournal: ReplicaJournal
   /**
-   * Throws `data.atRisk` if the changes put data at risk. For most actions, this check runs automatically
-   * before the action starts. An action that determines its changes only while it runs must call this
-   * function itself.
+   * Throws an error with the code `data.atRisk` if the changes put data at risk. For most actions, this check
+   * runs automatically before the action starts. An action that determines its changes only while it runs
+   * must call this function itself.
    */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
   /**
@@ -141,8 +141,8 @@ export interface Pin {
 }
 
 /**
- * Saves temporary placement constraints, so that they can be removed after a crash. Methods throw
- * `store.failed` on a database error.
+ * Saves temporary placement constraints, so that they can be removed after a crash. Methods throw an error
+ * with the code `store.failed` on a database error.
  */
 export interface PinJournal {
   get(serviceId: string): Pin | null
@@ -158,8 +158,8 @@ export interface PinJournal {
 }
 
 /**
- * Records temporary changes to replica counts, so that they can be reverted after a crash. Methods throw
- * `store.failed` on a database error.
+ * Records temporary changes to replica counts, so that they can be reverted after a crash. Methods throw an
+ * error with the code `store.failed` on a database error.
  */
 export interface ReplicaJournal {
   note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void
@@ -198,8 +198,8 @@ export interface ImageRule {
   readonly isOneTime: boolean
   readonly hasSucceeded: boolean
   /**
-   * Saves state about this service for the rule's next run. `lastImage` replaces the saved value. `rejected` is
-   * added to the images that the rule skips.
+   * Saves state for the rule's next run on this service. `lastImage` replaces the saved image, and `rejected`
+   * adds an image for the rule to skip.
    */
   remember(service: string, memory: { readonly lastImage?: string; readonly rejected?: string }): void
 }

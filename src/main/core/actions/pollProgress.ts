@@ -37,8 +37,8 @@ export async function* pollProgress(
 }
 
 /**
- * Like `pollProgress`, but with a custom poller. Throws `timeout` if the change makes no progress or the
- * cluster stays unreachable.
+ * Like `pollProgress`, but with a custom poller. Throws an error with the code `timeout` if the change makes
+ * no progress or the cluster stays unreachable.
  */
 export async function* runPoller(
   poller: ProgressPoller,

@@ -49,7 +49,7 @@ export class StallTimer {
   }
 
   /**
-   * @param state identifies the current state. The timer restarts if it is null or was not seen before.
+   * @param state a key for the operation's current state. A new key, or null, counts as progress.
    * @param tasks the tasks on reachable nodes, used to detect image pulls
    * @returns the milliseconds since the last progress
    */

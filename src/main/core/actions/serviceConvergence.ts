@@ -53,9 +53,8 @@ type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
 }
 
 /**
- * If this returns true, the caller must load all of the service's tasks into `ServiceSnapshot.tried`,
- * including tasks with other specs. The failure message comes from the failed task, which may not have the
- * current spec.
+ * When an update is paused or rolled back, the task that explains the failure may not have the current spec.
+ * In these states, the caller must load all of the service's tasks into `ServiceSnapshot.tried`.
  */
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
@@ -262,8 +261,8 @@ function describeStall(snapshot: ServiceSnapshot, { why, settled }: TaskCounts):
   if (stopping.length > 0) return `the tasks are not stopping${onNodes(stopping, nodes)}`
   if (service.update.state !== 'updating' && service.update.state !== 'rollback_started')
     return settled || tasks.length > 0 ? 'the tasks keep stopping' : 'the tasks are not starting'
-  // Report all nodes that are down. `tasks` holds only tasks with the new spec, but the update may be waiting
-  // for an old task on another node.
+  // The update may be waiting for an old task, and `tasks` holds only new tasks. The old task's node is
+  // unknown, so report every node that is down.
   const down = describeDownNodes(
     [...nodes.keys()].map((nodeId) => ({ nodeId })),
     nodes,

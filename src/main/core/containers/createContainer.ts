@@ -13,8 +13,8 @@ const createResponseSchema = z.object({ Id: z.string() })
 /**
  * Creates a container and returns its ID, pulling the image first if necessary. `about` names the container
  * in error messages. If `signal` aborts during the request, the ID is still returned, so that the caller can
- * remove the container. Throws `image.unresolved` if the image cannot be pulled. Other Docker errors are
- * passed on.
+ * remove the container. Throws an error with the code `image.unresolved` if the image cannot be pulled. Other
+ * Docker errors are passed on.
  */
 export async function createContainer(
   engine: Engine,

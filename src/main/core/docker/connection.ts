@@ -32,8 +32,8 @@ export class EngineConnection {
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
   /**
-   * The start time of the current connection attempt. When the computer wakes up, an attempt that is too old
-   * is restarted. Set to null once the server prompts the user, because restarting would repeat the prompt.
+   * When the current connection attempt started. Used to restart a stale attempt after the computer wakes up.
+   * Null once the server has prompted the user, because a restart would repeat the prompt.
    */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
@@ -94,8 +94,8 @@ export class EngineConnection {
   }
 
   /**
-   * Throws `link.lost` while reconnecting, and `connection.notConnected` if there is no connection for
-   * another reason. The message includes the last connection error.
+   * Throws an error with the code `link.lost` while reconnecting, and `connection.notConnected` if there is
+   * no connection for another reason. The message includes the last connection error.
    */
   engine(): Engine {
     if (this.#link) return this.#link.engine
@@ -105,8 +105,8 @@ export class EngineConnection {
   /**
    * Waits up to 10 s for the connection, and starts connecting if the state is `idle` or `failed`. If the
    * connection was lost more than 5 s ago, rejects immediately so that callers do not hang.
-   * Throws the error of the failed attempt, or `link.lost`, `timeout`, `connection.notConnected` or
-   * `cancelled`.
+   * @throws the failed attempt's error, or an error with the code `link.lost`, `timeout`,
+   * `connection.notConnected` or `cancelled`
    */
   ready(signal: AbortSignal): Promise<Engine> {
     return waitUntilReady(this, signal)

@@ -16,7 +16,8 @@ export interface AttemptOptions {
 
 /**
  * Times out after 9 s, not counting the time the user spends answering prompts.
- * Throws `timeout`, the error from `work`, or the signal's reason if the caller aborted.
+ * Throws an error with the code `timeout`, the error from `work`, or the signal's reason if the caller
+ * aborted.
  * @param firstStep The initial progress text, such as `Connecting to db1`.
  */
 export async function runAttempt<T>(

@@ -26,8 +26,8 @@ export interface ExecResult {
 }
 
 /**
- * Throws `engine.notFound` if the container does not exist, `engine.conflict` if it is not running, and
- * `terminal.noShell` if the command does not exist.
+ * Throws an error with the code `engine.notFound` if the container does not exist, `engine.conflict` if it is
+ * not running, and `terminal.noShell` if the command does not exist.
  */
 export async function execInContainer(
   engine: Engine,
@@ -81,9 +81,8 @@ export async function* execStream(
   if (input !== undefined) void writeInput(stream, input, signal)
   let stderr = ''
   /**
-   * Docker sends its "executable not found" error as normal output. If the first chunk looks like that error,
-   * it is held here instead of being yielded. If more output or the exit code later shows that the command
-   * did start, the chunk is yielded after all.
+   * Docker sends its "executable not found" error as normal output. A first chunk that looks like this error
+   * is held back here until it is clear whether the command started.
    */
   let startError: Buffer | null = null
   let isFirst = true

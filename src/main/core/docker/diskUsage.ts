@@ -49,8 +49,8 @@ interface Scan {
 const scans = new WeakMap<Engine, Map<string, Scan>>()
 
 /**
- * Reads the disk usage. Never reuses a scan that is already running, because its result may miss recent
- * changes. Instead, the call queues a new scan and shares it with any other waiting callers.
+ * Reads the disk usage. A scan that is already running may miss recent changes, so callers wait for the next
+ * scan and share its result.
  * Docker 20.10 ignores `types` and scans everything. Throws the same errors as `requestJson`.
  */
 export function readDiskUsage(

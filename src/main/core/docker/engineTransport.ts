@@ -20,8 +20,8 @@ export interface EngineLink {
   /** Whether a request, stream or terminal is active. */
   inUse(): boolean
   /**
-   * Marks Docker as unresponsive (`true`) or responsive again (`false`). While Docker is unresponsive,
-   * pending requests fail and terminals are notified.
+   * Marks Docker as unresponsive (true) or as recovered (false), and notifies open terminals. Pending read
+   * requests fail when Docker becomes unresponsive.
    */
   setSilent(isSilent: boolean): void
   /** Fails all active requests but leaves terminals open. */
@@ -47,7 +47,8 @@ export interface EngineTransport {
 
 /**
  * Negotiates the API version and creates a Docker client. If this fails, the caller must close the transport.
- * Throws `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are passed on.
+ * Throws an error with the code `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are
+ * passed on.
  */
 export async function createEngineLink(transport: EngineTransport, signal: AbortSignal): Promise<EngineLink> {
   const agent = new TransportAgent(transport.dial, transport.maxSockets)

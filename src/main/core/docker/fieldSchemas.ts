@@ -5,9 +5,9 @@ import { fastParse } from '../../../shared/util/fastParse.ts'
 import { stackLabel } from '../../../shared/access/stackScope.ts'
 
 /**
- * Validates a Docker API response against a schema. Throws `engine.failed` with the name of the invalid
- * field.
+ * Validates a Docker API response against a schema.
  * @param about Names the object in the error message, for example `service web`.
+ * @throws AppError with the code `engine.failed`. The message names the invalid field.
  */
 export function parseRecord<S extends z.ZodType>(record: S, raw: unknown, about: string): z.output<S> {
   const parsed = fastParse(record, raw)
@@ -74,7 +74,7 @@ export const stackOf = (labels: Readonly<Record<string, string>>): string | null
 const anyList = list(z.unknown())
 
 /**
- * Docker may return null for an empty list, so null becomes `[]`. Throws `engine.failed` for any other
- * non-array.
+ * Docker may return null for an empty list, so null becomes `[]`. Throws an error with the code
+ * `engine.failed` for any other non-array.
  */
 export const parseList = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)

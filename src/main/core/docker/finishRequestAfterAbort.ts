@@ -3,9 +3,8 @@ import { delayAbort } from '../platform/delayAbort.ts'
 const FINISH_TIMEOUT_MS = 30_000
 
 /**
- * Waits for the response to a request that creates an object, even if `signal` aborts in the meantime. Docker
- * may create the object despite an abort. With the response, the caller can identify the unwanted object and
- * remove it.
+ * Docker may create an object even if the request is aborted. This function therefore waits up to 30 s for
+ * the response after `signal` aborts, so that the caller can identify the object and remove it.
  */
 export async function finishRequest<T>(
   signal: AbortSignal,

@@ -21,7 +21,8 @@ export interface NegotiatedVersions {
 
 /**
  * Calls `GET /version` and picks the highest API version that both Docker and Swarmdeck support.
- * Throws `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are passed on.
+ * Throws an error with the code `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are
+ * passed on.
  */
 export async function negotiate(agent: http.Agent, signal: AbortSignal): Promise<NegotiatedVersions> {
   const response = await get(agent, '/version', signal)

@@ -37,8 +37,8 @@ function redactValue(value: unknown): unknown {
 }
 
 /**
- * Throws `input.invalid` if the token or key has been redacted. An operation's details show only the prefix
- * of the value, so a value that the user copies from there is redacted.
+ * Operation details show only the prefix of a join token or unlock key, and a user may copy that shortened
+ * value. Throws an error with the code `input.invalid` if `secret` is shortened.
  */
 export function assertNotRedacted(secret: string, field: 'joinToken' | 'key'): void {
   if (!secret.includes('…')) return

@@ -29,9 +29,8 @@ export class ResponseComparer {
   }
 
   /**
-   * Call when the response has ended. Returns any bytes that still need parsing. There are some if the
-   * response matched the start of the previous response but was shorter, because `add` holds back matching
-   * bytes.
+   * Call when the response has ended. Returns the bytes that still need parsing. `add` holds back bytes that
+   * match the previous response, so they are returned here if the new response turns out to be shorter.
    */
   end(): readonly Buffer[] {
     return this.#chunks !== null || this.isSame ? [] : this.#markChanged()

@@ -61,9 +61,9 @@ export class SshLink {
   }
 
   /**
-   * True if the SSH connection is shared and has not forwarded a Unix socket. Without socket forwarding, each
-   * Docker request runs as a remote command and uses one SSH session. All callers then compete for the 10
-   * sessions that sshd allows (MaxSessions).
+   * True if callers must share the 10 sessions that sshd allows per connection (MaxSessions). This happens on
+   * a shared connection without socket forwarding, because each Docker request then runs as a remote command
+   * and uses one session.
    */
   get competesForSessions(): boolean {
     return this.#session.isShared && !this.#session.forwardsSockets

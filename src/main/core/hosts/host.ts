@@ -18,8 +18,8 @@ export interface ShellOptions {
   readonly signal: AbortSignal
   /**
    * Runs the script as root, through sudo unless the user is already root. If sudo prompts, it receives the
-   * saved password. If sudo fails, the call throws `host.rootNeeded`. In that error, `details.sudo` is
-   * `missing` if a password is required, and `refused` if the password is wrong.
+   * saved password. If sudo fails, the call throws an error with the code `host.rootNeeded`. In that error,
+   * `details.sudo` is `missing` if a password is required, and `refused` if the password is wrong.
    */
   readonly asRoot?: boolean
   /** The script's stdin, empty by default. A string over 256 KiB is treated as a stream. */
@@ -48,8 +48,8 @@ export interface ShellOptions {
 export interface Shell {
   /**
    * Runs a script to completion. A nonzero exit code is returned, not thrown.
-   * Throws `host.noShell` if the user cannot run commands, and the abort reason if the signal aborts. Also
-   * throws `link.lost` or `host.rootNeeded`.
+   * @throws AppError with the code `link.lost`, `host.rootNeeded` or `host.noShell` (the user cannot run
+   * commands). If the signal aborts, its reason is thrown.
    */
   run(script: string, options: ShellOptions): Promise<ShellResult>
   /** Returns stdout. On a nonzero exit code, throws `host.commandFailed` with the tail of stderr. */
@@ -64,7 +64,10 @@ export interface HostTerminal {
   readonly stream: Duplex
   /** Null if resizing requires a separate `stty` command. */
   readonly setSize: ((size: TerminalSize) => void) | null
-  /** The exit code, or null if killed by a signal. Rejects with `link.lost` if the connection drops first. */
+  /**
+   * The exit code, or null if killed by a signal. Rejects with the error code `link.lost` if the connection
+   * drops first.
+   */
   readonly ended: Promise<number | null>
   /** Sends a hangup, like closing a terminal window. */
   readonly close: () => void
@@ -81,7 +84,8 @@ export interface Host {
   readonly overSsh?: true
   /**
    * Returns a shell that works without Docker and stays valid after a reconnect.
-   * Throws `ssh.*` if the connection fails. TLS and demo hosts have no shell and throw `host.noShell`.
+   * Throws an error with the code `ssh.*` if the connection fails. TLS and demo hosts have no shell and throw
+   * `host.noShell`.
    */
   shell(signal: AbortSignal): Promise<Shell>
   /**
@@ -93,8 +97,8 @@ export interface Host {
   engine(signal: AbortSignal): Promise<Engine>
   /**
    * Accepts connections on 127.0.0.1:`port` of the host until the returned function is called.
-   * Throws `ssh.forwardRefused` if the port is in use or the host does not allow reverse forwarding. Other SSH
-   * errors are passed on.
+   * Throws an error with the code `ssh.forwardRefused` if the port is in use or the host does not allow
+   * reverse forwarding. Other SSH errors are passed on.
    */
   listen?(port: number, onConnection: (socket: Duplex) => void, signal: AbortSignal): Promise<() => void>
   /**
@@ -111,19 +115,21 @@ export interface Host {
   ) => Promise<unknown>
   /**
    * Runs /bin/sh with a TTY as the login user. Arguments must not contain a single quote, a newline or a `!`.
-   * Throws `terminal.tooMany` if too many terminals are open (SSH hosts allow at most 3). Also throws `ssh.*`
-   * or `host.noShell`.
+   * Throws an error with the code `terminal.tooMany` if too many terminals are open (SSH hosts allow at most
+   * 3). Also throws `ssh.*` or `host.noShell`.
    */
   terminal?(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal>
   /**
    * Opens a TCP connection from the host, for example to one of its containers. Absent if unsupported.
-   * Throws `port.closed` if nothing is listening on the port. SSH errors are passed on.
+   * Throws an error with the code `port.closed` if nothing is listening on the port. SSH errors are passed
+   * on.
    */
   connect?(address: string, port: number, signal: AbortSignal): Promise<Duplex>
   /**
    * Tests `auth` by opening a new SSH connection as the same user and running a command. No other
    * authentication method is tried. Only SSH hosts have this method.
-   * Throws `ssh.*` if the login fails, or `host.noShell` if the user cannot run commands.
+   * Throws an error with the code `ssh.*` if the login fails, or `host.noShell` if the user cannot run
+   * commands.
    */
   testLogin?(auth: SshAuth, signal: AbortSignal): Promise<void>
   /**

@@ -51,13 +51,12 @@ const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
   ].join('; ')
 
 /**
- * Verifies the password with a separate test run of sudo before the script starts. The test is needed because
- * stdin carries the password and then the script. After a wrong password, sudo would prompt twice more and
- * read the next lines of stdin as passwords. (sudo reads one byte at a time, so it consumes only the lines it
- * needs.)
+ * Tests the password in a separate sudo process before the script starts. The password and the script both
+ * arrive on stdin. sudo reads one byte at a time, so a correct password leaves the script unread. After a
+ * wrong password, however, sudo would try the next two lines as passwords.
  *
- * If the test run prompts a second time, the password was wrong and the test run is killed. Closing its stdin
- * instead would count as another failed attempt, and three failed attempts lock the account.
+ * A second prompt means that the password was wrong. The test process is then killed, because closing its
+ * stdin would count as another failed attempt, and three failed attempts lock the account.
  */
 const sudoWithPassword = [
   'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || { (unset p; IFS= read -r p;',

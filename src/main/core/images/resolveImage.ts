@@ -15,8 +15,8 @@ export interface ResolvedImage {
   /** Why the digest is unavailable. Like the Docker CLI, Swarmdeck warns and continues. */
   readonly warning: string | null
   /**
-   * True if the registry rejected the saved credentials. A service that received these credentials could not
-   * pull its image.
+   * True if the registry rejected the saved credentials. Passing them to a service would make its image pulls
+   * fail.
    */
   readonly isLoginRefused?: boolean
   /**

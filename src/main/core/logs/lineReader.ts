@@ -113,7 +113,10 @@ function parseOrigin(details: string): LineOrigin | null {
   }
 }
 
-/** In raw TTY output, each piece of a long line repeats the timestamp and details. This removes the repeats. */
+/**
+ * Docker splits long lines into pieces and puts the timestamp and details before each piece. In raw TTY
+ * output, these prefixes end up in the middle of the line, so this function removes them.
+ */
 function joinPieces(payload: Buffer, textFrom: number): Buffer {
   const text = payload.subarray(textFrom)
   if (text.length < PIECE_BYTES) return text

@@ -83,7 +83,10 @@ export class LogFollower {
   readonly #streams = new Map<string, FollowedStream>()
   readonly #pendingWork = new Set<Promise<void>>()
   readonly #serviceNamesById = new Map<string, string>()
-  /** The tasks that were sent to the client, by ID. The value is true if the task was sent as stopped. */
+  /**
+   * The tasks that the client knows about, by ID. The value is true if the client was notified that the task
+   * has stopped.
+   */
   readonly #reportedTasks = new Map<string, boolean>()
   /** Stopped tasks whose logs do not need to be read again. */
   readonly #fullyReadTaskIds: Set<string>
@@ -343,8 +346,8 @@ export class LogFollower {
   }
 
   /**
-   * Reads the remaining lines of each stopped task. If that task is the only one being viewed, streaming
-   * ends.
+   * Reads the remaining lines of each stopped task. If the user is viewing a single task and it has stopped,
+   * streaming ends.
    */
   async #drainStoppedTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
     for (const task of context.tasks) {
@@ -465,8 +468,8 @@ function reopenStream(stream: FollowedStream, from: number): void {
 }
 
 /**
- * Reads the last `request.tail` lines of each task. Returns null if any task has that many lines, because
- * older lines may then have been cut off.
+ * Reads up to `request.tail` lines from the end of each task's log. Returns null if a task reaches that
+ * limit, because older lines may be missing.
  */
 async function readShortTail(
   engine: Engine,

@@ -93,11 +93,9 @@ export class ReorderBuffer {
 }
 
 /**
- * Splits the buffer into lines that are ready to send (sorted) and lines that must wait. A line is ready in
- * either of these cases:
- * - It arrived at or before `arrivalCutoff`.
- * - It arrived later, but was logged no later than one of those lines. Holding it back would send it out of
- * order.
+ * Splits the buffer into lines that are ready to send (sorted) and lines that must wait. A line is ready if
+ * it arrived by `arrivalCutoff`. To keep the output in order, all other lines up to the timestamp of the
+ * newest ready line are sent too.
  */
 export function splitReady(
   lines: readonly BufferedLine[],

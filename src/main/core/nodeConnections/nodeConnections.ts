@@ -53,8 +53,9 @@ export interface NodeLinks {
    * /info to confirm that the right node responded. If Docker is not responding, a method that has worked
    * before is accepted without this check, and only the host's `shell` can be used.
    *
-   * Throws `engine.notFound` if the node is unknown, `nodeLink.none` if no connection method is available,
-   * and `nodeLink.otherMachine` if a different server responds. SSH and Docker errors are passed on.
+   * Throws an error with the code `engine.notFound` if the node is unknown, `nodeLink.none` if no connection
+   * method is available, and `nodeLink.otherMachine` if a different server responds. SSH and Docker errors
+   * are passed on.
    */
   host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /**
@@ -66,8 +67,8 @@ export interface NodeLinks {
   /** Returns the host that the cluster connection uses, even if that host is not part of a swarm. */
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
   /**
-   * Returns a function that always connects to the server that is in use now. The function does not follow
-   * the cluster connection if it later fails over to another manager.
+   * Like `connectedHost`, but returns a function that keeps connecting to the same server, even after the
+   * cluster connection fails over to another manager.
    */
   pinConnectedHost(connectionId: string): (signal: AbortSignal) => Promise<Host>
   /**

@@ -58,7 +58,10 @@ export class NodeRoutes {
     return before !== null && before !== this.#lastKey
   }
 
-  /** Returns the connection methods to try for a node, in order. Throws `nodeLink.none` if there are none. */
+  /**
+   * Returns the connection methods to try for a node, in order. Throws an error with the code `nodeLink.none`
+   * if there are none.
+   */
   async getCandidates(row: LinkRow): Promise<readonly RouteCandidate[]> {
     const routes = this.#deriveRoutes(row, await this.#getConnectionRoute())
     if (routes.length === 0) throw createNoRouteError(row, this.#deps.route().endpoint)

@@ -37,7 +37,7 @@ type ProxyClusterState = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 
 
 /**
  * Returns null if no Traefik service has a Swarm or Docker provider.
- * Throws `engine.failed` if Traefik's configuration file cannot be read.
+ * Throws an error with the code `engine.failed` if Traefik's configuration file cannot be read.
  */
 export async function findProxy(
   engine: Engine,
@@ -68,9 +68,8 @@ export async function findProxy(
     return {
       ...proxyConfig,
       network: proxyConfig.network || (attachedNetwork?.name ?? ''),
-      // If Swarmdeck manages Traefik, every app also gets a plain HTTP route. The redirect to HTTPS can then
-      // be turned on or off without updating any apps. While the redirect is on, it takes precedence over the
-      // plain HTTP routes.
+      // If Swarmdeck manages Traefik, every app also gets a plain HTTP route, which the redirect to HTTPS
+      // overrides. The redirect can therefore be turned on or off without updating any apps.
       plainEntryPoint: isManaged ? 'web' : null,
     }
   }

@@ -59,9 +59,8 @@ export class SharedLogin {
   }
 
   /**
-   * Returns the session that another connection has opened with the same credentials, and increments the
-   * session's reference count. Returns null unless that session exists, has trusted host keys and is
-   * responding.
+   * Returns the session that another connection has opened with the same credentials, and increments its
+   * reference count. Returns null if the session is missing, is unresponsive or has an untrusted host key.
    */
   async joinExisting(): Promise<SshSession | null> {
     const existing = sharedSessions.get(this.#key)
@@ -107,8 +106,8 @@ export class SharedLogin {
 
   /**
    * Returns another connection's session, or null if there is none. Waits if that connection is still
-   * prompting the user. Throws `cancelled` if the user dismisses the prompt, or the abort reason if this
-   * connection attempt is aborted.
+   * prompting the user. Throws an error with the code `cancelled` if the user dismisses the prompt, or the
+   * abort reason if this connection attempt is aborted.
    * @param claim pass true if this connection is about to prompt the user. Other connections then wait for
    * it.
    */

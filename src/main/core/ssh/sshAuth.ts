@@ -46,9 +46,9 @@ export interface SystemSshFallback {
   readonly settings: SshSettings
   readonly ask: PromptUser | null
   /**
-   * Whether the ssh command may show login prompts. True only if the server requires a key first, which means
-   * that any prompt is for a second factor. If the key were optional, a prompt could be a fallback to
-   * password login.
+   * Whether the ssh command may show login prompts. They are allowed only for a second factor, so this is
+   * true only if the server requires a key first. Any other server might prompt for a password in place of
+   * the key.
    */
   readonly asksNext: boolean
 }
@@ -72,8 +72,9 @@ export interface LoginContext {
 
 /**
  * Collects the credentials for one SSH host before connecting to it.
- * Throws `ssh.agentMissing`, `ssh.keyUnreadable`, `ssh.keyUnsupported` or `ssh.passphraseNeeded` if the agent
- * or key is unusable. Throws `ssh.secretNeeded` if the password is missing.
+ * Throws an error with the code `ssh.agentMissing`, `ssh.keyUnreadable`, `ssh.keyUnsupported` or
+ * `ssh.passphraseNeeded` if the agent or key is unusable. Throws `ssh.secretNeeded` if the password is
+ * missing.
  */
 export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<Login> {
   const { auth, user: username } = hop
@@ -351,10 +352,9 @@ function createLogin(
       // Try the `none` method first. The server rejects it with a list of the supported methods, and does not
       // count it as a failed login.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // The server may accept an agent key and then ask for a second factor, but ssh2 does not report this.
-      // Assume that it happened if the agent has signed and authentication is still in progress. In that
-      // case, try keyboard-interactive. If the server needs another method, it replies with the methods it
-      // supports.
+      // ssh2 does not report when the server accepts an agent key but requires a second factor. The agent
+      // signs only with an accepted key, so assume that a second factor is needed if it has signed, and try
+      // keyboard-interactive. A server that needs another method replies with the methods it supports.
       const wasAgentKeyAccepted = offered?.agentKey?.hasSigned === true
       offered = null
       needsSecondFactor ||= partial || wasAgentKeyAccepted

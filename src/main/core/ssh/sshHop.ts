@@ -202,9 +202,8 @@ function toSshError(
 ): AppError {
   const text = error.message
   if (error.level === 'client-authentication') return hop.login.getError()
-  // A disconnect without a message has two possible causes. Either the server rejected too many keys, or it
-  // is still booting, in which case it accepts a key and then disconnects. If the server rejected more than
-  // two keys, assume the first cause.
+  // A server disconnects without a message if it has rejected too many keys. A booting server does the same
+  // after accepting a key. Use the number of rejected keys to tell the two cases apart.
   if (/too many authentication failures/i.test(text) || (authenticating && hop.login.countRejectedKeys() > 2))
     return hop.login.getError(true)
   if (authenticating)

@@ -202,8 +202,7 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
   for (const { service, node, markChanged } of definitions) {
     if (removed.has(service ?? '') || !hasKey(node, 'profiles')) continue
     dropKey(node, 'profiles')
-    // Every service that loses its `profiles` key must be marked as changed. `propose` does that only for the
-    // first service that uses each profile, so the others are marked here.
+    // `propose` marks only the first service of each profile as changed, so mark the other services here.
     markChanged()
   }
   return removed
@@ -295,8 +294,8 @@ function writeBackServices(definitions: readonly ServiceDefinition[], removed: R
 }
 
 /**
- * Changing or removing a service drops its YAML anchors. Other services may refer to those anchors. This
- * function marks them as changed, so that they are written back with their aliases expanded.
+ * Changing or removing a service drops its YAML anchors, which breaks aliases in other services. Marks the
+ * services with such aliases as changed, so that their aliases are expanded when the file is written.
  */
 function markOrphanedAliases(definitions: readonly ServiceDefinition[], removed: ReadonlySet<string>): void {
   const removedAnchors = new Set<string>()

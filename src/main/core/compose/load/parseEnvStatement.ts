@@ -29,8 +29,8 @@ type OnStrayDollar = (unsetName: string | null) => void
 const assignmentPattern =
   /[^\S\n]*(?:export[^\S\n]+)?(?<name>[\p{L}\p{N}_.\-[\]]+)[^\S\n]*(?:(?<sign>[=:])[^\S\n]*|(?=\n|$))/uy
 /**
- * Patterns for quoted values. They do not match if the line has another quote after the closing quote, as in
- * `"a"b"`, unless that quote is in a comment.
+ * Patterns for quoted values. They reject a stray quote after the value, as in `"a"b"`. Quotes in a trailing
+ * comment are allowed.
  */
 const quotedPatterns = {
   '"': /"([^"\\]*(?:\\[^][^"\\]*)*)"(?![^#\n]*["'])/y,

@@ -15,8 +15,8 @@ export function formatKeyPath(path: Path): string {
 }
 
 /**
- * Limits the list of problems, because such a long list almost always has a single cause. For errors, only
- * other errors count toward the limit. A file with many warnings therefore still reports its errors.
+ * A list with more problems than this almost always has a single cause, so the rest are dropped. Errors are
+ * counted separately, so that many warnings cannot hide an error.
  */
 const MAX_PROBLEMS = 500
 

@@ -1,7 +1,7 @@
-// Swarm cannot build images, so this replaces `build` with an image name. The image must be built and pushed
-// before the deploy. The adaptation also returns the original build settings for that build. Variables in
-// those settings are expanded, because the settings go to the Docker API. Variables in the adapted file are
-// not.
+// Replaces `build` with an image name, because Swarm cannot build images. The build settings are returned
+// separately, so that the image can be built and pushed before the deploy.
+// The returned settings go to the Docker API, so their variables are expanded. The adapted file keeps its
+// variable references.
 import type { Adaptation } from '../../../../../shared/model/stack.ts'
 import { substitute } from '../../load/substituteVariables.ts'
 import type { Lookup } from '../../load/variables.ts'

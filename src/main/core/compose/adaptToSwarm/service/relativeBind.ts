@@ -22,9 +22,8 @@ import {
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
- * Removes mounts that a later Compose file overrides. Normally the merge does this, by keeping only the last
- * `volumes` entry for each target. However, converting a mount to a config moves it from `volumes` to
- * `configs`. The merge would then keep two mounts at the same target.
+ * Removes mounts that a later Compose file overrides. Merging the files removes such duplicates only within
+ * `volumes`. If one of the mounts is converted to a config, both would end up at the same target.
  */
 export function dropOverriddenMounts(context: RuleContext): void {
   const { node } = context
@@ -153,9 +152,8 @@ export function adaptRelativeBind(
     at: item,
   })
   if (!choice.on) return [item]
-  // The choice `out` removes the mount, because this service's image already contains the files. Other
-  // choices are saved below and reused for every service that mounts the same path. `out` is not saved,
-  // because another service's image may not contain the files.
+  // `out` removes the mount, because this service's image already contains the files. Another image may not
+  // contain them, so return before the choice is saved for other services that mount this path.
   if (choice.way === 'out') return []
   if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
   const enteredText = (choice.text ?? '').trim()
@@ -246,8 +244,8 @@ const MAX_BYTES = { configs: 1000 * 1024, secrets: 500 * 1024 }
 const MAX_FILES = 20
 
 /**
- * For a PEM file, the content decides instead of the extension, because the file may be a key or a public
- * certificate.
+ * A PEM file can hold a private key or a public certificate, so it is classified by its content instead of
+ * its extension.
  */
 function kindOf({ path, text }: StackFile): 'configs' | 'secrets' {
   const looksSecret = /(\.(key|pem|p12|pfx)|(^|\/)acme\.json)$/i.test(path) && !text.includes('-----BEGIN ')
@@ -258,9 +256,8 @@ const areSecrets = (files: readonly StackFile[]): boolean =>
   files.length > 0 && files.every((file) => kindOf(file) === 'secrets')
 
 /**
- * Whether the files can be stored as configs and secrets. Returns false if they include one of the stack's
- * Compose files, because the mount is then the whole project folder. Storing that folder in the swarm would
- * expose its `.env` file.
+ * Whether the mounted files can be stored as configs and secrets. A mount that contains one of the stack's
+ * Compose files is the whole project folder. It is never stored, because that would expose its `.env` file.
  */
 const canStoreInSwarm = ({ stack }: RuleContext, files: readonly StackFile[]): boolean =>
   files.length > 0 &&

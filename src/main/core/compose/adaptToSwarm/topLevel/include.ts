@@ -97,8 +97,9 @@ export function inlineIncludedVariables(context: RuleContext): void {
 }
 
 /**
- * Rewrites a variable reference as `${NAME:-value}`. Substituting the plain value would lose its type: the
- * loader converts a string to a number or boolean only if the string contains a variable.
+ * Rewrites a variable reference as `${NAME:-value}` instead of replacing it with the value. The reference
+ * must stay, because the loader converts a string to a number or boolean only if the string contains a
+ * variable.
  */
 function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)

@@ -5,8 +5,8 @@ import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shar
 import { dropKey, hasKey, mapIn, setKey, textIn, ensureMap, plainScalar } from '../yamlNodes.ts'
 
 /**
- * Asks where the volume should be stored. External volumes and volumes with driver settings are left
- * unchanged, unless their `driver_opts` bind a relative folder.
+ * Asks the user where to store the volume. This applies to plain local volumes and to volumes whose
+ * `driver_opts` bind a relative folder. Other volumes are left unchanged.
  */
 export function adaptVolume(context: RuleContext, name: string): void {
   const { node, stack } = context
