@@ -20,10 +20,9 @@ export interface RestoreTarget {
 }
 
 /**
- * Checks whether the backed-up swarm is still running and has a leader. If so, returns the name of another
- * connection to that swarm. Otherwise returns null.
- * Throws `engine.conflict` if that swarm still lists the target node as a manager. To find out, this function
- * also queries the other managers that the current connection knows about.
+ * Returns the name of another connection on which the backed-up swarm is still running with a leader, or
+ * null. Throws an error with the code `engine.conflict` if the node to restore on is one of that swarm's
+ * managers.
  */
 export async function findRunningSwarm(
   { backup: { swarmId }, membership, advertise }: RestoreTarget,

@@ -7,7 +7,7 @@ import { forceNewClusterSteps } from './forceNewClusterSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivingManager.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
-/** Calls `readSurvivor` to check that this manager can force a new cluster, and passes on its errors. */
+/** Throws if this manager cannot force a new cluster. See `readSurvivor` for the checks. */
 export async function forceNew(
   engine: Engine,
   action: ForceNewAction,

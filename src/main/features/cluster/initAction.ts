@@ -8,10 +8,7 @@ import { alreadyInSwarmError } from './joinAction.ts'
 
 export type InitAction = ActionOf<'swarm.init'>
 
-/**
- * Throws `swarm.already` if the node is already in a swarm. The result never contains the unlock key. Clients
- * fetch the key with a separate request.
- */
+/** Creates a swarm. The result omits the unlock key, which clients fetch with a separate request. */
 export async function createSwarm(
   engine: Engine,
   action: InitAction,

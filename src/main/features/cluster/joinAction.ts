@@ -24,7 +24,7 @@ const POLL_INTERVAL_MS = 1000
 const ROLLBACK_TIMEOUT_MS = 15_000
 
 /**
- * If the join is rejected, the node is left unchanged and this function throws `swarm.already`,
+ * A rejected join leaves the node unchanged and throws an error with the code `swarm.already`,
  * `swarm.tokenRefused` or `docker.unreachable`.
  */
 export async function runJoin(

@@ -65,11 +65,7 @@ export function computeLeaveImpact(nodes: readonly SwarmNode[], leaving: string 
   return { kind: 'manager', quorum: left >= needed, left, managers: managers.length, needed }
 }
 
-/**
- * Leaves the swarm, which then lists the node as down. Throws `swarm.none` if the node is not in a swarm.
- * For a manager without `force`, throws `swarm.lastManager`, `swarm.quorumAtRisk` or `swarm.locked`. Throws
- * `input.invalid` if the user had to type the cluster name to confirm and did not.
- */
+/** Makes the node leave its swarm, which then lists the node as down. A manager requires `force`. */
 export async function runLeave(
   engine: Engine,
   action: LeaveAction,
@@ -85,8 +81,8 @@ export async function runLeave(
   if (membership.state === 'inactive') throw notInSwarmError(membership)
   const impact = await readLeaveImpact(engine, membership, signal)
   if (!action.force) assertSafeToLeave(membership, impact)
-  // UI callers must type a name to confirm, while REST callers only need to pass `force`. Check the name
-  // here, because the impact of leaving may have changed since the preview.
+  // The impact of leaving may have changed since the preview, so check again whether the user must type a
+  // name to confirm. REST callers only need to pass `force`.
   if (requiresTypedName(impact) && caller.via !== 'rest')
     assertNameTyped(membership, impact, action, connection.name)
   await leaveWithTimeout(engine, action.force, membership, signal)

@@ -15,7 +15,10 @@ import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 
 const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: numberOrZero })
 
-/** Throws `swarm.already` if the node is in a swarm, or `engine.invalid` if Docker's live-restore option is on. */
+/**
+ * Throws an error with the code `swarm.already` if the node is in a swarm, or `engine.invalid` if Docker's
+ * live-restore option is on.
+ */
 export async function initPreview(
   engine: Engine,
   action: InitAction,
@@ -68,8 +71,8 @@ export async function initPreview(
 }
 
 /**
- * Throws `swarm.already` if the node is in a swarm, `engine.invalid` if Docker's live-restore option is on,
- * or `input.invalid` if the join token is a masked placeholder.
+ * Throws an error with the code `swarm.already` if the node is in a swarm, `engine.invalid` if Docker's
+ * live-restore option is on, or `input.invalid` if the join token is a masked placeholder.
  */
 export async function joinPreview(
   engine: Engine,

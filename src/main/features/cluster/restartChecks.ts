@@ -46,10 +46,8 @@ interface WaitOptions {
 }
 
 /**
- * Waits until Docker responds and `isReady` returns true for the node's swarm state. Unlocks the node if
- * needed.
- * Throws `swarm.locked` if the node is locked and no key was given, and `swarm.unlockKeyWrong` if the key is
- * wrong. Throws `timeout`, with Docker's error message, if the node is not ready in time.
+ * Waits until Docker responds and `isReady` accepts the node's swarm state. Unlocks the node if needed.
+ * Throws on timeout, or if the unlock key is missing or wrong.
  */
 export async function* waitForMembership(
   isReady: (membership: SwarmMembership) => boolean,

@@ -13,8 +13,8 @@ import { readDockerRootDir } from './restartChecks.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 /**
- * Throws `engine.conflict` unless the node's swarm state is `error` or `pending`, and `engine.failed` if the
- * node's init system is unknown. `host.*` and `ssh.*` errors are passed on.
+ * Throws if a restart would not help or the node's init system is unknown. A restart helps only if the node's
+ * swarm state is `error` or `pending`.
  */
 export async function checkRestartable(host: Host, name: string, signal: AbortSignal): Promise<RaftNodeInfo> {
   const engine = await host.engine(signal)

@@ -42,8 +42,8 @@ interface CheckResult {
   readonly service: EngineService
   readonly advertise: string
   /**
-   * The name of a connection that reports that the backed-up swarm is still running, or null if none does. If
-   * that swarm is still running, the restore only creates a test copy of it.
+   * If the backed-up swarm is still running, the name of a connection to it. The restore then only creates a
+   * test copy of that swarm.
    */
   readonly runningSwarmSource: string | null
 }
@@ -151,8 +151,8 @@ export function restoreSteps(
   const force: Step = {
     title: onlyManagerTitle(name),
     async *run(_, signal) {
-      // Commit the job first, which disables its automatic rollback. `startNewCluster` can make the node the
-      // leader. After that, the node must not roll back, even if Swarmdeck exits.
+      // A node that has become the leader must not roll back, even if Swarmdeck exits. Committing the job
+      // disables its automatic rollback, so commit before starting the new cluster.
       const committed = yield* job.commit(signal)
       if (committed.kind === 'running') {
         replaced = false
@@ -246,11 +246,10 @@ export function restoreSteps(
 }
 
 /**
- * Saves the backup's unlock key as the swarm's current key, because the restored swarm uses that key. Does
- * nothing if no key is saved for the backup.
- * If another connection has the same swarm ID, the original swarm may still need its current key. In that
- * case, the backup's key is saved only as a fallback.
- * Errors are reported as progress instead of being thrown, because the restore has already succeeded.
+ * The restored swarm uses the backup's unlock key, so this function saves it as the current key. If another
+ * connection has the same swarm ID, the key is saved only as a fallback, because the original swarm may still
+ * need the current key.
+ * A failure is reported as progress instead of being thrown, because the restore has already succeeded.
  */
 export async function* saveRestoredKey(
   backup: Pick<Backup, 'id' | 'swarmId'>,

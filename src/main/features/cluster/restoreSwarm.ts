@@ -13,7 +13,8 @@ import type { ClusterTools } from './clusterTools.ts'
 export type RestoreAction = ActionOf<'swarm.restore'>
 
 /**
- * Returns the given unlock key, or else the saved key. Throws `input.invalid` if a required key is missing.
+ * Returns the given unlock key, or else the saved key. Throws an error with the code `input.invalid` if a
+ * required key is missing.
  */
 export function resolveBackupKey(
   backup: Pick<Backup, 'id' | 'autolock' | 'swarmId'>,

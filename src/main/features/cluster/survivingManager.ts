@@ -26,10 +26,9 @@ export interface SurvivingManager {
 const QUORUM_TIMEOUT_MS = 8000
 
 /**
- * Throws `swarm.none` or `swarm.notManager` if the node is not a swarm manager.
- * Throws `engine.conflict` if the swarm has a leader.
- * Throws `input.invalid` if the unlock key is missing.
- * Throws `host.*` or `ssh.*` if the node cannot be inspected as root.
+ * Checks that a new cluster can be forced on this node, and throws if not. The node must be a manager that
+ * Swarmdeck can inspect as root, and the swarm must have no leader. With autolock, the unlock key is
+ * required.
  */
 export async function readSurvivor(
   engine: Engine,
@@ -73,10 +72,9 @@ export async function readSurvivor(
   }
   const machine = await inspectDisk(engine, connectedHost, signal)
   if (state === 'error' && !manager && !machine.expired) throw notManagerError(name)
-  // A manager with an expired certificate keeps working until Docker restarts, and then cannot rejoin the
-  // swarm. So if the certificate has expired, start Docker outside the swarm in these cases:
-  // - The manager has already dropped out of the swarm.
-  // - Autolock is on. Decrypting the node key requires a Docker restart.
+  // A manager with an expired certificate keeps working until Docker restarts. After a restart it cannot
+  // rejoin the swarm, so Docker must start with swarm mode inactive (`outside`). This applies if the manager
+  // has already dropped out, or if autolock is on, because decrypting the node key requires a restart.
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { standing: membership, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)

@@ -61,8 +61,8 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
 
 /**
  * Returns the address that this manager advertises, or else the address of any known manager.
- * `docker swarm join-token` may print a different address, because it reads the Raft state, which is stale
- * after a restore on another server. In that case, the result's `old` field describes the stale address.
+ * After a restore on another server, the Raft state still holds the old address, and `docker swarm
+ * join-token` prints it. The result reports that address separately, in `old`.
  */
 async function readJoinAddress(
   engine: Engine,

@@ -45,8 +45,9 @@ interface SettingsChange {
 }
 
 /**
- * If `from` is given, applies only the differences between `from` and `settings`, which preserves concurrent
- * changes. Throws `engine.conflict` if someone else changed the same setting. Without `from`, replaces all settings.
+ * `from` holds the settings as they were before the user's edit. If it is given, only the edited settings are
+ * applied, which preserves concurrent changes. Throws an error with the code `engine.conflict` if someone
+ * else changed the same setting.
  */
 export function mergedSettings(current: SwarmSettings, { settings, from }: SettingsChange): SwarmSettings {
   const merge = <K extends keyof SwarmSettings>(key: K): SwarmSettings[K] => {

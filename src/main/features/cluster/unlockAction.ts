@@ -25,8 +25,8 @@ const LEADER_TIMEOUT_MS = 30_000
 const UNLOCK_TIMEOUT_MS = 60_000
 
 /**
- * Throws `swarm.unlockKeyWrong` if the key is wrong, `engine.conflict` if the node is not locked, and
- * `input.invalid` if no key was given or saved.
+ * Throws an error with the code `swarm.unlockKeyWrong` if the key is wrong, `engine.conflict` if the node is
+ * not locked, and `input.invalid` if no key was given or saved.
  */
 export async function runUnlock(
   engine: Engine,
@@ -136,8 +136,8 @@ const isBusy = (error: unknown): boolean =>
   (error.code === 'link.lost' || /swarm component could not be started/i.test(getDockerMessage(error.cause)))
 
 /**
- * Sends the unlock request. The request is not aborted when this function returns, because a busy daemon may
- * not have read it yet.
+ * Sends the unlock request. This function can return before Docker responds. It leaves the request open,
+ * because a busy daemon may not have read it yet.
  */
 async function requestUnlock(
   engine: Engine,

@@ -9,7 +9,9 @@ import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 
 const unlockKeyRecord = z.object({ UnlockKey: text })
 
-/** Returns an empty string if autolock is off. Throws `swarm.*` if the node is not a working manager. */
+/**
+ * Returns an empty string if autolock is off. Throws a `swarm.*` error if the node is not a working manager.
+ */
 export async function readUnlockKey(engine: Engine, signal: AbortSignal): Promise<string> {
   const raw = await requestJson(engine, { path: '/swarm/unlockkey', about: 'the unlock key' }, signal)
   return parseRecord(unlockKeyRecord, raw, 'the unlock key').UnlockKey
@@ -17,7 +19,8 @@ export async function readUnlockKey(engine: Engine, signal: AbortSignal): Promis
 
 /**
  * In the result, `persistent` is true if the saved key survives a restart of Swarmdeck.
- * Throws `engine.conflict` if autolock is off, and `swarm.*` if the node is not a working manager.
+ * Throws an error with the code `engine.conflict` if autolock is off, and `swarm.*` if the node is not a
+ * working manager.
  */
 export async function saveCurrentKey(
   engine: Engine,

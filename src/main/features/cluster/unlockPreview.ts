@@ -1,6 +1,6 @@
 /**
- * Throws `engine.conflict` if the node is not locked, `swarm.none` if it is not in a swarm, and
- * `input.invalid` if no key is given or saved.
+ * Throws an error with the code `engine.conflict` if the node is not locked, `swarm.none` if it is not in a
+ * swarm, and `input.invalid` if no key is given or saved.
  */
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -160,8 +160,8 @@ function createRenewSteps(
   const progress = { detour: false, raised: false, demoted: false, isWorker: false, renewed: false }
 
   /**
-   * Returns a copy of the `StepTools` whose `engine` connects to Docker on the given node. The cluster
-   * connection is not used, because it can fail over to the helper while the manager is demoted.
+   * Returns tools that connect directly to Docker on the given node. The shared cluster connection is
+   * unsuitable, because it can fail over to the helper node while the manager is demoted.
    */
   const toolsFor = (nodeId: string, tools: StepTools): StepTools => ({
     ...tools,

@@ -35,7 +35,7 @@ const rankOf = ({ manager, state, availability }: SwarmNode): number =>
   (manager === null ? 2 : 0) + (state === 'ready' ? 0 : 4) + (availability === 'active' ? 0 : 1)
 
 /**
- * Throws `swarm.oldAddress` if no second node is available for the update.
+ * Throws an error with the code `swarm.oldAddress` if no second node is available for the update.
  * Throws `engine.conflict` if the address is already current.
  */
 export async function readRenewContext(

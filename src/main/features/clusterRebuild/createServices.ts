@@ -15,11 +15,8 @@ const idsByName = (objects: LiveSwarm['secrets']) =>
   Object.fromEntries(objects.map(({ id, name }) => [name, id]))
 
 /**
- * Returns a function that builds the step to create one service.
- *
- * A service with restored data is pinned to the nodes that hold the data, using placement constraints. The
- * returned function takes `unpinned`, the spec without those constraints. If the service is pinned, the step
- * also writes the constraints to the stack file.
+ * Returns a function that builds the step to create one service. Placement constraints pin a service to the
+ * nodes that hold its restored data, and the step also writes those constraints to the stack file.
  * @param specs the final specs, including the added constraints, by service name
  */
 export function createServiceSteps(
@@ -56,9 +53,8 @@ export function createServiceSteps(
         signal,
       )
       created.add(spec.Name)
-      // Once all services that use a restored volume are created, remove the volume from the journal. These
-      // services will change its data, so a later restore must treat the volume as existing data, not as an
-      // unchanged copy of the backup.
+      // The services will write to the volume, so a later restore must not mistake it for an unchanged copy
+      // of the backup. Remove it from the journal once all of its services are created.
       for (const { node, volume, services } of restores)
         if (services.includes(spec.Name) && services.every((name) => created.has(name)))
           tools.rebuildJournal().forgetVolume(`${node.id}/${volume}`)

@@ -13,9 +13,8 @@ export type NodeMapping = ReadonlyArray<{ readonly from: OldNode; readonly to: S
 type Choices = Readonly<Record<string, string>>
 
 /**
- * Proposes a replacement for each node in the backup. The first choice is a node with the same ID, and the
- * second is a node with the same hostname. Otherwise the least used node is chosen, preferring nodes with the
- * same architecture and role. Returns an empty mapping if no node accepts tasks.
+ * Proposes a replacement for each node in the backup. Matches by ID or hostname if possible, and otherwise
+ * spreads the old nodes over the nodes with the same architecture and role.
  * @param earlier the choices from an unfinished restore, which take precedence
  */
 export function proposeMapping(
@@ -43,8 +42,8 @@ export function proposeMapping(
 }
 
 /**
- * Applies the user's choices to the proposed mapping. Throws `input.invalid` if a chosen node is unknown,
- * ambiguous or unavailable.
+ * Applies the user's choices to the proposed mapping. Throws an error with the code `input.invalid` if a
+ * chosen node is unknown, ambiguous or unavailable.
  */
 export function applyChoices(
   proposed: NodeMapping,

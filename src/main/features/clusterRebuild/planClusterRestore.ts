@@ -162,9 +162,8 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     }
   })
   const swarmId = state.info?.swarmId ?? ''
-  // If a stack is already running, its stack files are normally not restored. They are restored anyway if
-  // this is the original swarm and Swarmdeck has no revisions of the stack. That happens, for example, if
-  // Swarmdeck runs on a new computer.
+  // A stack can still be running on its original swarm while Swarmdeck has none of its files, for example on
+  // a new computer. This is the only case in which the files of a running stack are restored.
   const lacksFiles = (stack: string): boolean =>
     swarmId === definition.swarmId && tools.stacks.revisions.list(swarmId, stack).length === 0
   const stacks = definition.stacks.filter(

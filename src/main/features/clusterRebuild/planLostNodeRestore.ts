@@ -95,10 +95,9 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const volumes = new Map(
     services.flatMap((service) =>
       service.data.localVolumes.map((volume) => {
-        // Prefer a backup that was made on the lost node. If the volume moved there recently, all of its
-        // backups may come from another node. Such a backup is risky, because the other node could have a
-        // new, empty volume with the same name. Use it only if no service on another node could be using this
-        // volume name.
+        // Prefer a backup made on the lost node. There may be none if the volume moved there recently. A
+        // backup from another node could be of a new, empty volume with the same name, so use it only if no
+        // service elsewhere could be using that name.
         const candidates = findBackups(volume, services)
         const isOnlyCopy =
           isStranded(service) && !other.some(({ data }) => data.localVolumes.includes(volume))

@@ -186,9 +186,8 @@ export async function planData(
     shareRestores: shareRestores.toSorted((a, b) => a.share.address.length - b.share.address.length),
     risks,
     /**
-     * Returns the new nodes that will hold the service's data. Several old nodes may have had a volume with
-     * the same name. The copy on a node that did not run the service may be stale. So if any backed-up copy
-     * comes from a node that ran the service, the other copies are ignored.
+     * Returns the new nodes that will hold the service's data. If several old nodes had a volume with the
+     * same name, prefers the copies from nodes that ran the service, because the other copies may be stale.
      */
     findDataNodes: (service: string): SwarmNode[] => {
       const all = locations.filter(({ services }) => services.includes(service))

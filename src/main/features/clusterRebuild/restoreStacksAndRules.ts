@@ -132,9 +132,8 @@ export function planRules(
   const rules: AutomationRule[] = []
   const unreadable: string[] = []
   for (const { answered: _, changedBy: __, ...saved } of definition.rules) {
-    // Derive the rule's ID from the connection ID and the saved ID. A resumed restore gets the same ID, so it
-    // does not add the rule twice. The ID is not the saved ID, so the original cluster's rule is not
-    // overwritten.
+    // The new ID is deterministic, so that a resumed restore does not add the rule twice. It differs from the
+    // saved ID, so that the original cluster's rule is not overwritten.
     const id = deriveUuid(`${connectionId} ${saved.id}`)
     if (
       saved['fromLabels'] === true ||

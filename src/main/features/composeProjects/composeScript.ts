@@ -135,8 +135,8 @@ export function downScript(
     '  cd "$d"',
     '  while IFS= read -r f; do set -- "$@" -f "$f"; done < .swarmdeck.compose',
     'fi',
-    // The variables that were passed to `compose up` are not saved. Pass the Compose files to this command
-    // only if `compose config` accepts them without those variables.
+    // The Compose files may need variables that were passed to `compose up`, and those are not saved. Use the
+    // files only if they are valid without the variables.
     `if [ $# -gt 0 ] && ${cli.command} -p ${shellQuote(name)} "$@" config -q >/dev/null 2>&1; then`,
     `  exec ${cli.command} -p ${shellQuote(name)} "$@" ${args}`,
     'fi',

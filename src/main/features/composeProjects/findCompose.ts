@@ -20,10 +20,8 @@ export interface ComposeCli {
 export const isComposeV1 = ({ version }: Pick<ComposeCli, 'version'>): boolean => version.startsWith('1.')
 
 /**
- * Finds Compose on the host, and compares daemon IDs to verify that it uses the connected Docker daemon.
- * Throws `standalone.noCompose` if Compose is not installed, and `nodeLink.otherMachine` if it uses another
- * daemon. Can also throw `host.noShell`, `host.rootNeeded`, `docker.permission`, `docker.notRunning` or
- * `link.lost`.
+ * Finds Compose on the host. Throws an error with the code `standalone.noCompose` if it is not installed, or
+ * `nodeLink.otherMachine` if it talks to a different Docker daemon than `engine` does.
  * @param socket the path of the Docker socket on the host
  */
 export async function findCompose(

@@ -23,8 +23,8 @@ export async function inspectRemoteProject(
   signal: AbortSignal,
 ): Promise<RemoteProjectState> {
   const paths = new Set(project.entries.map(({ path }) => path))
-  // The script below looks for unset variables in the host's .env files. Skip any .env file that the upload
-  // will replace.
+  // The script checks whether the host's .env files define the variables that the project leaves unset. Skip
+  // any .env file that the upload will replace.
   const dotEnvs = [...new Set(['.env', join(dirname(project.compose[0] ?? ''), '.env')])]
   const remoteEnvFiles = dotEnvs.filter((path) => !paths.has(path)).map((path) => `"$d"/${shellQuote(path)}`)
   const script = [

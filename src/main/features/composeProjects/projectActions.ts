@@ -24,8 +24,8 @@ import { createLineSplitter, streamOutput } from '../../core/actions/streamOutpu
 import type { ProjectTools } from './projectTools.ts'
 
 /**
- * Uploads the project's files and runs `compose up`. Throws `input.invalid` if the collected files have
- * expired. Errors from `findCompose` are passed on.
+ * Uploads the project's files and runs `compose up`. An earlier request collects the files, and they are held
+ * for a limited time. Throws an error with the code `input.invalid` if they have expired.
  */
 export async function projectUp(
   engine: Engine,

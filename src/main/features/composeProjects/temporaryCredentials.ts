@@ -28,10 +28,10 @@ export function findSavedCredentials(
 }
 
 /**
- * Returns the host user's Docker config.json with Swarmdeck's saved credentials added. Credentials that
- * the registry rejects are skipped, so that they do not override those on the host. The result contains
+ * Returns the host user's Docker config.json with Swarmdeck's saved credentials added. The result contains
  * secrets, so send it only over stdin.
- * Returns null if all credentials were rejected. Shell errors and the signal's abort reason are passed on.
+ * Credentials that the registry rejects are left out, so that they do not override the host's own. Returns
+ * null if all are rejected.
  * @param log receives a status line for each registry. The lines contain no secrets.
  */
 export async function buildTemporaryConfig(

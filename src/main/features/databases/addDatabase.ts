@@ -77,7 +77,7 @@ function chooseNode(requested: string | undefined, { nodes }: ClusterState, tool
 
 /**
  * Finds data that was kept when an earlier database with the same name was removed.
- * Throws `input.invalid` if a service or an unrelated secret already uses the name.
+ * Throws an error with the code `input.invalid` if a service or an unrelated secret already uses the name.
  */
 async function findRetainedDatabase(
   name: string,
@@ -288,8 +288,8 @@ export const add = defineAction<'database.add'>({
         yield { detail: `Pulling ${withoutDigest(image)}`, log: warnings }
         const outcome = yield* waitUntilRunning(database, stepTools, signal)
         isRunning = outcome.state === 'done'
-        // This database reuses the data of a removed database. Labels on the password secret recorded where
-        // that data was. The new service now records the location, so clear the labels.
+        // When a database is removed but its data is kept, labels on the password secret record the data's
+        // location. The new service has taken over that data, so the labels are no longer needed.
         if (isRunning && retained !== null)
           await labelSecretOrConfig(
             engine,

@@ -30,8 +30,8 @@ export const readPassword =
   }
 
 /**
- * Throws `engine.notFound` if the database or app does not exist, `engine.conflict` if another app uses the
- * database, and `input.invalid` if the app already has variables with the same names.
+ * Throws an error with the code `engine.notFound` if the database or app does not exist, `engine.conflict` if
+ * another app uses the database, and `input.invalid` if the app already has variables with the same names.
  */
 async function planAttach(action: ActionOf<'database.attach'>, context: ActionContext) {
   const found = await findDatabase(action.service, context)

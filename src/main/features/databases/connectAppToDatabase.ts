@@ -123,8 +123,8 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
       return yield* updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal)
-    // Apply the update twice, so that the previous spec also has the database attached. The app is already
-    // failing (it may need a second database), so Docker may roll back to the previous spec.
+    // The app is already failing, perhaps because it needs a second database, so Docker may roll this update
+    // back. Apply the update twice, so that a rollback leaves the database attached.
     await updateServiceSpec(engine, app.ID, { apply }, signal)
     await updateServiceSpec(engine, app.ID, { apply }, signal)
     return {
@@ -163,7 +163,7 @@ export interface DetachPlan {
 
 /**
  * Returns null if the app no longer exists or the database is not attached to it.
- * Throws `engine.conflict` while the app has a canary.
+ * Throws an error with the code `engine.conflict` while the app has a canary.
  */
 export async function planAppDetach(
   { name, record }: FoundDatabase,

@@ -29,7 +29,10 @@ export interface FoundDatabase {
   readonly state: ClusterState
 }
 
-/** Throws `engine.notFound` if the service does not exist, and `input.invalid` if it is not a managed database. */
+/**
+ * Throws an error with the code `engine.notFound` if the service does not exist, and `input.invalid` if it is
+ * not a managed database.
+ */
 export async function findDatabase(
   reference: string,
   { engine, tools, signal }: ActionContext,
@@ -125,7 +128,10 @@ export interface RunningContainer {
 
 type ServiceRef = Pick<Service, 'id' | 'name'>
 
-/** Throws `engine.conflict` if the database is not running. Errors from connecting to its node are passed on. */
+/**
+ * Throws an error with the code `engine.conflict` if the database is not running. Errors from connecting to
+ * its node are passed on.
+ */
 export async function findRunningContainer(
   manager: Engine,
   { id, name }: ServiceRef,
@@ -141,7 +147,7 @@ export async function findRunningContainer(
 }
 
 /**
- * Returns the script's stdout. Throws `host.commandFailed` if the script fails.
+ * Returns the script's stdout. Throws an error with the code `host.commandFailed` if the script fails.
  * @param failure The text that the error message starts with.
  */
 export async function runInContainer(

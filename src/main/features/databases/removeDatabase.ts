@@ -12,11 +12,7 @@ import { acceptWithSteps } from './databaseSteps.ts'
 import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
 
-/**
- * Throws `engine.notFound` if the database does not exist. With `withData`, it also throws:
- * - `engine.conflict` if the location of the data is unknown
- * - a connection error if the node that stores the data is unreachable
- */
+/** If the data is to be removed too, throws when its location is unknown or its node is unreachable. */
 async function planRemoval({ service, withData }: ActionOf<'database.remove'>, context: ActionContext) {
   const found = await findDatabase(service, context)
   const data = getCurrentData(found)

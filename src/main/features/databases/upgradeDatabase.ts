@@ -40,8 +40,8 @@ import { removeVolumeStep } from './removalSteps.ts'
 import { serverConfigs } from './serverConfigs.ts'
 
 /**
- * Throws `input.invalid` if the image is not a valid upgrade, and `engine.conflict` if the database is down or
- * a service that uses it cannot be stopped.
+ * Throws an error with the code `input.invalid` if the image is not a valid upgrade, and `engine.conflict` if
+ * the database is down or a service that uses it cannot be stopped.
  */
 async function planUpgrade(
   { service: reference, image }: ActionOf<'database.raise'>,
@@ -66,9 +66,8 @@ async function planUpgrade(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
-    // Each stored version of the database is identified by its volume name, so do not reuse the name of
-    // another version. Checking the node's volumes is not enough: if the database has moved, the volumes of
-    // its other versions are still on the previous node.
+    // The volume name identifies each stored version of the database, so it must be unique. Exclude the other
+    // versions' names explicitly, because their volumes may be on a different node.
     record.others.map((each) => each.volume),
   )
   const [oldVersion, newVersion] = [

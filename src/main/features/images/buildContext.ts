@@ -49,7 +49,8 @@ export interface FolderOptions {
 
 /**
  * Scans a local folder without reading file contents. Symbolic links are sent as links.
- * Throws `input.invalid` if the folder is unreadable, is empty, or exceeds 50,000 files or 4 GiB.
+ * Throws an error with the code `input.invalid` if the folder is unreadable, is empty, or exceeds 50,000
+ * files or 4 GiB.
  */
 export async function contextFromFolder(
   folder: string,
@@ -171,7 +172,10 @@ export async function readContextFile({ entries }: BuildContext, path: string): 
   return decodeTextFile(Buffer.concat(chunks))
 }
 
-/** Reads all files into memory, so that their folder can be deleted. Throws `input.invalid` above 512 MiB. */
+/**
+ * Reads all files into memory, so that their folder can be deleted. Throws an error with the code
+ * `input.invalid` above 512 MiB.
+ */
 export async function loadIntoMemory(context: BuildContext): Promise<BuildContext> {
   if (context.bytes > 512 * 1024 ** 2) throw tooLargeError('more than 512 MiB')
   const entries: TarEntry[] = []

@@ -169,8 +169,8 @@ async function pullBases(
   const isBeforeDocker23 = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
   for (const image of images) {
     const { registry } = parseImage(image)
-    // Docker 23 and later use a local image if there is one. Match that behavior on older versions: pull from
-    // a secure registry only if the image is missing.
+    // Docker 23 and later prefer a local base image. For consistency, older versions pull an image from a
+    // TLS-verified registry only if the image is missing locally.
     const inspectRequest = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
     const isMissing = (): Promise<boolean> =>
       engineRequest(engine, inspectRequest, signal).then(

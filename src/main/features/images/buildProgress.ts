@@ -48,8 +48,8 @@ export class BuildProgress {
         this.failed ??= {
           name: step.name,
           output: [...step.last],
-          // If no line looks like an error, use the last line of output. Do not do this if the command was
-          // killed (exit code 137), because its output then does not explain the failure.
+          // If no line looks like an error, fall back to the last line. The exception is a killed command
+          // (exit code 137), whose output does not explain the failure.
           first: step.first ?? (/exit code: (?!137)/.test(textOf(error)) ? (step.last.at(-1) ?? null) : null),
         }
       if (state !== '') this.#logOnce(`#${step.number} ${state}`)

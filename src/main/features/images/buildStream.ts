@@ -41,7 +41,8 @@ export interface BuildOptions {
 
 /**
  * Runs a BuildKit build. Returns the image ID, or '' if Docker does not report it.
- * Throws `build.failed`, which names the failed step, or `link.lost`. Docker errors are passed on.
+ * Throws an error with the code `build.failed`, which names the failed step, or `link.lost`. Docker errors
+ * are passed on.
  */
 export async function runBuild(
   engine: Engine,
@@ -113,8 +114,8 @@ export async function runBuild(
 }
 
 /**
- * Returns the digest of the pushed image. Throws `registry.refused`, `registry.unreachable` or `link.lost`.
- * Docker errors are passed on.
+ * Returns the digest of the pushed image. Throws an error with the code `registry.refused`,
+ * `registry.unreachable` or `link.lost`. Docker errors are passed on.
  * @param registryAuth The value of the X-Registry-Auth header, or null to push anonymously.
  */
 export async function pushImage(

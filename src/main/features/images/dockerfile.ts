@@ -3,7 +3,10 @@ import { AppError } from '../../../shared/errors.ts'
 import { decodeTextFile } from '../../core/platform/textFiles.ts'
 import type { BuildContext } from './buildContext.ts'
 
-/** Throws `input.invalid` if the file is not in the context. Returns '' if the file is a symbolic link. */
+/**
+ * Throws an error with the code `input.invalid` if the file is not in the context. Returns '' if the file is
+ * a symbolic link.
+ */
 export async function readDockerfile(context: BuildContext, path: string): Promise<string> {
   const normalized = path
     .split('/')

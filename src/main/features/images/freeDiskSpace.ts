@@ -61,8 +61,8 @@ export async function previewFreeSpace(
 }
 
 /**
- * Throws `engine.notFound` if a node does not exist, and `input.invalid` if the action removes volumes but
- * lacks the typed confirmation.
+ * Throws an error with the code `engine.notFound` if a node does not exist, and `input.invalid` if the action
+ * removes volumes but lacks the typed confirmation.
  */
 export async function freeDiskSpace(deps: CleanupDeps, action: PruneAction): Promise<AcceptedAction> {
   if (action.volumes && action.typedName !== volumesConfirmation)

@@ -29,8 +29,8 @@ export interface NodeResult {
 }
 
 /**
- * For each image and node, the response lists the services that need the image. To keep the response small,
- * an image lists at most this many services, divided evenly among the nodes.
+ * Keeps the response small. Each copy of an image on a node lists the services that need it, and this limit
+ * is divided evenly among those lists.
  */
 const MAX_LISTED_SERVICES = 5_000
 const MIN_LISTED_SERVICES_PER_NODE = 10

@@ -57,8 +57,8 @@ const DAY_MS = 24 * 3_600_000
 const RETRY_AFTER_MS = 10 * 60_000
 const CONCURRENCY = 4
 /**
- * A tag with a higher version number is not suggested if its image is older than the current image by more
- * than this. A small gap is normal, because publishers keep rebuilding the older versions that they maintain.
+ * A higher version counts as obsolete if it was built at least this long before the current image. A smaller
+ * gap is normal, because publishers keep rebuilding the older versions that they maintain.
  */
 const MAX_BUILD_AGE_GAP_MS = 365 * DAY_MS
 const MAX_MAJOR_CHECKS = 3

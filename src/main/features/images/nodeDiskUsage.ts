@@ -135,9 +135,8 @@ export async function readNodeContents(
 const DISK_USAGE_TIMEOUT_MS = 30_000
 
 /**
- * Reads the node's disk usage. The request can time out on Docker 20.10, which measures volumes even if they
- * are not requested. After a timeout, this function reads the image list instead. That list includes neither
- * the sizes of shared layers nor the build cache.
+ * Docker 20.10 always measures volumes, so the disk usage request can time out. The fallback is the image
+ * list, which lacks the sizes of shared layers and of the build cache.
  */
 async function readSpaceUsed(
   engine: Engine,

@@ -150,8 +150,7 @@ export class ClusterCollector {
         await this.#poll(state, signal)
         pollCount += 1
       }
-      // Poll again sooner if slow nodes missed the first poll. Their rates cannot be computed without a second
-      // reading.
+      // Rates need two readings. If a slow node has no rates after the first poll, run the second poll early.
       const lacksRates =
         pollCount === 1 &&
         [...this.#nodes.values()].some(({ hasRates, error }) => !hasRates && error === null)

@@ -33,10 +33,7 @@ export interface TaskCounters {
    */
   readonly clock: number
   readonly cpuSeconds: number | null
-  /**
-   * A pair of counters: the CPU periods in which the container was throttled, and all periods in which it
-   * ran.
-   */
+  /** Counts CPU scheduler periods: `used` is the number of throttled periods, and `of` is the total. */
   readonly throttled: TimeUsage | null
   readonly memoryUsed: number | null
   readonly memoryLimit: number | null
@@ -54,8 +51,8 @@ export interface Reading {
   readonly clock: number
   readonly machine: HostCounters
   /**
-   * This may be a generator, so iterate only once. An array would keep the counters of all tasks in memory
-   * for too long in a large swarm.
+   * Iterate only once, because this may be a generator. A generator avoids holding the counters of all tasks
+   * in memory in a large swarm.
    */
   readonly tasks: Iterable<TaskCounters>
   /** The error that prevented some counters from being read, or null if the reading is complete. */

@@ -10,8 +10,8 @@ import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 /** Stats are slow: some Docker versions take a second per container. */
 const MAX_PARALLEL_REQUESTS = 5
 /**
- * Stats requests are expensive for Docker, so each reading is followed by a pause of the reading's duration
- * multiplied by this factor.
+ * Stats requests are expensive for Docker, so the pause after a reading is this many times as long as the
+ * reading took.
  */
 const COOLDOWN_FACTOR = 4
 

@@ -53,8 +53,8 @@ const READ_TIMEOUT_MS = 6_000
 /** Metrics count as fresh for this many poll intervals. */
 const MAX_AGE_POLLS = 2
 /**
- * The longest period that one history sample may cover. If the previous sample is older, the history shows a
- * gap. For a cluster that is polled slowly, the limit grows to 1.5 poll intervals.
+ * If two consecutive samples are further apart than this, the history shows a gap. For a cluster that is
+ * polled slowly, the limit grows to 1.5 poll intervals.
  */
 const MAX_SAMPLE_SPAN_MS = 90_000
 /**

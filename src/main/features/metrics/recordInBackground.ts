@@ -21,9 +21,9 @@ export interface BackgroundRecordingDeps {
  */
 const CHOOSE_INTERVAL_MS = 60_000
 /**
- * The maximum number of nodes to record in the background. The number is limited because each node needs an
- * open connection, often through a shared jump host. Recently viewed clusters are chosen first. A cluster
- * that does not fit within the limit is recorded only while a client watches its metrics.
+ * Limits background recording, because each node needs an open connection, often through a shared jump host.
+ * Recently viewed clusters have priority. Clusters beyond the limit are recorded only while a client watches
+ * their metrics.
  */
 export const MAX_BACKGROUND_NODES = 60
 

@@ -20,8 +20,8 @@ export type RemoveNetworkAction = ActionOf<'network.remove'>
 const createResponse = z.looseObject({ Id: z.string(), Warning: z.string().nullish() })
 
 /**
- * Throws `object.name` if the name is taken. Throws `input.invalid` if a subnet is invalid or overlaps another
- * subnet, or if the action would create a second ingress network.
+ * Throws an error with the code `object.name` if the name is taken. Throws `input.invalid` if a subnet is
+ * invalid or overlaps another subnet, or if the action would create a second ingress network.
  */
 export function checkNetwork(action: CreateNetworkAction, existing: readonly Network[]): void {
   if (existing.some(({ name }) => name === action.name)) throw nameTakenError('network', action.name)
@@ -142,7 +142,8 @@ export async function readNetworkContext(
 }
 
 /**
- * Throws `object.inUse` if services or containers are attached, and lists them in the error.
+ * Throws an error with the code `object.inUse` if services or containers are attached, and lists them in the
+ * error.
  * Throws `input.invalid` for a predefined Docker network.
  */
 export function assertRemovable({ network: { name, ingress }, services, containers }: NetworkContext): void {
@@ -172,7 +173,7 @@ export function assertRemovable({ network: { name, ingress }, services, containe
   }
 }
 
-/** Throws the same errors as `assertRemovable`, or `object.inUse` if Docker finds the network in use on any node. */
+/** Throws if `assertRemovable` fails or Docker finds the network in use on any node. */
 export async function removeNetwork(
   engine: Engine,
   action: RemoveNetworkAction,

@@ -68,9 +68,8 @@ export function readWorkload(context: NodeContext): Work<Workload> {
     const stableIds = ids.filter((id) => state.services.get(id)?.health !== 'crashLooping')
     const expected = new Map(stableIds.map((id) => [id, countRunning(id)]))
     if (isUnfinished(node) && node.availability === 'drain') {
-      // If an earlier attempt already drained the node, it has no tasks left to count, so estimate them.
-      // Assume one task for each service that is global or has a pending task. Skip jobs and services that
-      // are not allowed on the node.
+      // An earlier attempt already drained the node, so there are no tasks to count. Estimate that each
+      // global service, and each service with a pending task, will start one task here.
       const pendingServiceIds = new Set(
         drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
       )

@@ -101,8 +101,8 @@ export function selectPackages({ packages, dockerMajor }: PendingUpdates, allows
 }
 
 /**
- * To hold packages back, the script writes an apt preferences file to its working directory, which is the
- * update job's folder. It avoids `apt-mark hold`, which would stay in effect after a crash.
+ * Packages are held back with an apt preferences file in the job's folder instead of `apt-mark hold`, which
+ * would stay in effect after a crash.
  */
 export function buildInstallScript(
   manager: PackageManager,

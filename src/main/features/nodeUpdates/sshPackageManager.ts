@@ -54,8 +54,8 @@ const printLockState = `if [ ! -e ${LOCK_PATH} ] || flock -n ${LOCK_PATH} true; 
 const jobScript = `cd "$1" || exit; . ./proxy; rm proxy; flock -o ${LOCK_PATH} sh install >log 2>&1; echo $? >exit`
 
 /**
- * If Docker's systemd unit is disabled, Docker stays down after a reboot. This script starts Docker in that
- * case. Docker's RPM packages leave the unit disabled.
+ * Docker's RPM packages leave its systemd unit disabled, so Docker stays down after a reboot. This script
+ * starts Docker if the unit is disabled.
  */
 const startDockerScript = `if [ -d /run/systemd/system ] && [ "$(systemctl is-enabled docker.service 2>/dev/null)" = disabled ]
 then systemctl start --no-block docker.service; fi`

@@ -117,8 +117,8 @@ export const findTaskNodes = (tasks: DrainContext['tasks'], serviceId: string): 
 ]
 
 /**
- * Throws `engine.conflict` if draining the node would separate a task from its data, or would cause downtime
- * that the user has not accepted.
+ * Throws an error with the code `engine.conflict` if draining the node would separate a task from its data,
+ * or would cause downtime that the user has not accepted.
  */
 export function assertDrainable(
   { node, tasks }: DrainContext,

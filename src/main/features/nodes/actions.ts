@@ -180,8 +180,8 @@ export const nodeActions = {
 }
 
 /**
- * Checks that a new manager would be able to reach the existing managers. Throws `swarm.oldAddress` if the
- * swarm still has an outdated address for one of them, unless `force` is set.
+ * Checks that a new manager would be able to reach the existing managers. Throws an error with the code
+ * `swarm.oldAddress` if the swarm still has an outdated address for one of them, unless `force` is set.
  */
 async function checkPromotion(
   engine: Engine,

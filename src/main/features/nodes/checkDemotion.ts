@@ -13,14 +13,11 @@ import type { RoleAction } from './rolePreview.ts'
 const NODE_TIMEOUT_MS = 10_000
 
 /**
- * Detects managers that have lost their peer list, by calling GET /nodes on each remaining manager. If
- * Swarmdeck cannot connect to a manager, that manager is assumed to be healthy.
+ * Throws an error with the code `swarm.quorumAtRisk` if too few managers would remain to elect a new leader.
  *
- * A manager that loses power just after its promotion restarts without any record of the other managers (seen
- * with Engine 20.10). The leader still reports that manager as reachable, but the manager cannot help elect a
- * new leader.
- *
- * Throws `swarm.quorumAtRisk` if too few healthy managers would remain. Errors from `getNode` are passed on.
+ * A manager that loses power just after its promotion forgets the other managers (seen with Engine 20.10). It
+ * cannot vote, although the leader still reports it as reachable. Each manager is therefore queried directly.
+ * A manager that Swarmdeck cannot connect to is assumed to be healthy.
  */
 export async function checkDemotion(
   engine: Engine,

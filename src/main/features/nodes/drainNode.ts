@@ -26,13 +26,9 @@ import { waitForOtherNodesStep } from './waitForNodesToPause.ts'
 import { createTemporaryScaleUp } from './temporaryScaleUp.ts'
 
 /**
- * Sets the node's availability to `drain`.
- *
- * The node is set to `pause` first if the drain has to wait for either of these:
- * - the extra tasks of temporarily scaled-up services to start
- * - other nodes in the same drain to stop accepting tasks
- *
- * Throws `engine.conflict` if the node's availability is no longer `action.from`.
+ * Drains the node. The drain may first have to wait for extra replicas to start, or for other nodes in the
+ * same drain to stop accepting tasks. The node is paused during that wait.
+ * Throws an error with the code `engine.conflict` if the node's availability is no longer `action.from`.
  */
 export async function drainNode(
   engine: Engine,
@@ -131,8 +127,8 @@ export interface NodeOperationStatus {
 }
 
 /**
- * Throws `engine.conflict` if the node's availability no longer matches `from`, which means that someone else
- * changed it.
+ * Throws an error with the code `engine.conflict` if the node's availability no longer matches `from`, which
+ * means that someone else changed it.
  */
 async function setAvailability(
   engine: Engine,

@@ -61,9 +61,9 @@ export interface ServiceMove {
    */
   readonly hostPaths: readonly string[]
   /**
-   * True if all running tasks of the service are on this node, so the service is down until a replacement
-   * starts. If the tasks are spread over several nodes that are drained together, only the node with the
-   * lowest ID gets this flag. This prevents the service from being scaled up more than once.
+   * True if the drain stops all running tasks of the service, so the service is down until a replacement
+   * starts. When several nodes are drained together, the flag is set only for the service's node with the
+   * lowest ID, so that the service is scaled up only once.
    */
   readonly runsOnlyHere: boolean
 }
@@ -188,9 +188,8 @@ const earlierNodeIds = ({ node, together }: DrainContext): string[] =>
   [...together].filter((id) => id < node.id).sort()
 
 /**
- * Plans the moves of the services that run only on this node. The full placement simulation is skipped for a
- * service that is certain to fit. A service is certain to fit if another node would still have room for it
- * after taking all of this node's tasks.
+ * Plans the moves of the services that run only on this node. As a shortcut, the placement simulation is
+ * skipped if another node would still have room for the service after taking all of this node's tasks.
  */
 export function* planSingleNodeMoves(
   context: DrainContext,

@@ -38,10 +38,8 @@ export interface RemovePlan {
 }
 
 /**
- * Throws `input.invalid` for the node that Swarmdeck is connected to, and `swarm.lastManager` for the last
- * manager. Unless `force` is set, it also throws:
- * - `swarm.quorumAtRisk` if quorum would be lost
- * - the connection error if the node is up but unreachable
+ * Throws if the node is the last manager or the node that Swarmdeck is connected to. Requires `force` if the
+ * removal would break quorum, or if the node is up but unreachable.
  * @param reachability null if `node` is the node that Swarmdeck is connected to
  */
 export function planRemoval(

@@ -125,8 +125,8 @@ function describeLeave(
 }
 
 /**
- * Returns the connection error to show to the user. `nodeLink.otherMachine` is hidden because it could be
- * misleading: a locked node does not report its ID, so it looks like a different server.
+ * Returns the connection error to show to the user. An error saying that a different server responded is
+ * omitted, because it may be wrong: a locked node does not report its ID, so it causes the same error.
  */
 const describeConnectionFailure = (reachability: NodeReachability | null): string =>
   reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine'

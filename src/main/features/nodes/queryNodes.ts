@@ -11,14 +11,13 @@ import { findShareHang } from '../../core/state/health/shareMounts.ts'
 
 const MAX_CONCURRENT_NODES = 8
 /**
- * The pause after each partial result, as a multiple of the time that the caller took to process it. For
- * example, 10 ms of processing delays the next partial result by 50 ms. This limits the share of time spent
- * on partial results.
+ * Limits the time spent on partial results. The pause after each result is this many times as long as the
+ * caller took to process it.
  */
 const YIELD_PAUSE_FACTOR = 5
 /**
- * The time between the check of a node's shares and the query timeout. A hung network share can make Docker
- * stop responding. Checking the shares first lets the timeout error name the cause.
+ * A hung network share can make Docker stop responding. A node's shares are checked this long before its
+ * query times out, so that the timeout error can name the cause.
  */
 const SHARE_CHECK_LEAD_MS = 10_000
 

@@ -21,7 +21,7 @@ export interface ConnectedNode {
 }
 
 /**
- * Throws `engine.conflict` if the role no longer matches `from`.
+ * Throws an error with the code `engine.conflict` if the role no longer matches `from`.
  * Throws `swarm.quorumAtRisk` if a demotion without `force` would break quorum.
  * Throws `swarm.lastManager` if the node is the last manager.
  */

@@ -70,8 +70,8 @@ export async function findStaleAddresses(
 }
 
 /**
- * Throws `swarm.oldAddress` if any address is stale, because a new manager could not reach the existing
- * managers.
+ * Throws an error with the code `swarm.oldAddress` if any address is stale, because a new manager could not
+ * reach the existing managers.
  */
 export function assertNoStaleAddress(stale: readonly OldAddress[]): void {
   const [first] = stale

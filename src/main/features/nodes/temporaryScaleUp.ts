@@ -102,8 +102,8 @@ export function createTemporaryScaleUp(
     if (all.length === 0) return { state: 'skipped', detail: 'Nothing to scale down' }
     const skipped: string[] = []
     for (const each of all) {
-      // Pass true for `isRetry` even on the first attempt. Then a service that is already back at its
-      // original replica count is treated as restored.
+      // Always pass true for `isRetry`, so that a service that is already back at its original replica count
+      // is treated as restored.
       const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
         scaleIfUnchanged(engine, each.id, each.to, each.from, true, timeoutSignal),
       )

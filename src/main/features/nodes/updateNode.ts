@@ -68,7 +68,8 @@ export async function setAvailability(
 /**
  * Changes a node's labels. `action.from` holds the labels that the user saw before editing.
  * - If `action.from` is set, only the user's edits are applied, and concurrent changes to other labels are
- *   kept. Throws `engine.conflict` if someone else has changed a label that the user edited.
+ *   kept. Throws an error with the code `engine.conflict` if someone else has changed a label that the user
+ *   edited.
  * - If `action.from` is not set, all labels are replaced.
  */
 export async function setLabels(
@@ -114,8 +115,8 @@ export async function setLabels(
 }
 
 /**
- * Returns the labels without `__proto__`, because an action cannot contain that key. A `__proto__` label
- * still stays on the node: an action changes only the labels that differ between its `from` and `labels`.
+ * Actions cannot contain the key `__proto__`. Omitting that label does not delete it from the node, because
+ * an action changes only the labels that differ between its `from` and `labels`.
  */
 const withoutProtoKey = (labels: Labels): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => key !== '__proto__'))

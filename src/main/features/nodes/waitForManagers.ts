@@ -24,11 +24,10 @@ const POLL_INTERVAL_MS = 500
 type PendingManagerFilter = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
 
 /**
- * Call this before demoting the leader. It waits until the other managers have had time to catch up, which
- * means that their node objects have not changed for 30 s. It gives up after 45 s.
- * A new or restarted manager is reported as reachable and ready long before it knows its peers. If the leader
- * steps down during that time, the two remaining managers never regain a majority (SwarmKit, seen with Engine
- * 20.10).
+ * Call this before demoting the leader. Docker reports a new or restarted manager as ready long before that
+ * manager knows its peers. If the leader of three managers steps down during that time, the other two never
+ * regain a majority (seen with Engine 20.10).
+ * Waits until the other managers' node objects have been unchanged for 30 s, for at most 45 s.
  */
 export const waitForManagers = (engine: Engine, demotedId: string, signal: AbortSignal): Promise<void> =>
   waitUntilCaughtUp(engine, MAX_WAIT_MS, signal, selectLaggingSuccessors(demotedId))
@@ -64,10 +63,10 @@ const selectLaggingSuccessors =
   }
 
 /**
- * Waits until the managers' node objects have been unchanged for 5 s. Gives up after 10 s. This spaces out
- * promotions. Two promotions in quick succession can block the leader for 90 s ("data store lock held too
- * long", seen with Engine 20.10 on a busy server).
- * @param caughtUpIds IDs of managers that are known to be up to date, which are not waited for
+ * Spaces out promotions, because two in quick succession can block the leader for 90 s ("data store lock held
+ * too long", seen with Engine 20.10 on a busy server). Waits until the managers' node objects have been
+ * unchanged for 5 s, for at most 10 s.
+ * @param caughtUpIds IDs of managers to skip because they are known to be up to date
  * @param onWait called after each poll with the managers that are still catching up
  */
 export const waitForNewManagers = (

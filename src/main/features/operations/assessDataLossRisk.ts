@@ -68,9 +68,8 @@ export async function assessDataLossRisk(
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestartedServices(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // Assess the current specs, because the new specs omit a volume that the action unmounts. That volume is
-  // still at risk: if the restart moves the service to another node, mounting the volume again gives the
-  // service an empty one.
+  // Assess the current specs instead of the new specs, so that a volume being unmounted is included. If the
+  // restart moves the service to another node and the user later mounts the volume again, it will be empty.
   return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 

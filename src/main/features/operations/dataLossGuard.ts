@@ -38,8 +38,8 @@ interface DataGuardDeps {
 export interface DataGuard {
   preview(action: Action, context: ActionContext): Promise<ActionPreview>
   /**
-   * Throws `data.atRisk` if the action risks data loss that the user has not accepted. The action's errors
-   * are passed on.
+   * Throws an error with the code `data.atRisk` if the action risks data loss that the user has not accepted.
+   * The action's errors are passed on.
    */
   run(action: Action, context: ActionContext): Promise<AcceptedAction>
 }
@@ -69,8 +69,8 @@ export function dataLossGuard({ actions, store, journal, state }: DataGuardDeps)
     return {
       ...body,
       consequences: [...body.consequences, ...pinNotices],
-      // Hide the note that says how to undo the action, because an undo cannot recover data that was written
-      // in the meantime.
+      // `note` explains how to undo the action. Hide it, because an undo cannot recover data that is written
+      // after the action runs.
       ...(dataRisks.length > 0 && { dataRisks, destructive: true, note: null }),
     }
   }

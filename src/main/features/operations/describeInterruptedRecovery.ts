@@ -44,8 +44,8 @@ export function describeInterruptedRecovery({
     }
   }
   const detail = `It is not known whether ${name} is the leader`
-  // If Docker was restarted outside the swarm, the Cluster page cannot offer a recovery. The hint then gives
-  // the Docker command instead of pointing to that page.
+  // The Cluster page cannot offer a recovery if Docker was restarted with swarm mode inactive, so the hint
+  // gives the Docker command instead.
   const isOutsideSwarm = steps.some((step) => isOutsideSwarmDetail(step.detail))
   const continueHint = isOutsideSwarm
     ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm on that node in any other way will erase the existing swarm data.`

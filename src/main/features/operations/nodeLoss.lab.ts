@@ -31,8 +31,8 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
   })
 
   it('reports a removal that was interrupted after the demotion, and can undo it', async () => {
-    // Connect once to trust all host keys. This test later starts and kills a Swarmdeck process, which could
-    // connect only to node1 without these keys.
+    // Connect once to trust all host keys. Otherwise the Swarmdeck process that this test starts later could
+    // connect only to node1.
     const before = await startLabInstance(lab, folder)
     await before.connect('node1')
     await before.close()

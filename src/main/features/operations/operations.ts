@@ -80,9 +80,9 @@ export class Operations {
   }
 
   /**
-   * Resolves once Docker has accepted the action, then tracks its progress in the background. If the action
-   * is rejected, this method throws and the audit log records `refused`.
-   * Throws `connection.readOnly` or `connection.notConnected`. Errors from the action are passed on.
+   * Resolves once Docker has accepted the action, then tracks its progress in the background. A rejected
+   * action throws and is recorded as `refused` in the audit log. Also throws if the connection
+   * is read-only or not connected.
    */
   async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
     const { clusters, work } = this.#deps

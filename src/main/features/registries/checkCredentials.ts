@@ -12,7 +12,8 @@ const httpError = z.looseObject({ statusCode: z.number() })
 
 /**
  * Some registries issue an identity token to use instead of the password. If so, the token is returned.
- * Throws `registry.refused`, `registry.unreachable` or a connection error. Errors never contain the password.
+ * Throws an error with the code `registry.refused` or `registry.unreachable`, or a connection error. Errors
+ * never contain the password.
  */
 export async function checkCredentials(
   engine: Engine,

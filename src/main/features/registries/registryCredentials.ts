@@ -20,9 +20,9 @@ export interface Registries {
    */
   adopt(server: string, username: string, secret: RegistrySecret): Promise<boolean>
   /**
-   * Checks that the registry accepts the stored credentials. Throws `engine.notFound` if there are no
-   * credentials, `registry.helperFailed` if the credential helper fails, and other `registry.*` errors if the
-   * login fails.
+   * Checks that the registry accepts the stored credentials. Throws an error with the code `engine.notFound`
+   * if there are no credentials, `registry.helperFailed` if the credential helper fails, and other
+   * `registry.*` errors if the login fails.
    */
   test(engine: Engine, server: string, signal: AbortSignal): Promise<{ detail: string }>
   /** Throws `engine.notFound` if Swarmdeck has no saved credentials for the registry. */

@@ -10,9 +10,9 @@ import { deleteObject } from './secretAndConfigRequests.ts'
 export type RemoveObjectsAction = ActionOf<'secret.remove' | 'config.remove'>
 
 /**
- * Checks all objects before removing any. Throws `engine.notFound` if an object does not exist. Throws
- * `object.inUse` if an object is in use, and lists the services in `details.users`. If a removal fails
- * partway, the error message lists the objects that were already removed.
+ * Checks that all objects exist and are unused before removing any. If an object is in use, the error lists
+ * its services in `details.users`. If the removal fails partway, the error lists the objects that were
+ * already removed.
  */
 export async function removeSecretsOrConfigs(
   engine: Engine,
@@ -67,7 +67,10 @@ export function resolveObjects(
   return [...new Set(found)]
 }
 
-/** Throws `object.inUse` if any object is in use. The error lists the services that use each object. */
+/**
+ * Throws an error with the code `object.inUse` if any object is in use. The error lists the services that use
+ * each object.
+ */
 export function assertUnused(kind: ObjectKind, objects: readonly SwarmObject[]): void {
   const used = objects.filter(({ users }) => users.length > 0)
   const [first] = used

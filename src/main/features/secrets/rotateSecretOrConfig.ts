@@ -34,8 +34,9 @@ import {
 } from './rotationPlan.ts'
 
 /**
- * Creates the new version immediately, and returns the steps that update the services. Throws `object.name`
- * if the new name is taken. Errors from `planRotation` and `toObjectBytes` are passed on.
+ * Creates the new version immediately, and returns the steps that update the services. Throws an error with
+ * the code `object.name` if the new name is taken. Errors from `planRotation` and `toObjectBytes` are passed
+ * on.
  */
 export async function rotateSecretOrConfig(
   engine: Engine,
@@ -236,9 +237,8 @@ const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolea
   replaceReferences(spec, kind, new Set([to.id]), to) !== null
 
 /**
- * Updates the service to use the new version. If the service already uses that version, for example after a
- * retried request, nothing is sent. The exception is a paused update, which is resumed by sending the
- * unchanged spec again.
+ * Updates the service to use the new version. Safe to retry. If an earlier update to that version is paused,
+ * resumes it by sending the unchanged spec again.
  * @returns `runsNowhere` for a global service with no eligible node, which has no tasks to wait for
  */
 async function switchVersion(

@@ -56,10 +56,10 @@ export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<reado
   Object.entries(labels).filter(([key]) => key !== versionOfLabel && key !== stackLabel)
 
 /**
- * Plans an update for every service that uses any version of the secret or config.
- * If the action's old and new versions are the same object, the plan moves every service to that version. It
- * then covers all objects with the same base name, even objects that were not created by a rotation.
- * Throws `engine.notFound` if the object does not exist, and `input.invalid` if it cannot be rotated.
+ * Plans an update for every service that uses any version of the secret or config. Throws if the object does
+ * not exist or cannot be rotated.
+ * Rotating an object to itself is a special case: it replaces every object with the same base name, even
+ * objects that no rotation created.
  * @param all all secrets or all configs in the swarm, depending on the action
  */
 export function planRotation(action: RotateAction, all: readonly SwarmObject[]): RotationPlan {

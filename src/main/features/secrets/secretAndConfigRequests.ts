@@ -38,8 +38,8 @@ export interface NewObject {
 const createResponse = z.looseObject({ ID: z.string() })
 
 /**
- * Creates a secret or config and returns its ID. Throws `object.name` if the name is taken, and
- * `engine.invalid` if Docker rejects the request. Error messages never contain the value.
+ * Creates a secret or config and returns its ID. Throws an error with the code `object.name` if the name is
+ * taken, and `engine.invalid` if Docker rejects the request. Error messages never contain the value.
  */
 export async function postObject(
   engine: Engine,

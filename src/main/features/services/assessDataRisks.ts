@@ -22,8 +22,8 @@ import {
 import { summarizeSpec } from './specSummary.ts'
 
 /**
- * The nodes that a service was running on when Swarmdeck last changed the service. The only other record of
- * these nodes is the task history, and Swarm deletes old tasks.
+ * The nodes that a service was running on when Swarmdeck last changed it. They are saved because Swarm
+ * deletes old tasks, which are the only other record.
  */
 export interface LastLocation {
   readonly nodes: readonly string[]

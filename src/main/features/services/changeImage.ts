@@ -29,7 +29,8 @@ const LOOKUP_TIMEOUT_MS = 45_000
 export interface PreparedImage {
   readonly resolved: ResolvedImage
   /**
-   * Throws `image.unresolved` if the nodes cannot pull the new image and the update would stop running tasks.
+   * Throws an error with the code `image.unresolved` if the nodes cannot pull the new image and the update
+   * would stop running tasks.
    */
   readonly check: (before: RawSpec) => void
   /** Returns the spec with this image, its digest and its platforms. */
@@ -77,9 +78,9 @@ export async function prepareImage(
 }
 
 /**
- * Throws if the service's current registry is unreachable or its current tag was deleted, because the nodes
- * then probably cannot pull the image. As in the Docker CLI, other lookup failures are allowed: the image may
- * exist only on the nodes, or may need the credentials stored with the service.
+ * Throws if the image lookup failed in a way that suggests the nodes cannot pull the image: the service's
+ * registry is unreachable, or its tag was deleted. As in the Docker CLI, other lookup failures are allowed,
+ * because the image may exist only on the nodes or need the service's stored credentials.
  */
 function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): void {
   const current = imageOf(before)

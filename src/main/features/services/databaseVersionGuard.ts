@@ -18,8 +18,9 @@ const labels = z.record(z.string(), z.string()).catch({})
 const engineOf = (spec: RawSpec) => readDatabaseRecord(labels.parse(spec['Labels']))?.engine
 
 /**
- * Returns `after` unchanged, or throws `input.invalid` if the database's major version could change. If the
- * new major version is known, the error's `details.raise` has the service and image for an upgrade.
+ * Returns `after` unchanged, or throws an error with the code `input.invalid` if the database's major version
+ * could change. If the new major version is known, the error's `details.raise` holds the arguments for the
+ * upgrade action to run instead.
  */
 export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
   const engine = engineOf(before)
@@ -48,8 +49,8 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
 }
 
 /**
- * Throws `input.invalid` if a rollback would switch a database to a volume that belongs to a different
- * database version.
+ * Throws an error with the code `input.invalid` if a rollback would switch a database to a volume that
+ * belongs to a different database version.
  */
 export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
   const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
@@ -132,8 +133,8 @@ function readMajor(versioning: Versioning, image: string): string | null {
   const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
   const numbers = (suffix ?? (versioning.isExtension ? undefined : leadingVersion))?.split('.') ?? []
   const first = Number(numbers[0])
-  // A version below 9 is assumed to be the version of a product built on PostgreSQL, so the PostgreSQL
-  // version is unknown.
+  // Products built on PostgreSQL have their own version numbers. Assume that a number below 9 is such a
+  // product version, which does not reveal the PostgreSQL version.
   if (versioning.isPostgres && first < 9) return null
   const partCount = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
   return numbers.length < partCount ? null : numbers.slice(0, partCount).join('.')

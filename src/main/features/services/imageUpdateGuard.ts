@@ -98,10 +98,8 @@ export async function findReasonToSkip(
         : {},
     )
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
-    // A paused update is not always a failure: Docker also pauses an update when a one-off task exits
-    // normally. Throw only in these cases:
-    // - The image was rejected earlier.
-    // - The service's restart condition is `any`, so its tasks are not expected to exit.
+    // Docker also pauses an update when a one-off task exits normally. A paused update therefore counts as a
+    // failure only if the service's tasks should never exit, or if the image was rejected earlier.
     if (state === 'paused' && (isExcluded || normalized.restart === 'any'))
       throw new AppError(
         'operation.failed',
@@ -132,9 +130,8 @@ export async function findReasonToSkip(
   // An automatic rollback clears the previous spec, so the failed tasks are the only record of the bad image.
   const hasFailed =
     isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
-  // If the service ran the target image before, check what replaced that image:
-  // - If a user or a rollback replaced it, do not deploy it again.
-  // - If this rule replaced it, the publisher must have moved the tag back to it, so deploy it.
+  // Do not redeploy an image that a user or a rollback replaced. An image that this rule itself replaced may
+  // be deployed again, because the publisher must have moved the tag back to it.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcluded || hasFailed || wasReplaced) {

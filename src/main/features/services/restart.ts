@@ -25,9 +25,8 @@ import { summarizeSpec } from './specSummary.ts'
 export type RestartAction = ActionOf<'service.restart'>
 
 /**
- * Automation rules set `isUnattended`, which enables extra checks. These checks throw:
- * - `operation.failed` if the service is scaled to 0 and is not labeled as a job.
- * - `input.invalid` if the service is a database whose tag does not pin a major version.
+ * Automation rules set `isUnattended`. An unattended restart is refused for a database whose tag does not pin
+ * a major version, and for a service with 0 replicas and no job label.
  */
 export async function restartService(
   engine: Engine,

@@ -39,8 +39,8 @@ export async function updateServiceAndStackFile(
   const { image } = change
   const apply = (spec: RawSpec): RawSpec => ensureSameMajor(spec, change.apply(spec))
   const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
-  // Skip an automation rule's update if it would change nothing. Docker overwrites PreviousSpec even for such
-  // an update, and a rollback needs PreviousSpec. Image updates are checked separately.
+  // Docker overwrites PreviousSpec even if an update changes nothing, which loses the rollback target.
+  // Automation rules therefore skip such updates. Image updates have their own check.
   if (
     context.tools.caller.ruleId !== undefined &&
     action.kind !== 'service.image' &&

@@ -13,8 +13,8 @@ export interface PoolOptions {
 export const DEFAULT_POOL = '10.0.0.0/8'
 const ALTERNATIVE_POOLS = ['10.200.0.0/16', '10.96.0.0/16', '172.28.0.0/16', '192.168.0.0/16']
 /**
- * Each alternative pool is a /16, which holds only 16 subnets of size /20. If the subnets are larger than /20
- * (have a shorter prefix), no alternative pool is suggested.
+ * No alternative pool is suggested for subnets larger than /20. Each alternative pool is a /16, so it would
+ * hold fewer than 16 of them.
  */
 const MIN_SUBNET_BITS = 20
 /**

@@ -32,9 +32,8 @@ export function repairsOf(
   { repairs }: Pick<SetupChoices, 'repairs'>,
   isNewSwarm = true,
 ): Repair[] {
-  // Preselect the fix that restricts the swarm ports only if the swarm is new or its ports are already
-  // restricted. In any other swarm, someone may later add a server with the Docker CLI. The firewall rules
-  // from this fix would silently block that server.
+  // Restricting the swarm ports silently blocks any server that is later added with the Docker CLI. That fix
+  // is therefore preselected only if the swarm is new or its ports are already restricted.
   const restrictsPorts = isNewSwarm || checks.some(({ facts }) => facts?.hasPortRules === true)
   const names = new Map(checks.map(({ machineId, facts }) => [machineId, facts?.hostname ?? machineId]))
   const found = new Map<string, Repair>()

@@ -73,9 +73,8 @@ export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
 }
 
 /**
- * Returns the advertise addresses from the previous run. An address is omitted if its server no longer has
- * it. A resumed setup must reuse these addresses, because the server check results are lost when Swarmdeck
- * restarts. Without those results, Swarmdeck could recommend different addresses.
+ * Returns the previous run's advertise addresses that the servers still have. A resumed setup reuses them
+ * because recommendations can change after Swarmdeck restarts and loses its server check results.
  */
 function previousAddresses({ choices, localChecks, previous }: AddressInput): ReadonlyMap<string, string> {
   const remaining =
@@ -118,7 +117,10 @@ export function optionsOf(
   return { ...options, addressPools: recommendPools(used, options.subnetSize) }
 }
 
-/** Throws `setup.notReady` if the setup cannot start yet. The error names the field that the user must fix. */
+/**
+ * Throws an error with the code `setup.notReady` if the setup cannot start yet. The error names the field
+ * that the user must fix.
+ */
 export function buildRunSpec(input: RunSpecInput): RunSpec {
   assertReady(input)
   const { choices, previous, startedIds } = input
@@ -275,10 +277,9 @@ function createNetworkFilter(machines: readonly Machine[]): (address: string) =>
 }
 
 /**
- * Guesses whether the servers' private networks can reach each other, based on each server's default-route
- * address. Returns true if all these addresses are private and have the same first octet, because such
- * networks usually belong to one organization. For example, 192.168.1.10 (at home) and 172.31.5.4 (in a
- * cloud) give false.
+ * Guesses whether the servers' private networks can reach each other. Private default-route addresses with
+ * the same first octet usually belong to one organization, unlike 192.168.1.10 (at home) and 172.31.5.4 (in a
+ * cloud).
  */
 function arePrivateNetworksRouted(machines: readonly Machine[]): boolean {
   const blocks = machines.map(({ addresses }) => {

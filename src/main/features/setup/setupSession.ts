@@ -130,8 +130,9 @@ export class SetupSession {
   }
 
   /**
-   * Accepts a password, passphrase or one-time code for a server. A null `machineId` applies the secret to the
-   * SSH account that the servers share. Throws `input.invalid` if the server or jump host does not exist.
+   * Accepts a password, passphrase or one-time code for a server. A null `machineId` applies the secret to
+   * the SSH account that the servers share. Throws an error with the code `input.invalid` if the server or
+   * jump host does not exist.
    */
   async provideSecret(machineId: string | null, hop: number, secret: string): Promise<void> {
     this.state.assertNotRunning()

@@ -16,8 +16,8 @@ import { parseLiveObject } from './readLiveSwarm.ts'
 const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 
 /**
- * Returns true if the network was created, and false if this stack already has it. Throws `engine.conflict`
- * if a network outside the stack has the same name. Docker errors are passed on.
+ * Returns true if the network was created, and false if this stack already has it. Throws an error with the
+ * code `engine.conflict` if a network outside the stack has the same name. Docker errors are passed on.
  */
 export async function createNetwork(
   engine: Engine,
@@ -55,8 +55,8 @@ export async function createNetwork(
 
 /**
  * Creates a secret or config, or updates it if it exists, and returns its ID.
- * Throws `engine.conflict` if the existing object has different data, because Swarm cannot change the data.
- * In that case, the error may suggest another name in `details.newName`.
+ * Throws an error with the code `engine.conflict` if the existing object has different data, because Swarm
+ * cannot change the data. In that case, the error may suggest another name in `details.newName`.
  */
 export async function applyObject(
   engine: Engine,

@@ -74,9 +74,8 @@ export class BranchChanges {
   }
 
   /**
-   * Checks the branch for changes to deploy. A rollback does not change the commit that the branch is
-   * compared with. For example, after a rollback from commit B to commit A, the branch is still compared with
-   * B. Comparing with A would make B look new, and B would be redeployed automatically.
+   * Checks the branch for changes to deploy. After a rollback from commit B to commit A, the branch is still
+   * compared with B. Otherwise B would look new and be redeployed automatically.
    * @param history the stack's revisions, newest first
    */
   async news(

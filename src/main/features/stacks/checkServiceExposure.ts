@@ -37,7 +37,10 @@ export function listNonDatabasePorts(services: readonly DesiredService[]): Publi
   })
 }
 
-/** Throws `input.invalid` if no Compose file lists the ports in a form that can be edited safely. */
+/**
+ * Throws an error with the code `input.invalid` if no Compose file lists the ports in a form that can be
+ * edited safely.
+ */
 export function unpublishPorts(source: StackSource, ports: ServicePorts): StackSource {
   const files = source.files.map((file) => {
     const text = source.compose.includes(file.path) && removePorts(new YamlFile(file.path, file.text), ports)
@@ -63,8 +66,8 @@ function removePorts(file: YamlFile, { service, targets }: ServicePorts): string
   })
   if (remainingPorts.length === ports.items.length) return null
   ports.items = remainingPorts
-  // Remove the `ports` key if its list is now empty, unless the service has a merge key (`<<`) or the list
-  // has a tag such as `!override`. In those cases, the empty list may be needed to override inherited ports.
+  // Remove the `ports` key if its list is now empty. With a merge key (`<<`) or a tag such as `!override`,
+  // keep the empty list, because it may override inherited ports.
   if (remainingPorts.length === 0 && !hasKey(definition, '<<') && ports.tag === undefined)
     dropKey(definition, 'ports')
   return file.text()

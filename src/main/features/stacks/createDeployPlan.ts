@@ -317,9 +317,8 @@ const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string 
 const taskRecord = z.looseObject({ ServiceID: z.string() })
 
 /**
- * Adds starting tasks to each service's running count. GET /services counts only running tasks, so a starting
- * service would look the same as a service whose tasks have exited. To save a request, this function lists
- * tasks only if a service in the stack is missing replicas.
+ * Counts starting tasks as running. GET /services does not count them, so a starting service would look the
+ * same as a service whose tasks have exited.
  */
 async function withStartingTasks(
   engine: Engine,

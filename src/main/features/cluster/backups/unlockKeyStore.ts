@@ -36,7 +36,7 @@ export interface UnlockKeys {
 /** The unlock keys of backups made with autolock. Each is stored for as long as its backup exists. */
 export interface BackupKeys {
   get(backup: Pick<Backup, 'id' | 'swarmId'>): string | null
-  /** Does nothing unless the user has already saved a key for this swarm or backup. Never throws. */
+  /** Saves the key only if the user has already saved a key for this swarm or backup. Never throws. */
   save(backup: Pick<Backup, 'id' | 'swarmId'>, key: string): Promise<void>
   forget(backupId: string): void
 }
@@ -81,8 +81,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         const previousKey = current(swarmId)
         if (previousKey !== key) await copyKeyToBackups(swarmId)
         if (previousKey !== null && previousKey !== key) await saveFallback(swarmId, previousKey)
-        // If this process has no keychain, `save` holds the new key only in memory. If the desktop app saved
-        // a key on disk, `save` does not delete that key, because it may be the only persistent copy.
+        // Without a keychain, `secrets.save` holds the new key only in memory. It leaves any older key that
+        // the desktop app saved on disk, because that may be the only persistent copy.
         await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },

@@ -29,8 +29,8 @@ export function isKeyEncrypted(text: string): boolean {
 
 /**
  * Decrypts the key file and returns it in the format that Docker uses when autolock is off. Docker encrypts
- * the file again once the node is the leader. Throws `swarm.unlockKeyWrong` if the unlock key does not match,
- * or `engine.failed` if the format is unknown.
+ * the file again once the node is the leader. Throws an error with the code `swarm.unlockKeyWrong` if the
+ * unlock key does not match, or `engine.failed` if the format is unknown.
  * @param text the contents of `certificates/swarm-node.key`
  */
 export function decryptNodeKey(text: string, unlockKey: string): string {

@@ -81,8 +81,8 @@ export class DockerRestartJob {
   }
 
   /**
-   * Starts the job on the node. `signal` does not abort this request, because Swarmdeck must know whether the
-   * job started. If the user cancels, `waitForPhase` stops the job instead.
+   * Starts the job on the node. Swarmdeck must know whether the job started, so the start request cannot be
+   * aborted. If the user cancels, `waitForPhase` stops the job afterward.
    */
   async *start(job: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
     const workDir = await this.getWorkDir(job.rootDir, signal)
@@ -99,7 +99,8 @@ export class DockerRestartJob {
 
   /**
    * Waits until the job reaches `targetPhase`. If `signal` aborts, asks the job to stop and throws the abort
-   * reason. Throws `docker.notRunning` if Docker does not start, or `timeout` if the job is stuck in a phase.
+   * reason. Throws an error with the code `docker.notRunning` if Docker does not start, or `timeout` if the
+   * job is stuck in a phase.
    */
   async *waitForPhase(
     targetPhase: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
@@ -161,8 +162,8 @@ export class DockerRestartJob {
 
   /**
    * Asks the most recently started job to undo its change. If the change is already committed, runs
-   * `rollbackJob` instead. Throws `engine.failed` if the rollback fails, or `docker.notRunning` if Docker
-   * does not start.
+   * `rollbackJob` instead. Throws an error with the code `engine.failed` if the rollback fails, or
+   * `docker.notRunning` if Docker does not start.
    */
   async *rollBack(rollbackJob: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
     this.#stopRequested = true
@@ -242,7 +243,8 @@ type JobEnd =
 
 /**
  * Polls until the job reaches a phase. The job keeps running on the node if the connection drops.
- * Throws `docker.notRunning` if Docker does not start, `engine.failed` if the job is missing, or the abort reason.
+ * Throws an error with the code `docker.notRunning` if Docker does not start, or `engine.failed` if the job
+ * is missing. Also throws if the signal aborts.
  * @param timeoutMs how long the node may be unreachable
  */
 async function* watchJobRun(

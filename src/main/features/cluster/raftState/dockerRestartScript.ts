@@ -18,17 +18,16 @@ export interface Job {
   /** A script that runs after Docker restarts. It can call the shell function `set_status` to update the job's status. */
   readonly after: string
   /**
-   * The trial period in seconds. After this time, the node rolls the change back, unless Swarmdeck has
-   * committed the change or the node has become a swarm leader. Without a trial period, the change is
-   * permanent immediately.
+   * How many seconds the node waits before it rolls the change back. The change is kept if Swarmdeck commits
+   * it or the node becomes a swarm leader in that time. If omitted, the change is permanent immediately.
    */
   readonly trial?: number
 }
 
 /**
- * How long a node waits for Swarmdeck to commit a change before the node rolls it back. Swarmdeck stops
- * waiting for Docker to start sooner than this. The limit is therefore reached only if Swarmdeck has exited
- * or cannot reach the node.
+ * How long a node waits for Swarmdeck to commit a change before rolling the change back. This is longer than
+ * Swarmdeck's own timeout for Docker to start, so it expires only if Swarmdeck has exited or cannot reach the
+ * node.
  */
 export const TRIAL_SECONDS = 300
 

@@ -114,7 +114,10 @@ export function requireDockerService(machine: RaftNodeInfo, name: string): Engin
   return machine.service
 }
 
-/** Throws `engine.failed` if the node has less than `bytes` free. Does nothing if the free space is unknown. */
+/**
+ * Throws an error with the code `engine.failed` if the node has less than `bytes` free. Does nothing if the
+ * free space is unknown.
+ */
 export function assertFreeSpace({ freeBytes, rootDir }: RaftNodeInfo, bytes: number, name: string): void {
   if (freeBytes === null || freeBytes >= bytes) return
   const formatMebibytes = (size: number): string => `${Math.ceil(size / 1024 / 1024)} MiB`

@@ -35,8 +35,8 @@ export async function measureUnpackedBytes(
 }
 
 /**
- * Unpacks the file `archive` into the folder `new` in the working directory. Throws `backup.damaged` if the
- * archive does not contain a manager's swarm state.
+ * Unpacks the file `archive` into the folder `new` in the working directory. Throws an error with the code
+ * `backup.damaged` if the archive does not contain a manager's swarm state.
  */
 export async function unpack(workDir: WorkDir, signal: AbortSignal): Promise<void> {
   const output = await workDir.run(
@@ -76,10 +76,10 @@ export interface AdaptedState extends Pick<SavedAddresses, 'listen' | 'dataPath'
 }
 
 /**
- * Prepares an unpacked backup for forcing a new cluster. Decrypts the node key and removes
- * docker-state.json, so that Docker starts without joining the swarm. If that file remained, Docker would
- * contact the current managers or reject an expired certificate.
- * Throws `input.invalid` if the unlock key is needed but missing, or `swarm.unlockKeyWrong` if it is wrong.
+ * Prepares an unpacked backup for forcing a new cluster. Decrypts the node key, and throws if the unlock key
+ * is missing or wrong.
+ * Removes docker-state.json so that Docker starts without joining the swarm. Otherwise Docker would contact
+ * the current managers or reject an expired certificate.
  */
 export async function adaptState(
   workDir: WorkDir,

@@ -28,8 +28,8 @@ export interface RecoveryDeps {
 const QUORUM_TIMEOUT_MS = 8000
 
 /**
- * Queries the connected node, then all other managers in parallel. Throws `link.lost` or a `docker.*` error if
- * the connected node fails. Errors from other managers are returned in the result instead.
+ * Queries the connected node, then all other managers in parallel. Throws an error with the code `link.lost`
+ * or `docker.*` if the connected node fails. Errors from other managers are returned in the result instead.
  */
 export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Promise<Recovery> {
   const { connection, engine, nodeLinks, unlockKeys } = deps
@@ -73,9 +73,9 @@ export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Pro
 }
 
 /**
- * Returns the name of another manager that reports a leader, or null if none does. The other managers are
- * queried because a locked or partitioned node cannot tell whether the swarm still has a leader. If a leader
- * exists, forcing a new cluster on the locked or partitioned node would split the swarm in two.
+ * Returns the name of another manager that reports a leader, or null. A locked or partitioned node cannot
+ * tell whether the swarm still has a leader, and forcing a new cluster while a leader exists would split the
+ * swarm in two.
  */
 export async function findManagerWithLeader(
   { connection, engine, nodeLinks, unlockKeys }: Omit<RecoveryDeps, 'backups'>,
@@ -240,8 +240,8 @@ export interface ManagerRef {
 /** Long enough to try several routes to the manager, one after another. */
 const CONNECT_TIMEOUT_MS = 15_000
 /**
- * Docker can take up to 20 s to respond while it looks for a leader. So a manager that exceeds this timeout
- * is still reported as running.
+ * A manager that exceeds this timeout is still reported as running, because Docker can take up to 20 s to
+ * respond while it looks for a leader.
  */
 const RESPONSE_TIMEOUT_MS = 5000
 
@@ -341,8 +341,8 @@ export function inferStateFromError(error: AppError): Pick<ProbedManager, 'state
     return { state: 'engineDown', detail: 'The node is reachable, but Docker is not responding' }
   }
   if (code === 'nodeLink.otherMachine') {
-    // A locked or failed node does not report its node ID, so the connection check throws
-    // `nodeLink.otherMachine` even if it reached the right node. Handle locked and failed nodes first.
+    // This error code usually means that a different machine responded. A locked or failed node causes it
+    // too, because such a node does not report its ID.
     if (details?.['state'] === 'locked') {
       return { state: 'locked', detail: 'A manager at this address is waiting for the unlock key' }
     }

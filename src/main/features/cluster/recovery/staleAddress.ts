@@ -17,8 +17,9 @@ const portCheckScript = (host: string, port: string): string =>
   elif command -v nc >/dev/null; then nc -z -w 3 ${host} ${port} 2>/dev/null; fi`
 
 /**
- * Detects whether the manager advertises an address that its host no longer has. Returns null if the address
- * still responds, as a public address behind NAT does. Also returns null if the host cannot be inspected.
+ * Detects whether the manager advertises an address that its host no longer has. An address that still
+ * responds, such as a public address behind NAT, is not stale. Returns null if the address is fine or the
+ * host cannot be inspected.
  */
 export async function findStaleAddress(
   engine: Engine,

@@ -80,10 +80,9 @@ export class HistoryStore {
       const series = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, series)
       for (const [grain, { slotMs, keptMs, lasting }] of resolutions.entries()) {
-        // Skip this resolution in two cases:
-        // - The sample is older than the resolution's retention period.
-        // - The resolution is 10 seconds, but the cluster is polled every 20 seconds or less often. The slots
-        //   would only repeat values, and would use 100 MB of memory per hour for 10,000 services.
+        // Skip a resolution if the sample is already past its retention period. Skip the 10-second resolution
+        // if polls are 20 seconds or more apart: it would only repeat values, at a cost of 100 MB of memory
+        // per hour for 10,000 services.
         if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)

@@ -200,10 +200,8 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
     const counted = await countKernelRefusals(entries)
     // The target's kernel counts connections to a closed port, but not connections that a firewall rejects.
-    // The count covers all senders together:
-    // - All connections were counted (one may be missing): the port is closed for every sender.
-    // - At most one was counted: a firewall rejected every sender.
-    // - Anything in between: retest one sender at a time to find out which were rejected.
+    // If nearly all connections were counted, the port is closed. If almost none were, a firewall rejected
+    // them. A count in between does not show which senders were rejected, so each is retested alone.
     const ambiguousRoutes = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
       const count = counted.get(to) ?? 0
       if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []

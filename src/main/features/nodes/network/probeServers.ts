@@ -151,9 +151,8 @@ function toProbeOutcome(
   cause: PacketLossCause | undefined,
 ): Partial<ReachProbe> {
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = result ?? {}
-  // Count the route as open if the packets were dropped by Swarmdeck's own firewall rules. In that case the
-  // packets did reach the server, and the setup will allow the sender through those rules before it joins the
-  // swarm.
+  // A route that only Swarmdeck's own firewall rules block counts as open, because the setup adds the sender
+  // to the allow list before the sender joins the swarm.
   const isAllowedBySetup =
     target.facts.hasPortRules === true && cause?.place.includes(restrictionChain) === true
   if (state === 'open' || state === 'closed' || isAllowedBySetup)

@@ -75,7 +75,8 @@ export class MachineChecker {
 
   /**
    * Checks the given servers, or all servers if `machineIds` is undefined, and then compares the servers with
-   * each other. Pass an empty list to run only the comparison. Throws `input.invalid` for an unknown server.
+   * each other. Pass an empty list to run only the comparison. Throws an error with the code `input.invalid`
+   * for an unknown server.
    */
   check(machineIds: readonly string[] | undefined): void {
     const all = this.#deps.context().machineIds

@@ -1,7 +1,7 @@
-// Turns autolock on. This is the last setup step, because autolock makes it harder to recover from a failed
-// step. A locked manager cannot rejoin automatically after a restart, or force a new cluster
-// (moby/moby#36852). The user has not seen the unlock key yet, so the key is stored encrypted until the setup
-// is deleted or undone.
+// Turns autolock on. This step comes last because autolock makes a failed step harder to recover from: a
+// locked manager can neither rejoin automatically nor force a new cluster (moby/moby#36852).
+// The user has not seen the unlock key yet, so the key is stored encrypted until the setup is deleted or
+// undone.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {
@@ -52,11 +52,9 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
   )
 
 /**
- * Turns autolock off while `work` runs. With autolock on, a manager that restarts must be unlocked, and
- * unlocking can break its overlay networks.
- *
- * Autolock is turned off only in a new swarm that is not in use yet, because turning it back on generates a
- * new unlock key.
+ * Turns autolock off while `work` runs, because unlocking a restarted manager can break its overlay networks.
+ * This applies only to a new swarm that is not in use yet, because turning autolock back on generates a new
+ * unlock key.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
   const { signal, spec, mayStopTasks } = context
@@ -80,7 +78,7 @@ export async function withoutAutolock<T>(context: RunContext, work: () => Promis
 
 /**
  * Reads the key from any unlocked manager. Returns an empty string if autolock is off or no manager provides
- * the key. Throws `swarm.noQuorum` or a similar error during a leader election.
+ * the key. Throws an error with the code `swarm.noQuorum` or a similar error during a leader election.
  */
 async function findUnlockKey({ tools, spec, signal }: RunContext): Promise<string> {
   try {
@@ -100,9 +98,8 @@ async function findUnlockKey({ tools, spec, signal }: RunContext): Promise<strin
 }
 
 /**
- * Waits until a server is active in the swarm again, and unlocks it if needed.
- * Throws `swarm.locked` if the key is unknown, `swarm.unlockKeyWrong` if the key is rejected, and `timeout` if
- * the server does not become active in time.
+ * Waits until a server is active in the swarm again, and unlocks it if needed. Throws on timeout, or if the
+ * unlock key is missing or wrong.
  */
 export async function waitForRejoin(
   context: RunContext,
@@ -122,7 +119,7 @@ export async function waitForRejoin(
 
 /**
  * Unlocks a server that an earlier setup run added and that is now locked.
- * Throws `swarm.locked` if the server is in another swarm or the key is unavailable.
+ * Throws an error with the code `swarm.locked` if the server is in another swarm or the key is unavailable.
  * Throws `swarm.unlockKeyWrong` if Docker rejects the key.
  */
 export async function unlockMachine(

@@ -7,7 +7,8 @@ import { engineOf, type RunContext } from './stepHandler.ts'
 
 /**
  * Forces a server to leave the setup's target swarm. Does nothing if the server is now in another swarm.
- * Throws connection errors or `swarm.locked`. After an error, the server still considers itself a node.
+ * Throws if the server is unreachable or is locked in an unknown swarm. The server then still considers
+ * itself a node.
  */
 export async function leave(context: RunContext, machine: MachineSpec): Promise<string> {
   let detail: string
@@ -31,8 +32,8 @@ export async function leave(context: RunContext, machine: MachineSpec): Promise<
 }
 
 /**
- * Returns true if the server is in the setup's swarm and can be forced to leave. Throws `swarm.locked` if
- * Docker is locked and the swarm ID cannot be read from disk.
+ * Returns true if the server is in the setup's swarm and can be forced to leave. Throws an error with the
+ * code `swarm.locked` if Docker is locked and the swarm ID cannot be read from disk.
  */
 async function mayLeave(
   context: RunContext,

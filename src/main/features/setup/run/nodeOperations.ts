@@ -15,7 +15,10 @@ const RETRY_TIMEOUT_MS = 20_000
 export const listNodesWithRetry = (engine: Engine, signal: AbortSignal): Promise<SwarmNode[]> =>
   retryDuringElection(() => listNodes(engine, signal), signal, RETRY_TIMEOUT_MS)
 
-/** Polls the node list until `select` returns a non-null value. Throws `timeout` if that takes too long. */
+/**
+ * Polls the node list until `select` returns a non-null value. Throws an error with the code `timeout` if
+ * that takes too long.
+ */
 export async function waitForNodes<T>(
   engine: Engine,
   select: (nodes: readonly SwarmNode[]) => T | null,

@@ -14,10 +14,8 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 const POLL_INTERVAL_MS = 1000
 
 /**
- * Recovers a new swarm after its second manager joined only partially. It forces a new cluster (POST
- * /swarm/init with ForceNewCluster), which keeps all data. It does so in either of these cases:
- * - The first manager still lists the second manager.
- * - The swarm elects no leader within the election timeout.
+ * Forces a new cluster, which keeps all data, if a partially joined second manager is still a Raft member or
+ * the swarm elects no leader in time.
  * @returns text to append to the step's result message, or an empty string if no recovery was needed
  */
 export async function recoverPartialJoin(

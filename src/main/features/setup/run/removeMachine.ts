@@ -75,9 +75,8 @@ const service = z.object({ Spec: z.object({ Name: text, Labels: labelMap }) })
 const USAGE_CHECK_TIMEOUT_MS = 10_000
 
 /**
- * The first step of an undo. It runs before any server is removed.
- * - In a swarm that existed before the setup, it only removes services left over from the network test.
- * - In a swarm that the setup created, it throws `engine.conflict` if other services or nodes were added.
+ * The first step of an undo. If the setup created the swarm, the step fails when someone has since added
+ * services or nodes. Otherwise it only removes services left over from the network test.
  */
 export const checkSwarmUsage: StepHandler = {
   timeoutMs: 60_000,

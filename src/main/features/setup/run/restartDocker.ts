@@ -63,8 +63,7 @@ export async function repairOverlayNetworking(context: RunContext): Promise<stri
 
 /**
  * Restarts Docker, repeatedly if necessary, until the server is back in the swarm with working overlay
- * networking. Throws `docker.notRunning` if Docker does not start, `engine.failed` if restarts do not help,
- * and `timeout` if the node does not become ready.
+ * networking. Throws if the server does not recover.
  * @returns false if Docker was not restarted, because stopping it is unsafe or the init system is unknown
  */
 export const restartDocker = (context: RunContext, machine: MachineSpec): Promise<boolean> =>
@@ -103,8 +102,8 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
 }
 
 /**
- * Collects the information needed to restart Docker on the server. Throws `engine.conflict` if the restart
- * would stop running containers. If `mayStopTasks` is set, Swarm tasks do not count as such containers.
+ * Collects the information needed to restart Docker on the server. Throws an error with the code
+ * `engine.conflict` if containers are running. Swarm tasks are exempt if `mayStopTasks` is set.
  */
 async function inspectForRestart(
   { tools, signal, mayStopTasks }: RunContext,

@@ -9,8 +9,8 @@ import type { RunContext } from './stepHandler.ts'
 const PING_TIMEOUT_MS = 5000
 
 /**
- * If no manager responds, throws the error from the first manager. Throws `swarm.none` if the swarm does
- * not exist yet.
+ * If no manager responds, throws the error from the first manager. Throws an error with the code `swarm.none`
+ * if the swarm does not exist yet.
  * @param except the ID of a server to skip, because it is still joining or is about to leave
  */
 export async function selectManager(
@@ -62,7 +62,8 @@ export function joinedManagers(spec: RunSpec): readonly MachineSpec[] {
 }
 
 /**
- * Throws `timeout` if `work` takes too long. Without a time limit, a request on a dead connection would hang.
+ * Throws an error with the code `timeout` if `work` takes too long. Without a time limit, a request on a dead
+ * connection would hang.
  */
 export async function runWithTimeout<T>(
   timeoutMs: number,

@@ -51,10 +51,9 @@ export async function readNodeId(context: RunContext, machine: MachineSpec): Pro
 }
 
 /**
- * Removes the server from the swarm's node list. If the server failed while joining as the second manager,
- * the swarm may have lost quorum. This function then restores quorum first.
- * Throws `swarm.quorumAtRisk` if the server is a manager and cannot be removed. Failure to remove a worker is
- * ignored.
+ * Removes the server from the swarm's node list. First restores quorum if the server broke it by failing to
+ * join as the second manager. Throws an error with the code `swarm.quorumAtRisk` if a manager cannot be
+ * removed.
  * @param nodeId the server's node ID, or null if it is unknown
  */
 async function removeFromSwarm(

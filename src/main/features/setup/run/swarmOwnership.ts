@@ -10,9 +10,8 @@ import type { RunSpec } from '../setupDocument.ts'
 import { listNodesWithRetry } from './nodeOperations.ts'
 
 /**
- * Returns true if the server is in the setup's swarm. A manager reports its swarm ID and swarm labels, which
- * identify the swarm. A worker reports neither. It counts as a member if the setup knows the worker's node ID
- * or the node ID of one of its managers.
+ * Returns true if the server is in the setup's swarm. Only managers report the swarm's ID and labels, so a
+ * worker is recognized by its own node ID or by its managers' node IDs.
  */
 export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boolean {
   if (membership.state === 'inactive') return false
@@ -87,8 +86,8 @@ export function otherSwarmError(name: string, membership: SwarmMembership): AppE
 }
 
 /**
- * Throws `swarm.locked` if the daemon is locked. A locked daemon does not report which swarm it is in, so
- * the server cannot be safely added or removed.
+ * Throws an error with the code `swarm.locked` if the daemon is locked. A locked daemon does not report which
+ * swarm it is in, so the server cannot be safely added or removed.
  */
 export function assertUnlocked(name: string, membership: SwarmMembership): void {
   if (membership.state !== 'locked') return

@@ -74,9 +74,8 @@ export async function readEarlierCommit(
       return await readRepository({ url, path, ref: commit }, deps, signal)
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error
-      // Find out whether the commit is missing or the repository is unreachable. The error message cannot be
-      // used for this, because its wording varies between Git servers. `listRefs` throws if the repository is
-      // unreachable.
+      // Error messages vary between Git servers, so they cannot distinguish a missing commit from an
+      // unreachable repository. `listRefs` throws if the repository is unreachable.
       await listRefs(url, deps, signal)
     }
   return null

@@ -44,8 +44,8 @@ export function findDropRule(
       place: resolveLocation(increased.place, after.frontend),
       isConfirmed: true,
     }
-  // No rule's packet counter increased, so the drop cannot be confirmed. Among the rules that have no
-  // counter, look for one that names the port or the peer. If none does, report only the firewall tool.
+  // No packet counter increased, so the cause may be a rule that has no counter. Guess among those rules,
+  // preferring a rule that names the port or the peer.
   const rulesWithoutCounters = candidates.filter(({ packets }) => packets === null)
   const matchingRule = pickBestRule(rulesWithoutCounters.filter(({ fit: score }) => score > 0))
   if (matchingRule !== undefined)

@@ -39,8 +39,8 @@ interface RestrictionOptions {
 }
 
 /**
- * Inspects the nodes without changing them. Throws `nodeLink.none` if Swarmdeck cannot run commands on a
- * ready node. Throws `host.rootNeeded` if it has root access to none of the selected nodes.
+ * Inspects the nodes without changing them. Throws an error with the code `nodeLink.none` if Swarmdeck cannot
+ * run commands on a ready node. Throws `host.rootNeeded` if it has root access to none of the selected nodes.
  */
 export async function planPortRestriction(
   engine: Engine,
@@ -89,9 +89,8 @@ export async function planPortRestriction(
       'host.rootNeeded',
       `Swarmdeck cannot change the firewall on ${describeFailures(skipped)}.`,
     )
-  // The new allow list is built from the lists saved on the nodes, and is then copied to every node. If the
-  // managers' lists have any entries, ignore the workers' lists. Otherwise, someone could open the ports on
-  // every node by editing one worker's list.
+  // The saved lists are merged and copied to every node, so someone could open the ports everywhere by
+  // editing one worker's list. The workers' lists are therefore used only if the managers' lists are empty.
   const managerLines = ready.flatMap(({ id, role }) => (role === 'manager' ? (lists.get(id) ?? []) : []))
   const savedLines = [
     ...new Set(managerLines.length > 0 ? managerLines : [...lists.values()].flatMap((list) => list ?? [])),

@@ -102,8 +102,8 @@ export async function createTestService(
 
 /**
  * Polls until a test task is running on each of the nodes.
- * Throws `image.unresolved` if a node cannot pull the image, `engine.failed` if a task fails to start, and
- * `timeout` if the tasks take too long.
+ * Throws an error with the code `image.unresolved` if a node cannot pull the image, `engine.failed` if a task
+ * fails to start, and `timeout` if the tasks take too long.
  */
 export async function waitForTestTasks(
   engine: Engine,

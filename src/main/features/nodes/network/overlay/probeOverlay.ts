@@ -175,7 +175,7 @@ export const isWorking = ({ result }: OverlayPair): boolean => result === 'whole
 export const isMtuProblem = ({ result }: OverlayPair): boolean => result === 'small'
 
 /**
- * Returns a one-sentence summary, or throws `engine.failed` if any route is broken.
+ * Returns a one-sentence summary, or throws an error with the code `engine.failed` if any route is broken.
  * @param advice sentences to put at the start of the error's hint. A period is added to each.
  */
 export function checkOverlayResult(

@@ -28,9 +28,8 @@ export function parseSubnets(lines: ScriptLines): UsedSubnets {
 }
 
 /**
- * Adds the subnets of the server's local Docker networks. This includes networks that have no address on the
- * host, such as macvlan networks. The subnet of a bridge network is already listed under its interface name,
- * so that entry is replaced by an entry with the network name.
+ * Adds the subnets of the server's local Docker networks, including networks with no address on the host,
+ * such as macvlan. For a bridge network, the new entry replaces the entry for its host interface.
  */
 export async function withDockerSubnets(
   facts: MachineFacts,
