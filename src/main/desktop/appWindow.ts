@@ -86,9 +86,9 @@ export class AppWindow {
   }
 
   /**
-   * Asks whether to discard unsaved changes. Electron needs a synchronous answer, but a synchronous dialog would
-   * block the main process. The unload is therefore always blocked at first. If the user confirms, this method
-   * closes or reloads the window.
+   * Asks whether to discard unsaved changes, then closes or reloads the window. The page's unload has already
+   * been blocked, because Electron needs an immediate answer and a synchronous dialog would freeze the main
+   * process.
    */
   async #confirmDiscard(): Promise<void> {
     const choice = await showMessage(this.native, {

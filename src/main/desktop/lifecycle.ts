@@ -41,9 +41,8 @@ export class Lifecycle {
       event.preventDefault()
       this.#runConfirmation(() => this.#confirmQuit())
     })
-    // Exit without confirmation on a signal or system shutdown. These handlers replace Electron's own signal
-    // handlers, which would kill the process on a second signal. Replacing them works only after the app is
-    // ready.
+    // Exit without confirmation on a signal or system shutdown. Electron's own handlers would kill the
+    // process on a second signal, and can be replaced only after the app is ready.
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => this.#exitNow())
     powerMonitor.on('shutdown', (event?: Electron.Event) => {
       event?.preventDefault()

@@ -52,7 +52,7 @@ async function send(
   signal: AbortSignal,
 ): Promise<Exchange> {
   signal.throwIfAborted()
-  // Like Node's fetch, this neither caches responses nor keeps cookies. It refuses schemes other than HTTP and HTTPS.
+  // Match Node's fetch: no cache and no cookies. `net.request` accepts only HTTP and HTTPS URLs.
   const request = net.request({ url, method, redirect: 'manual', cache: 'no-store', credentials: 'omit' })
   for (const [name, value] of headers) if (!RESERVED_HEADERS.includes(name)) request.setHeader(name, value)
   const abort = (): void => request.abort()

@@ -68,10 +68,9 @@ export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: 
   identityFiles.filter((file) => !defaultKeyNames.some((name) => file === join(homeDir, '.ssh', name)))
 
 /**
- * Returns the settings for `hop` from the SSH config. If the port in `hop` is not 22, it overrides the
- * config. Earlier Swarmdeck versions saved a host's address instead of its SSH alias. If the address matches
- * no Host line, this function therefore looks for an alias with the same address, user and port, and uses its
- * settings.
+ * Returns the SSH config settings for `hop`. A port other than 22 in `hop` overrides the config.
+ * Earlier releases saved a host's address instead of its SSH alias, so an address with no Host line uses the
+ * settings of the matching alias.
  */
 export async function resolveSshSettings(hop: HopTarget, deps: SshSettingsDeps): Promise<SshSettings> {
   const host = bareHost(hop.host)

@@ -78,8 +78,8 @@ export interface SystemLogin {
   /** Null if the user cannot be prompted. */
   readonly ask: PromptUser | null
   /**
-   * Whether ssh may prompt the user. True only if the server requires a key as the first step of the login.
-   * In that case, a prompt can only be for a second factor, never for a password that replaces the key.
+   * Whether ssh may prompt for a second factor. True only if the server requires a key first. Otherwise ssh
+   * could ask for a password and log in without the key.
    */
   readonly asksNext: boolean
 }
@@ -255,9 +255,8 @@ function createHopClient({
   stop,
   stream,
 }: ControlMaster): HopClient {
-  // If the ControlMaster has exited, ssh falls back to opening a new connection, which would go to the
-  // placeholder hostname "target". ProxyCommand=false prevents that fallback by making the new connection
-  // fail.
+  // If the ControlMaster has exited, ssh tries to connect to the placeholder hostname "target".
+  // ProxyCommand=false makes that attempt fail.
   const spawnViaMaster = (args: readonly string[]) => {
     const all = [...options, '-q', '-o', 'ProxyCommand=false', ...args]
     return startProcess(['ssh', ...all], { env })

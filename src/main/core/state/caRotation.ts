@@ -62,8 +62,8 @@ export async function readCaRotation(engine: Engine, signal: AbortSignal): Promi
 }
 
 /**
- * Whether the node's certificate is from the current CA. Unless a rotation is still in progress, the node
- * must also trust only that CA.
+ * Whether the node's certificate is from the current CA. Once the rotation has finished, the node must also
+ * trust that CA and no other.
  */
 export const isRenewed = (node: CaNode, { rotating, issuer, trustRoot }: CaRotation): boolean =>
   node.issuer === issuer && (rotating || node.trustRoot === trustRoot)

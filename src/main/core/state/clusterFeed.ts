@@ -63,10 +63,7 @@ export interface FeedOptions {
    */
   readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']
 }
-/**
- * A sync that has run for this long counts as stable: if it then fails, the retry delay is reset. An earlier
- * failure doubles the delay.
- */
+/** The retry delay doubles after each failed sync, and resets once a sync has run for this long. */
 const STABLE_SYNC_MS = 10_000
 const MAX_BACKOFF_MS = 10_000
 
@@ -201,9 +198,9 @@ export class ClusterFeed {
   }
 
   /**
-   * Returns the cluster state. If the service list is outdated, it is polled first.
-   * For a large swarm, the state may be a few seconds old. Until the tasks have loaded, replica counts come
-   * from Docker's service status.
+   * Returns the cluster state, after refreshing the service list if it is outdated. In a large swarm, the
+   * result may be a few seconds old. Until the tasks have loaded, replica counts come from Docker's service
+   * status.
    */
   async current(signal: AbortSignal): Promise<ClusterState> {
     const requestedAt = performance.now()
@@ -285,9 +282,8 @@ export class ClusterFeed {
   }
 
   /**
-   * The setters below add the results of Swarmdeck's own checks to the state. A full sync rebuilds the state
-   * from Docker's data and would lose these results. Each setter therefore also stores its value in a field,
-   * so that the value can be reapplied after a sync.
+   * These setters add the results of Swarmdeck's own checks to the state. Each result is also saved in a
+   * field, so that it can be restored after a full sync rebuilds the state from Docker's data.
    */
   setGoneAddress(gone: LostAddress | null): void {
     if ((this.state.goneAddress ?? null) === gone) return
@@ -515,9 +511,8 @@ export class ClusterFeed {
     const wasProblemOutdated = !this.#isProblemCurrent
     this.#isProblemCurrent = true
     if (isReported) {
-      // The state already contains this problem, so there is nothing to publish. However, a reconnect may
-      // have marked the problem as outdated, which makes callers wait. Notify those callers, because the
-      // problem is now confirmed.
+      // The problem is already published, but after a reconnect, callers wait to learn whether it still
+      // exists. Wake them up.
       if (wasProblemOutdated) for (const listener of this.#listeners) listener()
     } else if (gone) {
       const empty = { ...emptyClusterState(state.link), problem: problem.toData() }

@@ -51,9 +51,9 @@ export interface ClusterState {
 }
 
 /**
- * The time of the last backup, by service ID. Covers the services that have data on a node's local disk and
- * are not excluded from backups. For a service with several volumes, the volume that was backed up least
- * recently counts. The value is null if any volume has no backup.
+ * Maps a service ID to the time of its last backup, or to null if any of its volumes has no backup. With
+ * several volumes, the oldest time is used. Services that have no data on a node's disk or are excluded from
+ * backups have no entry.
  */
 export type ServiceBackups = ReadonlyMap<string, string | null>
 

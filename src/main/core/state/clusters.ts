@@ -121,8 +121,8 @@ export class Clusters {
   }
 
   /**
-   * Connects if needed, and waits up to 10 s. Throws `connection.notConnected` if the user disconnected the
-   * cluster. Errors from the connection attempt are passed on.
+   * Connects if needed, and waits up to 10 s.
+   * @throws AppError `connection.notConnected` if the user disconnected the cluster, or the connection error
    */
   async engine(id: string, signal: AbortSignal): Promise<Engine> {
     const { link } = this.#getOrOpen(id)
@@ -230,8 +230,8 @@ export class Clusters {
   }
 
   /**
-   * Saves a new connection without opening it. Throws `input.invalid` if the name is taken, and `store.failed`
-   * if saving fails.
+   * Saves a new connection without opening it.
+   * @throws AppError `input.invalid` if the name is taken, `store.failed` if saving fails
    */
   async add(draft: ConnectionDraft): Promise<Connection> {
     const saved = await this.#list.add(draft)

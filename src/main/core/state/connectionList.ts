@@ -17,8 +17,8 @@ export interface ConnectionPatch {
 }
 
 /**
- * Methods throw `connection.notFound` for an unknown ID, `input.invalid` if a name is already in use, and
- * `store.failed` if saving fails.
+ * Methods throw errors with these codes: `connection.notFound` for an unknown ID, `input.invalid` for a
+ * duplicate name, and `store.failed` if saving fails.
  */
 export class ConnectionList {
   readonly #store: Pick<Store, 'connections' | 'secrets'>

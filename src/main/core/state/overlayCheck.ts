@@ -1,9 +1,9 @@
 // Detects a Docker bug that breaks overlay networking on a node (seen with 20.10, 26.1 and 28.5).
-// The bug can occur when swarm mode starts a second time in the same daemon process. That happens after an
-// unlock or `--force-new-cluster`. The old network agent then shuts down too late, after swarm mode has
-// restarted.
-// The node reports that it is ready, but it cannot create overlay networks. Its containers cannot reach
-// other nodes. The only fix is to restart Docker. Joining another swarm does not help.
+// Cause: an unlock or `--force-new-cluster` restarts swarm mode inside the running daemon, and the old
+// network agent sometimes shuts down only after that restart.
+// Symptoms: the node reports ready, but cannot create overlay networks, and its containers cannot reach other
+// nodes.
+// Fix: restart Docker. Joining another swarm does not help.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -26,9 +26,10 @@ export const MAX_DOCKER_RESTARTS = 6
 const peersRecord = z.object({ Peers: list(z.unknown()) })
 
 /**
- * Whether overlay networking is broken on a node. Inspects the ingress network, in which every node should be
- * a peer. Returns false if the swarm has no ingress network. Throws `link.lost`, `docker.*` or `cancelled`.
+ * Whether overlay networking is broken on a node. A working node is always a peer of the ingress network.
+ * Returns false if the swarm has no ingress network.
  * @param timeoutMs how long to wait for the node to become a peer
+ * @throws AppError `link.lost`, `docker.*` or `cancelled`
  */
 export async function lacksOverlays(
   engine: Engine,

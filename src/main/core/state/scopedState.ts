@@ -1,6 +1,5 @@
 // Filters the cluster state for an access token that is limited to some stacks. The result contains all
-// nodes, but only the services, tasks and networks of those stacks. Health and totals are computed the same
-// way for the filtered state and the full state.
+// nodes, but only the services, tasks and networks of those stacks.
 import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
 import { volumeNames } from '../../../shared/model/service.ts'

@@ -56,8 +56,8 @@ export const failoverTiming = {
    */
   stableMs: 15_000,
   /**
-   * Upper limit for the `stableMs` delay. That delay doubles whenever Swarmdeck switches back to the saved
-   * manager and the manager fails again within `flapWindowMs`.
+   * If the saved manager fails again within `flapWindowMs` of switching back, the `stableMs` delay doubles,
+   * up to this limit.
    */
   maxStableMs: 300_000,
   flapWindowMs: 600_000,

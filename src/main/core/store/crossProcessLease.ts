@@ -13,7 +13,10 @@ type HostKind = 'desktop' | 'browser'
 export interface Lease {
   /** Whether this process holds the lease. */
   readonly held: boolean
-  /** Returns the kind of process that holds the lease, or null if the lease is free. Throws `store.failed`. */
+  /**
+   * Returns the kind of process that holds the lease, or null if the lease is free.
+   * @throws AppError `store.failed`
+   */
   holder(): HostKind | null
   /** Fires when this process acquires or loses the lease. */
   onChange(listener: () => void): () => void

@@ -12,7 +12,8 @@ const fileName = 'swarmdeck.db'
 
 /**
  * Opens or creates the database and migrates it to the current schema.
- * Throws `store.failed` if the folder is not writable, or if the file is corrupt or from a newer release.
+ * @throws AppError `store.failed` if the folder is not writable, or the file is corrupt or from a newer
+ * release
  */
 export function openDatabase(dataDir: string): DatabaseSync {
   const path = join(dataDir, fileName)
@@ -51,7 +52,7 @@ export function openMemoryDatabase(): DatabaseSync {
 }
 
 /**
- * Runs `work` and converts SQLite errors to `store.failed`.
+ * Runs `work` and rethrows SQLite errors with the code `store.failed`.
  * @param operation a verb phrase for the error message, such as `save the alerts`
  */
 export function withStoreErrors<T>(operation: string, work: () => T): T {

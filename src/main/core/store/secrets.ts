@@ -18,10 +18,8 @@ interface CachedSecret {
 const row = z.object({ owner: z.string(), hop: z.number(), sealed: z.instanceof(Uint8Array) })
 
 /**
- * Builds owner names. An owner is the lookup key under which secrets are stored. For a connection, the owner
- * is the connection ID.
- * An owner can have several numbered secrets. The number is called `hop`, because an SSH connection has one
- * secret per hop. An owner with a single secret uses hop 0.
+ * Builds owner names. A secret is identified by an owner, such as a connection ID, and an index that starts
+ * at 0. The index is called `hop`, because an SSH connection has one secret per hop.
  */
 export const owners = {
   /** The credentials for a node that has custom connection settings (model/nodeConnection.ts). */
@@ -32,8 +30,8 @@ export const owners = {
    */
   setup: (setupId: string, machineId: string | null): string => `setup:${setupId}:${machineId ?? ''}`,
   /**
-   * The unlock key of a swarm created during setup. The `node:` part prevents a collision with the owner
-   * names that `setup` returns, which end in a server ID.
+   * The unlock key of a swarm created during setup. `node:` keeps this name from colliding with the server
+   * credentials above.
    */
   setupSwarm: (setupId: string): string => `setup:${setupId}:node:swarm`,
   /** A registry password or token. */
@@ -54,16 +52,13 @@ export const owners = {
   /** The password of a CIFS share profile. */
   share: (profileId: string): string => `share:${profileId}`,
   /**
-   * A stack revision stores two secrets, numbered by `hop`. Secret 0 holds the variables that were supplied
-   * with the stack files. Secret 1 holds the digests of the stack's secrets.
+   * Hop 0 holds the variables that were supplied with a stack revision. Hop 1 holds the digests of the
+   * stack's Docker secrets.
    */
   revision: (revisionId: string): string => `revision:${revisionId}`,
   /** A swarm's unlock key. */
   swarm: (swarmId: string): string => `swarm:${swarmId}`,
-  /**
-   * Fallback unlock keys that a manager may need in addition to the current key. Each key is a separate
-   * secret, and `hop` is its position in the list: 0, 1, 2 and so on.
-   */
+  /** Fallback unlock keys that a manager may need besides the current key, stored one per `hop`. */
   swarmBeside: (swarmId: string): string => `swarm:${swarmId}:beside`,
   /** The unlock key that a swarm backup requires. */
   backup: (backupId: string): string => `backup:${backupId}`,
@@ -177,10 +172,9 @@ export class Secrets {
   }
 
   /**
-   * Encrypts and saves a secret. If encryption is unavailable, the secret lasts only for this session. The
-   * desktop app encrypts with the keychain, and the browser host encrypts with a key file. They store
-   * separate copies, so neither overwrites the other.
-   * Throws `store.failed` if the database write fails.
+   * Encrypts and saves a secret. If encryption is unavailable, the secret stays in memory only. The desktop
+   * app and the browser host use different encryption keys, so each stores its own copy.
+   * @throws AppError `store.failed`
    */
   async save(owner: string, hop: number, secret: string): Promise<void> {
     this.#remember(owner, hop, { secret, saved: false })

@@ -8,8 +8,8 @@ export interface SwarmIdStore {
   /** Null if the connection has never reached a manager. */
   get(connectionId: string): string | null
   /**
-   * Saves the swarm ID if it has changed. Throws `store.failed` if the write fails, but still caches the ID in
-   * memory.
+   * Saves the swarm ID if it has changed. The ID is cached in memory even if the write fails.
+   * @throws AppError `store.failed`
    */
   record(connectionId: string, swarmId: string): void
   /** Call this when the connection is pointed at a different host. Throws `store.failed`. */

@@ -87,8 +87,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
   /** Writes since the last cleanup, by swarm id or service id. */
   const writeCounts = new Map<string, number>()
   const isDue = (id: string, size: number, threshold: number): boolean => {
-    // If there is no count for this ID yet, start at the threshold, so that the first write triggers a
-    // cleanup. The previous Swarmdeck process may have exited before its next cleanup was due.
+    // The first write after startup triggers a cleanup, because the previous process may have exited before
+    // its cleanup was due.
     const count = (writeCounts.get(id) ?? threshold) + size
     writeCounts.set(id, count >= threshold ? 0 : count)
     return count >= threshold

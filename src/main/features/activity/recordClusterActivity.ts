@@ -212,8 +212,8 @@ export function recordClusterActivity({
         nodeName: (nodeId) => feed.state.nodes.get(nodeId)?.hostname,
       })
     }
-    // Some exits are too recent to record, so check again on a timer. A change of the cluster state also
-    // triggers a check, but there may be no change for a long time.
+    // Some exits are too recent to record. Recheck them on a timer, because the next cluster change may not
+    // come for a long time.
     if (hasPending && !signal.aborted)
       exitTimer ??= setTimeout(() => {
         exitTimer = null

@@ -70,10 +70,7 @@ export function buildMessage(
   }
 }
 
-/**
- * The sort order of alerts. New alerts come before reminders, and critical alerts come before other alerts.
- * Node alerts come before service alerts.
- */
+/** Sorts new alerts before reminders, then critical alerts first, then node alerts before service alerts. */
 const rank = ({ alert: { severity, link }, isReminder = false }: AlertNotification): number =>
   (isReminder ? 4 : 0) + (severity === 'critical' ? 0 : 2) + (link?.kind === 'service' ? 1 : 0)
 

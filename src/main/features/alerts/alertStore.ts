@@ -17,10 +17,7 @@ const settings = z.object({
   rules: z.array(alertRule),
   /** Webhook URLs are secrets and are stored separately. */
   channels: z.array(alertChannel.omit({ usable: true })),
-  /**
-   * The IDs of all default rules that were ever added to these settings. A rule listed here is never added
-   * again, so a default rule that the user deleted stays deleted.
-   */
+  /** The IDs of the default rules added so far. Each is added only once, so a deleted rule stays deleted. */
   offered: z.array(z.string()).default(FIRST_RELEASE_RULE_IDS),
 })
 export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
@@ -62,10 +59,7 @@ export interface AlertStore {
   listRecent(connectionId: string): Alert[]
   /** Alerts that were firing at any time after `since`, oldest first. */
   listHistory(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
-  /**
-   * Returns one rule's alerts that come after `cursor`, oldest first. An alert comes after `cursor` if it has
-   * a higher ID or a later start time.
-   */
+  /** Returns one rule's alerts that have a higher ID or a later start time than `cursor`, oldest first. */
   listAfter(connectionId: string, ruleId: string, cursor: Pick<Alert, 'id' | 'since'>): Alert[]
   /** Counts the firing alerts that are not muted. */
   countOpen(connectionId: string, now: number): number
@@ -133,9 +127,8 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // Save the default rules if this is a new installation, which means that it has no connections yet. Then
-  // only an upgraded installation can lack settings. For such an installation, `readSettings` returns the
-  // default rules under their old names, because its alert history uses those names.
+  // A new installation (one without connections) saves the default rules now. Missing settings therefore
+  // indicate an upgraded installation, which gets the old rule names to match its alert history.
   write(
     'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),

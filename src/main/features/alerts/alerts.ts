@@ -296,9 +296,8 @@ export class Alerts {
     for (const [key, { alert }] of firingAlerts) {
       if (activeKeys.has(key)) continue
       const rule = ruleOf(rules, key)
-      // While the rule is enabled, the alert stays open in two cases: the problem cannot be evaluated, or it
-      // cleared less than `RESOLVE_DELAY_MS` ago. If the rule was disabled or removed, the alert is resolved
-      // immediately, without a notification.
+      // Resolve an alert only once its problem is known to have been gone for `RESOLVE_DELAY_MS`. Alerts of
+      // disabled or removed rules resolve immediately, without a notification.
       if (rule?.on && isUnknown(key)) continue
       const clearedAt = this.#clearedSince.get(scopedKey(key)) ?? now
       this.#clearedSince.set(scopedKey(key), clearedAt)

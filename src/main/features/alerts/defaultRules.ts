@@ -51,8 +51,8 @@ export const defaultAlertRules: AlertRule[] = [
 ]
 
 /**
- * The IDs of the default rules in the first release. That release did not record which default rules it
- * added. Swarmdeck therefore assumes that installations from that release already received all of them.
+ * The default rules of the first release, which did not record the rules it added. Settings from that release
+ * are assumed to have received all of these.
  */
 export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)
 

@@ -26,11 +26,10 @@ export function splitCredentials(address: string): {
 }
 
 /**
- * Posts the message to a webhook, and returns the response status and body. The text is sent in two fields,
- * because Slack, Mattermost and Rocket.Chat read `text`, while Discord reads `content`.
- *
- * Throws `alert.undelivered` on failure. The error omits the webhook URL, which is a secret. If the server
- * sent a Retry-After header, `details.waitMs` holds the delay.
+ * Posts the message to a webhook, and returns the response status and body. The text is sent in two fields:
+ * Slack, Mattermost and Rocket.Chat read `text`, while Discord reads `content`.
+ * @throws AppError `alert.undelivered`, with any Retry-After delay in `details.waitMs`. The error omits the
+ * webhook URL, which is a secret.
  */
 export async function callWebhook(address: string, message: Message, fetchUrl = fetch): Promise<string> {
   const { url, host, headers } = splitCredentials(address)
@@ -80,7 +79,8 @@ function parseRetryAfter(retryAfter: string | null): number | null {
 
 /**
  * Runs the command in a shell and returns its output. The message is passed in environment variables to
- * prevent shell injection. Throws `alert.undelivered` if the command fails or times out.
+ * prevent shell injection.
+ * @throws AppError `alert.undelivered` if the command fails or times out
  */
 export async function runCommand(command: string, { cluster, state, text, url }: Message): Promise<string> {
   const env = {

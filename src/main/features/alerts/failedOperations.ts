@@ -22,8 +22,8 @@ export interface Failure {
   /** The automation rule that failed. */
   readonly rule?: { readonly id: string; readonly name: string }
   /**
-   * The affected resources. An API token that is limited to certain stacks sees the alert only if it can
-   * access them.
+   * The affected resources. A token that is limited to some stacks needs access to these resources to see the
+   * alert.
    */
   readonly concerns?: StackResources
 }

@@ -15,7 +15,8 @@ export const alertsHandlers = (
 ): Handlers['alerts'] => {
   /**
    * Asks the user to confirm a "command" notification channel, because it runs a shell command on this
-   * computer. Throws `cancelled` if the user declines.
+   * computer.
+   * @throws AppError `cancelled` if the user declines
    */
   async function confirmCommand({ kind, target }: Pick<ChannelDraft, 'kind' | 'target'>): Promise<void> {
     if (kind !== 'command' || confirm === undefined) return

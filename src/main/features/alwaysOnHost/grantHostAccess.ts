@@ -45,8 +45,8 @@ export async function toRemoteLocation(
 }
 
 /**
- * Saves a backup destination on the always-on host. The host tests the destination before saving it, so an
- * SSH backup server must already accept the host's key.
+ * Saves a backup destination on the always-on host, which tests the destination first. An SSH backup server
+ * must therefore already allow logins from the always-on host.
  */
 export async function addDestination(
   { destination: { name, place: location, encrypted }, remoteName }: DestinationMatch,
@@ -105,10 +105,7 @@ const unknownKey = z.object({
   key: z.string(),
 })
 
-/**
- * Makes the always-on host trust an unknown SSH host key, provided that this computer already trusts that
- * key.
- */
+/** Copies a server's SSH host key to the always-on host, if this computer already trusts the key. */
 async function trustIfKnownLocally(
   error: unknown,
   remote: RemoteHost,

@@ -58,8 +58,7 @@ export class HostConnection {
   }
 
   /**
-   * Runs `task` against the always-on host. If the existing connection turns out to be broken, this
-   * reconnects and retries once. Errors from `require` and `connect` are passed on.
+   * Runs `task` against the always-on host. If the open connection is broken, reconnects and retries once.
    */
   async use<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
     for (let isRetry = false; ; isRetry = true) {

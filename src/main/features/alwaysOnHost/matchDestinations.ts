@@ -37,8 +37,8 @@ function toLocationKey(place: BackupLocation): string | null {
 }
 
 /**
- * Finds the matching destination on the always-on host (`remote`) for each of this computer's backup
- * destinations (`local`). In `local`, `resolved` is the destination's location with SSH aliases expanded.
+ * Matches each of this computer's backup destinations to a destination on the always-on host.
+ * @param local each destination, with its location after SSH aliases are resolved
  */
 export function matchDestinations(
   local: ReadonlyArray<{ readonly destination: BackupDestination; readonly resolved: BackupLocation }>,

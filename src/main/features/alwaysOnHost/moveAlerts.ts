@@ -122,8 +122,8 @@ export async function planAlerts(
 }
 
 /**
- * Copies the alert rules and webhooks to the always-on host. An alert rule may be disabled on that host even
- * though it triggers an automation rule. Returns the IDs of such alert rules.
+ * Copies the alert rules and webhooks to the always-on host.
+ * @returns the IDs of alert rules that should trigger an automation rule but are not enabled on that host
  */
 export async function moveAlerts(
   { rules, webhooks, triggerIds }: AlertPlan,

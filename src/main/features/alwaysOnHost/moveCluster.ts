@@ -40,8 +40,8 @@ export interface Move {
 
 /**
  * Builds the steps of a move. Only the last step transfers the automation rules. The earlier steps just copy
- * missing data to the host, so they are safe to interrupt and repeat. Throws `input.invalid` if the cluster
- * cannot be moved.
+ * missing data to the host, so they are safe to interrupt and repeat.
+ * @throws AppError `input.invalid` if the cluster cannot be moved
  */
 export async function prepareMove(
   connection: Connection,

@@ -35,8 +35,8 @@ export const isInterruption = (error: unknown): boolean =>
 type Methods<Result> = Record<string, Record<string, (input: unknown, options: CallOptions) => Result>>
 
 /**
- * Adds a timeout to each request. A request throws `rpc.disconnected` if it times out, or `cancelled` if
- * `signal` aborts.
+ * Adds a timeout to each request. A request fails with the error code `rpc.disconnected` if it times out, or
+ * `cancelled` if `signal` aborts.
  */
 export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: AbortSignal): RemoteHost {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- names and kinds come from the client's own contract

@@ -182,8 +182,8 @@ it('removes local items only after the host confirms that it has them', async ()
 })
 
 describe('an interruption', () => {
-  // Swarmdeck recovers from a crash and from a lost connection with the same code. Most interruption points
-  // below are therefore tested with either a crash or a lost connection, but not both.
+  // The same code recovers from crashes and lost connections, so most interruption points test only one of
+  // the two.
   it.each([
     ['a lost connection', 'connections.test before 1', NOT_MOVED],
     ['a lost connection', 'alerts.saveRule after 1', NOT_MOVED],

@@ -107,8 +107,8 @@ export class Handovers {
   }
 
   /**
-   * Starts transferring the rules. The caller can cancel by aborting the requests of `remoteHost`. Once the
-   * transfer is recorded in the journal, it can no longer be canceled.
+   * Starts transferring the rules. Aborting the requests to `remoteHost` cancels the transfer only if the
+   * transfer is not yet recorded in the journal.
    */
   async start(
     operationId: string,
@@ -258,8 +258,8 @@ export class Handovers {
     const before = await readRemote()
     for (const { id, wasOn, twinId, replaces } of state.rules) {
       const moved = rules.export(id)
-      // A rule is disabled on this computer before it is sent to the host. If it is enabled here, do not send
-      // it: either the user re-enabled it, or Swarmdeck crashed before disabling it.
+      // Send only rules that are disabled on this computer. A rule can still be enabled if the user turned it
+      // back on or if Swarmdeck crashed before disabling it.
       if (moved === null || moved.rule.on || (before.byId.has(id) && !replaces)) continue
       if (rules.isRunning(id))
         rejections.set(id, 'The rule is currently running. Try the move again when the run has finished.')

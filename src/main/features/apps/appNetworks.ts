@@ -30,7 +30,7 @@ export interface ResolvedNetworks {
   readonly all: readonly NetworkRef[]
 }
 
-/** Throws `input.invalid` for the `networks` field if a network does not exist or services cannot join it. */
+/** @throws AppError `input.invalid` if a network does not exist or services cannot join it */
 export async function findNetworks(
   engine: Engine,
   names: readonly string[],

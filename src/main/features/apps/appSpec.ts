@@ -30,10 +30,9 @@ import { localImageName } from './distributeImage.ts'
 export type DeployApp = ActionOf<'app.deploy'>
 
 /**
- * Returns the key of the node label that marks the nodes that have a version's image. A placement constraint
- * limits the app's tasks to these nodes.
- * Each commit gets its own key. If all versions shared one label, changing its value would make Docker stop
- * the tasks of the previous version.
+ * Nodes that have a version's image get this label, and a placement constraint keeps the app's tasks on those
+ * nodes. The commit is in the key instead of the value, because changing the value would make Docker stop the
+ * previous version's tasks.
  */
 export const versionLabelKey = (app: string, commit: string): string => `${imageLabelPrefix}${app}.${commit}`
 const versionConstraint = (app: string, commit: string): string =>
@@ -234,7 +233,7 @@ export const hasHealthCheck = (spec: RawSpec): boolean =>
 
 /**
  * Sets the configured health check, or a default check that the image supports.
- * Throws `input.invalid` for the `healthCheck` field if the image cannot run the configured check.
+ * @throws AppError `input.invalid` if the image cannot run the configured check
  */
 export function withHealthCheck(
   spec: RawSpec,
@@ -291,9 +290,8 @@ const publishedPortsSchema = z.looseObject({
 })
 
 /**
- * Writes the published ports that Docker chose into the spec. Docker chooses a published port whenever the
- * spec has none. Without this step, changing a target port would make Docker choose again, and the app's
- * address would change.
+ * Pins automatically assigned published ports in the spec, so that the app keeps its address. Otherwise
+ * Docker would assign a new published port when the target port changes.
  */
 export function withAssignedPorts({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
   const { Ports: assigned } = publishedPortsSchema.catch({}).parse(endpoint)

@@ -8,8 +8,8 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 /** Secrets that builds read with `RUN --mount=type=secret`. They are encrypted like passwords. */
 export interface BuildSecrets {
   /**
-   * Replaces all of an app's build secrets. If a value is empty, that secret keeps its stored value. Throws
-   * `store.failed` if the secrets cannot be saved.
+   * Replaces all of an app's build secrets. An empty value means "keep the stored value".
+   * @throws AppError `store.failed`
    */
   save(app: string, values: Readonly<Record<string, string>>): Promise<void>
   get(app: string): Readonly<Record<string, string>>
@@ -60,8 +60,9 @@ export function resolveBuildSecrets({ dockerfile, given: entered, stored }: Buil
 }
 
 /**
- * Throws `input.invalid` if a secret that earlier builds used has no value. This happens if those builds were
- * started from another computer, for example.
+ * Checks that every secret used by earlier builds has a value. A value can be missing if it was entered on
+ * another computer.
+ * @throws AppError `input.invalid`
  */
 export function assertSecretsSaved(missing: readonly string[], previouslyUsed: readonly string[]): void {
   const unsavedNames = missing.filter((name) => previouslyUsed.includes(name))

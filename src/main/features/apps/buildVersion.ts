@@ -33,9 +33,9 @@ export interface VersionBuild {
 }
 
 /**
- * Throws `input.invalid` if the cached build context has expired or a build secret is missing, and
- * `ssh.forwardRefused` if the image cannot be copied to the nodes.
  * @param registryAuth the X-Registry-Auth header for the image's registry
+ * @throws AppError `input.invalid` if the cached build context has expired or a build secret is missing
+ * @throws AppError `ssh.forwardRefused` if the image cannot be copied to the nodes
  */
 export async function buildVersion(
   {

@@ -256,8 +256,8 @@ async function applySplit(
 }
 
 /**
- * Throws `engine.notFound` if there is no canary. Throws `engine.conflict` if the canary and the live
- * version have different Traefik labels.
+ * @throws AppError `engine.notFound` if there is no canary
+ * @throws AppError `engine.conflict` if the canary and the live version have different Traefik labels
  */
 export async function splitTraffic(
   engine: Engine,

@@ -17,9 +17,8 @@ import { portKey } from '../../core/proxy/traefikLabels.ts'
 export const canaryName = (app: string): string => `${app}-next`
 
 /**
- * The new version may remove mounts. This canary label lists their paths, one per line. Promoting the canary
- * normally carries over any mount that only the live service has. The listed mounts are left out, because
- * they were removed on purpose.
+ * A canary label that lists the mount paths that the new version removes, one per line. Without this list,
+ * promoting the canary would copy those mounts back from the live service.
  */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 
@@ -33,8 +32,8 @@ const getRoutingLabels = (spec: RawSpec, app: string): [string, string][] =>
   )
 
 /**
- * Throws `input.invalid` if Traefik does not route to the app.
  * @param newSpec the live service's spec with the new version applied
+ * @throws AppError `input.invalid` if Traefik does not route to the app
  */
 export function createCanarySpec(live: RawSpec, newSpec: RawSpec, record: CanaryRecord): RawSpec {
   const { app } = record

@@ -44,8 +44,8 @@ export class CertificateRetrier {
   /** Domains that have a certificate and are not checked again. */
   readonly #issued = new Set<string>()
   /**
-   * Domains that had no certificate when they were checked. A retry is triggered only if a second check also
-   * finds no certificate, because Traefik's first certificate request may still be in progress.
+   * Domains that had no certificate at the last check. Traefik may still be obtaining the certificate, so the
+   * retry waits for a second failed check.
    */
   readonly #pending = new Set<string>()
 

@@ -109,8 +109,8 @@ export async function planSettingsChange(
     const record = { ...changedRecord(currentRecord, action), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
     const next = withSettings(spec, { ...action, login }, record, resources)
     const affectsHealthCheck = action.healthCheck !== undefined || action.port !== undefined
-    // A settings change must not add a default health check. To prevent that, pretend that the image defines
-    // a health check (`hasCheck`) whenever the service has none. The image is not inspected here.
+    // A settings change must not add a default health check. `withHealthCheck` adds none if the image has its
+    // own, so pretend that it does. The image is not actually inspected.
     const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
     const specWithHealthCheck = affectsHealthCheck
       ? withHealthCheck(next, record, capabilities, resources.healthTiming)

@@ -33,8 +33,8 @@ import type { PortProblem } from './watchPort.ts'
 import type { AppTools } from './appTools.ts'
 
 /**
- * Throws `input.invalid` if the cached build context has expired, `git.*` if the Dockerfile cannot be saved,
- * and any error from `planDeploy`.
+ * @throws AppError `input.invalid` if the cached build context has expired, `git.*` if the Dockerfile cannot
+ * be saved, or any error from `planDeploy`
  */
 export async function deployApp(
   engine: Engine,
@@ -279,10 +279,10 @@ async function withSavedDockerfile(
 }
 
 /**
- * Claims a commit by writing the deployer's identity to a service label. This prevents two Swarmdeck
- * instances from auto-deploying the same commit. An automatic deploy throws `engine.conflict` if the commit
- * is already claimed.
+ * Records in a service label who is deploying a commit, so that two Swarmdeck instances do not both
+ * auto-deploy it.
  * @param manual null for an automatic deploy
+ * @throws AppError `engine.conflict` if an automatic deploy finds the commit already claimed
  */
 function claimCommit(
   engine: Engine,
@@ -303,8 +303,8 @@ function claimCommit(
         },
       )
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(claim) } }
-    // Record the commit that auto-deploy must skip, if a manual deploy names one. An automatic deploy clears
-    // the record, so the skipped commit can be deployed again if the branch is later reset to it.
+    // A manual deploy can name a commit for auto-deploy to skip. The next automatic deploy clears that
+    // setting, in case the branch is later reset to the skipped commit.
     return withSkipped(claimed, manual?.skipped)
   }
   return updateServiceSpec(engine, service, { apply }, signal)

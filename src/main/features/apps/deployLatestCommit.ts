@@ -24,8 +24,9 @@ export const toBuildFields = (
 })
 
 /**
- * Resolves once the deploy has started. Throws `git.*` if the repository cannot be read, or `engine.conflict`
- * if the commit is already being deployed.
+ * Resolves once the deploy has started.
+ * @throws AppError `git.*` if the repository cannot be read, or `engine.conflict` if the commit is already
+ * being deployed
  */
 export async function deployLatestCommit(
   { name, source, type, dockerfile, port }: App,

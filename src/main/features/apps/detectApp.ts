@@ -77,9 +77,8 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
 /** Throws `input.invalid` if no app, or no app of the requested type, is found. */
 export async function detectApp(folder: AppFolder, overrides: AppOverrides = {}): Promise<AppPlan> {
   const procfileCommand = await readProcfileCommand(folder)
-  // A detector throws if it finds an invalid file. That file may be unrelated to the app, so the remaining
-  // detectors still run. The exception is the static site detector, which is skipped after an error: it
-  // matches any app that contains an index.html, so its match would hide the error from the user.
+  // If a detector throws on an invalid file, try the other detectors, because the file may be unrelated to
+  // the app. Do not fall back to a static site, which matches any index.html and would hide the error.
   const errors: AppError[] = []
   for (const [type, detect] of detectors) {
     if (type === 'static' && errors.length > 0) break

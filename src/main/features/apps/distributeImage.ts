@@ -1,7 +1,6 @@
-// Distributes a built image to the nodes. If the app has no registry, Swarmdeck's embedded registry is used.
-// The build node pushes the image to it through an SSH tunnel, and the other nodes pull their missing layers
-// from it. The service refers to the image by digest, so Docker uses the local copy and does not pull again
-// after the tunnel closes.
+// Distributes a built image to the nodes. If the app has no registry, the nodes push and pull through SSH
+// tunnels to a registry embedded in Swarmdeck. The service refers to the image by digest, so Docker uses the
+// local copy and does not pull again after the tunnel closes.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -53,9 +52,9 @@ export interface DistributionResult {
 }
 
 /**
- * Copies the image to the nodes over SSH. A node that cannot receive the image is skipped, and no task is
- * scheduled on that node. Throws `ssh.*` or a push error.
- * @param manager returns the Docker client for a manager. It waits for a reconnect if necessary.
+ * Copies the image to the nodes over SSH. A node that cannot receive the image is skipped and gets no tasks.
+ * @param manager returns the Docker client for a manager, after waiting for a reconnect if necessary
+ * @throws AppError `ssh.*`, or the error from the push
  */
 export async function* distributeOverSsh(
   { image, builder, nodes, label }: DistributeOptions,
@@ -208,8 +207,8 @@ function summarizeError(error: unknown): string {
 }
 
 /**
- * Checks the registry credentials, so that a deploy fails before the build instead of after it. Throws
- * `registry.refused` or `registry.unreachable`.
+ * Checks the registry credentials, so that a deploy fails before the build instead of after it.
+ * @throws AppError `registry.refused` or `registry.unreachable`
  */
 export async function checkRegistry(
   builder: Engine,
@@ -276,9 +275,9 @@ async function openTunnelPort(
       return await host.listen?.(TUNNEL_PORT, serve, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
-      // SSH reports the same error for a busy port and for disabled forwarding, so check whether the port is
-      // in use. A busy port can become free between the refusal and the check. Conclude that forwarding is
-      // disabled only if two checks in a row find the port free.
+      // SSH reports the same error for a busy port and for disabled forwarding. If the port is free,
+      // forwarding must be disabled. Confirm that twice, because the port may have been freed just after the
+      // error.
       refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
       return undefined

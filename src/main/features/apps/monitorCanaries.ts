@@ -81,8 +81,8 @@ export function monitorCanaries(
       await run(connectionId, action)
     } catch (error) {
       if (!(error instanceof AppError && error.code === 'data.atRisk')) throw error
-      // The promotion needs a user's confirmation, so it cannot run automatically. Set the canary's traffic
-      // to 0%. This stops further promotion attempts and shows the reason on the app's page.
+      // The promotion needs a user's confirmation. Setting the canary's traffic to 0% stops further attempts
+      // and shows the reason on the app's page.
       const why =
         'The new version might not use the app’s current data, so you must confirm before it replaces the old version.'
       await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })

@@ -54,10 +54,7 @@ export interface DeployPlan {
   readonly storedSecrets: Readonly<Record<string, string>>
 }
 
-/**
- * Adds the Dockerfile stage that was built to the message of a startup error, because the app may have failed
- * due to a wrong stage.
- */
+/** Names the Dockerfile stage in a startup error, because the wrong stage may have been built. */
 export function withStageHint(
   error: AppError,
   { action, target }: Pick<DeployPlan, 'action' | 'target'>,
@@ -98,8 +95,8 @@ function assertPortAvailable(
 }
 
 /**
- * Throws `engine.conflict` if the name is taken by a service that is not an app. Also throws any error from
- * `chooseBuildNode` or `resolveAppResources`.
+ * @throws AppError `engine.conflict` if the name is taken by a service that is not an app, or any error from
+ * `chooseBuildNode` or `resolveAppResources`
  */
 export async function planDeploy(
   engine: Engine,

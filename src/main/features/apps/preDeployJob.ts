@@ -68,7 +68,7 @@ export function createJobSpec({
 
 /**
  * Streams the command's output to `log` and always removes the job afterward.
- * Throws `timeout` if the time limit is exceeded, or `engine.failed` if the command fails or cannot start.
+ * @throws AppError `timeout`, or `engine.failed` if the command fails or cannot start
  */
 export async function runPreDeployJob(
   engine: (signal: AbortSignal) => Promise<Engine>,

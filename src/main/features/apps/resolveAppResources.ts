@@ -24,8 +24,9 @@ export type ResourceRequest = Pick<
   }
 
 /**
- * Throws `input.invalid` if Traefik cannot route the domain, or if a secret or network does not exist.
  * @param fallbackHostname the node on which to create new volumes if the app is not running yet
+ * @throws AppError `input.invalid` if Traefik cannot route the domain, or if a secret or network does not
+ * exist
  */
 export async function resolveAppResources(
   engine: Engine,

@@ -18,8 +18,8 @@ const TURN_OFF_HINT =
   'Turn off “Save Dockerfile to the repository”. The app will still be built with this Dockerfile.'
 
 /**
- * Throws `git.*` if the push fails. Throws `input.invalid` if a Dockerfile already exists, or if `ref` is a
- * tag.
+ * @throws AppError `git.*` if the push fails
+ * @throws AppError `input.invalid` if a Dockerfile already exists, or if `source.ref` is not a branch
  */
 export const saveDockerfile = (
   { source, commit, text }: NewDockerfile,

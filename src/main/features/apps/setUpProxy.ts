@@ -249,8 +249,8 @@ function updateCommands(request: SetUpProxy, spec: RawSpec): string[] {
 }
 
 /**
- * Throws `input.invalid` if the node is unusable. Throws `engine.conflict` if a service or container
- * conflicts with Traefik, and names it in the message.
+ * @throws AppError `input.invalid` if the node is unusable
+ * @throws AppError `engine.conflict` if a service or container conflicts with Traefik
  */
 export async function setUpProxy(
   engine: Engine,

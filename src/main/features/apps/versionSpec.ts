@@ -54,8 +54,9 @@ export function buildAppRecord(
 }
 
 /**
- * Throws `engine.conflict` if no eligible node has the image, because the tasks would stay pending forever.
  * @param current the service's current spec, or null for a new app
+ * @throws AppError `engine.conflict` if no eligible node has the image, because the tasks would stay pending
+ * forever
  */
 export function buildVersionSpec(
   built: BuiltVersion,

@@ -183,8 +183,7 @@ export class Automation {
   failures(connectionId: string): RuleFailure[] {
     const tokens = this.#deps.tokens()
     return this.#deps.ruleStore.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
-      // Look only at runs that succeeded or failed. If skipped or unfinished runs counted, a missed run or a
-      // retry in progress would clear the alert for the earlier failure.
+      // Ignore skipped and unfinished runs, so that they do not clear the alert for an earlier failure.
       const run = rule.on ? this.#deps.ruleStore.lastResult(rule.id) : null
       if (run?.outcome === 'failed') return [{ rule, because: run.detail, hasRun: true }]
       const { problem } = rule

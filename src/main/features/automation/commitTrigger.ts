@@ -78,9 +78,8 @@ function isRetryDue(
 }
 
 /**
- * Explains why a failed deploy no longer needs attention, for example because someone has since deployed the
- * stack manually. Returns null if the last deploy did not fail or its failure still matters. Call this only
- * if no commit is waiting to be deployed.
+ * Describes how the last failed deploy was resolved, for example by a manual deploy. Returns null if no
+ * failure was resolved. Call this only if no commit is waiting to be deployed.
  */
 function describeRecovery(
   last: AutomationRun | null,

@@ -23,8 +23,8 @@ const describeDoubleRun = (schedulers: ReadonlyArray<Pick<Service, 'name'>>): st
   `swarm-cronjob is still running as ${formatList(schedulers.map(({ name }) => name))}, so any job that also has a Swarmdeck rule will run twice. Remove swarm-cronjob, or set swarm.cronjob.enable=false on the job.`
 
 /**
- * @param timeZone the user's time zone. It is used only if neither the service label nor a running
- * swarm-cronjob service specifies a time zone.
+ * @param timeZone the fallback if neither the service label nor a running swarm-cronjob service sets a time
+ * zone
  */
 export async function proposeCronjobRules(
   engine: Engine,

@@ -1,6 +1,5 @@
-// API handlers for automation rules. The handlers write the audit log entries. For some requests, the
-// required permissions depend on the actions of a stored rule, so the handlers check those permissions
-// themselves.
+// API handlers for automation rules. They write their own audit log entries, and check the permissions that
+// depend on a stored rule's actions.
 import { isDeepStrictEqual } from 'node:util'
 import { assertAccess } from '../../../shared/access/access.ts'
 import { getRequiredAccess, type Action } from '../../../shared/actions/index.ts'

@@ -50,9 +50,8 @@ export function imageRuleTools(ruleStore: RuleStore, { ruleId }: Caller): Pick<A
 }
 
 /**
- * Adds image state to the actions of a new or edited rule. If the edit changes the target image, `lastImage` is
- * reset to the service's current image. Other edits keep `lastImage`, because resetting it could make the rule
- * revert a newer release that someone deployed in the meantime.
+ * Sets `lastImage` and `except` on the actions of a new or edited rule. An edit keeps `lastImage` as long as
+ * the target image is the same, so that the rule does not revert a newer release that someone else deployed.
  * @param currentImage returns undefined if the cluster is unreachable or has no such service
  */
 export function withImageState(

@@ -55,9 +55,8 @@ function parseCron(input: string): ParsedSchedule {
     throw invalidSchedule(
       'A rule runs at most once a minute. In the seconds field, use a single number from 0 to 59.',
     )
-  // In some cron dialects, a six-field expression ends with the year instead of starting with the seconds.
-  // This parser would misread every field of such an expression. A `?` in the hour or month position
-  // indicates such a dialect, so reject the expression.
+  // This parser reads the first of six fields as seconds, but some cron dialects add a year at the end
+  // instead. Their fields are shifted by one, which shows as a `?` in the hour or month position.
   if (fields[1] === '?' || fields[3] === '?')
     throw invalidSchedule(
       'Use “?” only in the day-of-month or day-of-week field. With six fields, the first field is the seconds.',
@@ -298,13 +297,13 @@ interface Time {
   readonly hour: number
   readonly minute: number
   /**
-   * True for `5`, `5:00` or `11`, which could be either am or pm. False if the time includes am or pm. Also
-   * false for a two-digit hour with minutes, such as `05:00` or `11:00`, which counts as 24-hour format.
+   * True if the time could be am or pm, as with `5`, `5:00` or `11`. Times such as `05:00` and `11:00` count
+   * as 24-hour format.
    */
   readonly isAmbiguous: boolean
   /**
-   * True if a phrase such as `every night` can make this a pm time: `every night at 11:00` means 23:00. So
-   * for `11:00`, this field is true although `isAmbiguous` is false.
+   * True if a phrase such as `every night` can make this a pm time. Unlike `isAmbiguous`, this includes
+   * `11:00`, because `every night at 11:00` means 23:00.
    */
   readonly mayBePm: boolean
   readonly isPm: boolean

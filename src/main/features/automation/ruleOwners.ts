@@ -10,12 +10,9 @@ import type { AutomationDeps } from './deps.ts'
 const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
 
 /**
- * Assigns an owner to each rule from an earlier release. Those releases stored only the creator's name, so
- * the access token with that name becomes the owner.
- *
- * If no token has that name, the rule keeps running without an owner, because an upgrade must not stop
- * scheduled backups. The rule is not checked again, so a token created later with that name does not become
- * its owner.
+ * Earlier releases stored only the name of a rule's creator. This one-time migration makes the access token
+ * with that name the rule's owner. A rule with no matching token keeps running without an owner, because an
+ * upgrade must not stop scheduled backups.
  */
 export function assignLegacyOwners({
   ruleStore,

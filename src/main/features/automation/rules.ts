@@ -33,7 +33,9 @@ export class Rules {
     return found
   }
 
-  /** Throws `input.invalid` if the rule is invalid, or `engine.conflict` if a rule with the ID `keepId` exists. */
+  /**
+   * @throws AppError `input.invalid` if the rule is invalid, or `engine.conflict` if the ID `keepId` is taken
+   */
   add(
     { keepId, ...draft }: AutomationDraft & { readonly keepId?: string | undefined },
     caller: Caller,

@@ -16,9 +16,9 @@ const STOP_TIMEOUT_MS = 10 * 60_000
 const idleLimitHours = ({ kind }: Action): number => (/^(?:service|stack|node)\./.test(kind) ? 25 : 1)
 
 /**
- * Runs the action and waits for its operation to finish. To stop the operation, abort `signal` with an
- * AppError as the reason. An abort with any other reason does not stop it. During shutdown, Swarmdeck stops
- * all operations directly, without using `signal`.
+ * Runs the action and waits for its operation to finish.
+ * @param signal stops the operation only if the abort reason is an AppError. A shutdown stops all operations
+ * without using this signal.
  */
 export async function runOperation(
   operations: Pick<Operations, 'run' | 'watch' | 'find' | 'detach'>,

@@ -55,8 +55,8 @@ export function checkSchedule(
 }
 
 /**
- * Returns `now`. If the last run's start time is slightly later than `now`, returns that time instead. This
- * prevents a duplicate run after the system clock is set back.
+ * Prevents a duplicate run after the system clock is set back slightly, by using the last run's start time as
+ * the current time.
  */
 function notBeforeLastRun(ruleStore: RuleStore, rule: AutomationRule, now: Date): Date {
   const lastStart = new Date(ruleStore.latestRun(rule.id)?.beganAt ?? 0)

@@ -264,10 +264,7 @@ function planVolume(
     : { kind: 'database', data, service }
 }
 
-/**
- * Returns a node that can read the network share. Returns undefined unless the volume points to the same
- * share on every node that has it.
- */
+/** If the volume points to the same network share on all its nodes, returns one of those nodes. */
 function anyReaderOfShare(volume: Volume | undefined): NodeVolume | undefined {
   const shares = new Set(volume?.on.map(shareAt))
   return shares.size === 1 && !shares.has(null) ? volume?.on[0] : undefined
@@ -297,10 +294,8 @@ function markAbandoned(
 }
 
 /**
- * Handles each node whose volumes could not be listed. The node is reported as a failure in two cases:
- * - A service may have data on the node.
- * - The backup covers all data and the node is not down. Standalone containers may have data there.
- * All other such nodes are skipped.
+ * A node whose volumes could not be listed counts as a failure if it may hold service data. In a backup of
+ * all data, so does any such node that is still up, because standalone containers may have data there.
  */
 function checkUnreadNodes(
   services: readonly Service[],
@@ -338,9 +333,8 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
     // Swarm moved a task off this node, but its data is still here.
     if (withoutData.some(({ node }) => node === nodeId)) return true
     if (running > 0 && running >= desired) return false
-    // The service's data may be on this node if any of the service's tasks is on this node. A service that is
-    // scaled to 0 has no tasks, so also include a service if one of its volumes was not found on any other
-    // node.
+    // A service that is scaled to 0 has no tasks to show where its data is. If one of its volumes was found
+    // on no other node, the volume may be on this node.
     return nodeTasks.length > 0 || local.some((name) => (nodesByVolume.get(name) ?? []).length === 0)
   })
 }

@@ -120,8 +120,8 @@ const matchesSource = (source: DataSource, { source: dataSource, share }: Cluste
     : dataSource.kind === 'database' && source.service === dataSource.service
 
 /**
- * Returns a warning status if a database runs on a lost node, or if its latest backup was made on a lost node.
- * Returns null otherwise.
+ * Returns a warning if the database runs on a lost node (unreachable or removed), or was last backed up on
+ * one.
  */
 function getLostDatabaseStatus(
   data: ClusterData,
@@ -216,8 +216,8 @@ function computeStatus(
   if (excluded) return { state: 'backedUp', why: null }
   const newestBackupMs = Date.parse(newest.createdAt)
   const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
-    // Normally, the newest backup must date from the previous scheduled run or later, because the latest run
-    // may still be in progress. If the latest run has failed, the backup must date from that run or later.
+    // The latest scheduled run may still be in progress, so a backup from the run before it is recent enough.
+    // Once the latest run has failed, that backup is out of date.
     const requiredSince = failed === null ? previous : latest
     return requiredSince !== undefined && newestBackupMs < requiredSince.getTime()
   })

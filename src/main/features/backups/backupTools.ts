@@ -6,9 +6,8 @@ import type { Settings, SettingsRequest } from './clusterDefinitions/readSetting
 export interface BackupTools extends ActionTools {
   readonly copies: ScopedBackups
   /**
-   * The cluster definitions (configuration backups) of all swarms, not only this swarm. An action that reads
-   * or removes a definition must therefore set `isShared`. That flag restricts the action to callers with
-   * access to all clusters.
+   * The cluster definitions (configuration backups) of every swarm. An action that reads or removes them must
+   * set `isShared`, which requires the caller to have access to all clusters.
    */
   readonly definitions: DefinitionStore
   readonly readSettings: (request: SettingsRequest) => Settings

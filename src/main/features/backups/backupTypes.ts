@@ -63,11 +63,10 @@ export interface BackupStore extends BackupAccess {
 
 export interface ScopedBackups extends BackupAccess {
   /**
-   * Compresses and stores the data, then verifies the stored size. The data is also encrypted if the
-   * destination requires it. No files are left behind if `data` throws, `signal` aborts or the connection
-   * breaks. This method does not delete old backups, so call `testAndPruneBackups` afterward.
-   *
-   * Throws `backup.destinationFull`, `backup.destinationRefused` or `ssh.*`. Errors from `data` are passed on.
+   * Stores the data compressed, and encrypted if the destination requires it. A failed or canceled write
+   * leaves no files behind. Call `testAndPruneBackups` afterward to delete old backups.
+   * @throws AppError `backup.destinationFull`, `backup.destinationRefused` or `ssh.*`, or any error from
+   * `data`
    */
   add(destination: string, backup: NewBackup, data: BackupData, signal: AbortSignal): Promise<StoredBackup>
   isOwn(backup: Pick<StoredBackup, 'cluster' | 'swarmId'>): boolean
@@ -90,8 +89,8 @@ export interface ScopedBackups extends BackupAccess {
    */
   prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>
   /**
-   * Records in the manifest whether a restore or a test restore succeeded, but not the error text. A failure
-   * is recorded only if the backup caused it, so a full disk does not count. Never throws.
+   * Records the result of a restore or restore test in the manifest, without the error text. Ignores failures
+   * that the backup did not cause, such as a full disk. Never throws.
    */
   recordLoad(
     backup: BackupRef,

@@ -51,8 +51,9 @@ export async function findCompressor(host: Host, signal: AbortSignal): Promise<N
 }
 
 /**
- * Runs `command` on the node and yields its compressed output. Throws `host.commandFailed` after the last
- * chunk if the command or the compressor failed. Throws `link.lost` if the connection drops.
+ * Runs `command` on the node and yields its compressed output.
+ * @throws AppError `host.commandFailed` after the last chunk if the command or the compressor failed
+ * @throws AppError `link.lost` if the connection drops
  */
 export function compressOnNode(
   { shell, format }: NodeCompressor,

@@ -28,8 +28,8 @@ export function findDataNodes(
 }
 
 /**
- * Returns one backup time per service. Each of the service's volumes has a latest backup, and the oldest of
- * those backups gives the service's time. The time is null if any of the volumes has no backup.
+ * Returns when each service was last backed up, based on its least recently backed up volume. The time is
+ * null if any volume has no backup.
  *
  * Local volumes with the same name hold different data on each node, so each node needs its own backup. If a
  * service's nodes are unknown, a backup from any node counts.
@@ -49,9 +49,8 @@ export function computeCoverage(
     const ids = [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].map((node) =>
       dataIdOf({ source: { kind: 'volume', volume, node }, name: volume, share: null }),
     )
-    // This volume may actually be a network share. If the volume was created separately, the service spec has
-    // no driver options for it, so it looks like a local volume. A share has the same data on every node, so
-    // also accept a backup of a share with this name.
+    // A network share that was created separately looks like a local volume in the service spec. A backup of
+    // a share with this name therefore counts too, for every node.
     return newest(volume, ({ dataId }) => ids.includes(dataId) || dataId.startsWith('share:'))
   }
   const found = new Map<string, string | null>()

@@ -37,8 +37,8 @@ const RETRY_DELAY_MS = 5000
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
 /**
- * Throws `input.invalid` if there is nothing to back up. If individual volumes or databases fail, those
- * failures are reported at the end.
+ * If a volume or database fails, the backup continues and reports the failure at the end.
+ * @throws AppError `input.invalid` if there is nothing to back up
  */
 export async function createBackups(
   action: BackupAction,
@@ -181,8 +181,8 @@ async function* backUp(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, StoredBackup> {
   let hasStarted = false
-  // The dump calls `onStart` when it starts. The byte count cannot show this, because it stays at 0 while the
-  // compressor on the node buffers its output.
+  // The byte count does not show whether a dump has started, because it stays at 0 while the node's
+  // compressor buffers its output.
   const onStart = (): void => void (hasStarted = true)
   for (let attempt = 1; ; attempt += 1) {
     const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }

@@ -101,11 +101,12 @@ function redisPassword(command: readonly string[], args: readonly string[]): str
 }
 
 /**
- * Checks that Redis loads its data from the paths that a restore writes to. A config file can change these
- * paths, and Redis would then start empty. Does nothing for other databases.
- *
- * Throws `engine.conflict` if the paths differ, or `host.commandFailed` if the settings cannot be read.
- * @param isLoading if true, also checks that append-only mode is off, because Redis ignores a dump in that mode
+ * Checks that Redis loads its data from the paths that a restore writes to. If a config file changed these
+ * paths, Redis would start empty.
+ * @param isLoading if true, also checks that append-only mode is off, because Redis ignores a dump in that
+ * mode
+ * @throws AppError `engine.conflict` if the paths differ, or `host.commandFailed` if the settings cannot be
+ * read
  */
 export async function checkDataFiles(
   engine: Engine,

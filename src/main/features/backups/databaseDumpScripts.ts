@@ -6,7 +6,7 @@ import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseTools {
   /**
-   * A script that writes the uncompressed dump to stdout. Piping the dump through a compressor would hide the
+   * A script that writes the dump to stdout. It does not compress the dump, because the pipe would hide the
    * dump tool's exit code.
    */
   readonly dump: string

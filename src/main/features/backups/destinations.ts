@@ -82,10 +82,10 @@ export class Destinations {
   }
 
   /**
-   * Tests the destination and saves it. The test writes, reads and removes a small file. If `draft` omits a
-   * secret, the stored value is kept.
-   * Throws `input.invalid` if a field is invalid or the test fails, and `object.name` if the name is taken.
-   * SSH errors are passed on.
+   * Tests the destination with a small file, then saves the destination. If `draft` omits a secret, the
+   * stored value is kept.
+   * @throws AppError with the code `object.name` if the name is taken, `input.invalid` if a field is invalid
+   * or the test fails, or `ssh.*`
    */
   async save(draft: DestinationDraft, isNew: boolean, signal: AbortSignal): Promise<BackupDestination> {
     const { destinationStore: store, secrets } = this.#deps

@@ -16,8 +16,9 @@ interface DumpOptions extends DatabaseContainer {
 
 /**
  * Streams a database dump. Stops the dump process if the caller cancels or stops reading.
- * Throws `host.commandFailed` if the dump fails, stalls or is incomplete. This error can come after the last
- * chunk was yielded. Can also throw `terminal.noShell` or `link.lost`.
+ * @throws AppError `host.commandFailed` if the dump fails, stalls or is incomplete, possibly after the last
+ * chunk
+ * @throws AppError `terminal.noShell` or `link.lost`
  */
 export async function* dumpDatabase(
   engine: Engine,

@@ -84,11 +84,9 @@ export const isRunningOn = ({ users }: NodeVolume): boolean =>
 export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
 
 /**
- * Avoids backing up the same data twice. If a database dump covers this volume, `volume.on` keeps only the
- * nodes that still need a separate backup. All of the following must be true on such a node:
- * - The volume is local, not a network share.
- * - A running container uses the volume.
- * - The database is not running there.
+ * Avoids backing up a volume that a database dump already covers. A local volume with the same name on
+ * another node holds different data, so that node stays in `volume.on` if a running container uses the volume
+ * there.
  */
 function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)

@@ -58,10 +58,10 @@ const CHECK_MARKER =
   '[ -e "$SWARMDECK_FOLDER/$SWARMDECK_MARKER" ] || { echo "swarmdeck: no data files" >&2; exit 1; }'
 
 /**
- * Throws `operation.failed` if a problem on the node causes the failure. Throws `engine.conflict` if the
- * server would store the data outside the volume. Can also throw `host.commandFailed`, `image.unresolved`
- * and any error from `dump.data`.
  * @returns a summary of the loaded data, such as `3 databases, 42 tables`
+ * @throws AppError `operation.failed` if a problem on the node causes the failure
+ * @throws AppError `engine.conflict` if the server would store the data outside the volume
+ * @throws AppError `host.commandFailed` or `image.unresolved`, or any error from `dump.data`
  */
 export async function loadDatabase(
   engine: Engine,
@@ -178,8 +178,8 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
   // If any argument contains a path or a variable, copy only the known options. The service's paths and
   // variables do not exist in the temporary container.
   const Cmd = inheritsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
-  // The Redis image's entrypoint changes the owner of only the working directory to the Redis user. Use the
-  // data folder as the working directory, so that Redis can write to it.
+  // The Redis image's entrypoint runs `chown` only on the working directory. Make the data folder the working
+  // directory, so that the Redis user can write to it.
   const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
   return {
     Env,

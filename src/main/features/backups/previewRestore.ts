@@ -106,8 +106,8 @@ export async function previewRestore(
       ...getSourceWarnings(plan, tools),
       loadConsequence,
       ...(isInPlace ? replaceConsequences : moveConsequences),
-      // Check the node's disk space, unless a file backup is being restored to a network share. A database
-      // dump always needs the space, because it is loaded on the node's disk first.
+      // Files restored to a network share need no space on the node. A database dump always does, because it
+      // is loaded on the node's disk first.
       ...(share === null || server !== null ? checkDiskSpace(node, backup.bytes, tools) : []),
     ],
     confirm: !isInPlace

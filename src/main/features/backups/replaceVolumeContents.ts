@@ -93,8 +93,8 @@ export function describeFileFailure({ status, output }: ScriptResult): string {
 }
 
 /**
- * Runs a script as root in a container without a network. Throws `image.unresolved` if the image cannot be
- * pulled. Docker API errors are passed on.
+ * Runs a script as root in a container without a network.
+ * @throws AppError `image.unresolved` if the image cannot be pulled, or any Docker API error
  */
 export async function runScript(
   { host, image, logins, volume }: ScriptJob,

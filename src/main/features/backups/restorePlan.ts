@@ -83,9 +83,10 @@ type Source = Pick<RestorePlan, 'backup' | 'server' | 'database'>
 type Target = Omit<RestorePlan, keyof Source>
 
 /**
- * Throws `engine.notFound` if the node does not exist, and `input.invalid` if the volume is unsuitable.
- * Throws `volume.inUse` if a service or container that uses the volume cannot be stopped. Errors from the
- * destination are passed on.
+ * @throws AppError `engine.notFound` if the node does not exist
+ * @throws AppError `input.invalid` if the volume is unsuitable
+ * @throws AppError `volume.inUse` if a service or container that uses the volume cannot be stopped
+ * @throws any error from the backup destination
  */
 export async function planRestore(
   { destination, copy: path, into }: RestoreAction,
@@ -430,9 +431,8 @@ export const toVolumeMove = (
 const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
 
 /**
- * Returns the spec changes to check for data that would be left behind. A restore can move services to
- * another node, away from their other volumes. The returned specs omit the mount that is being restored, so
- * only the other volumes are checked.
+ * A restore can move services to another node, away from their other volumes. Returns the spec changes to
+ * check for that risk. The specs omit the restored volume, so that only the other volumes are checked.
  */
 export async function getOtherVolumeChanges(
   plan: RestorePlan,

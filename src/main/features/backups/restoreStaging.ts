@@ -55,10 +55,9 @@ export async function createStaging(host: Host, staging: Staging, signal: AbortS
 export const releaseStaging = ({ staging }: Staging): void => void activeStagingVolumes.delete(staging)
 
 /**
- * Removes the staged backup. Also removes the volume that was created to receive the old data, if that volume
- * is empty.
- * Set `needsRepair` if the swap of old and restored data may have been interrupted. The result's
- * `isUntouched` is true if the repair finds that the swap never started.
+ * Removes the staged backup. The volume created for the old data is removed too if it is empty.
+ * Set `needsRepair` if the swap of old and restored data may have been interrupted.
+ * @returns `isUntouched: true` if the repair finds that the swap never started
  */
 export async function removeStaging(
   host: Host,

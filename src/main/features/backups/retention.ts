@@ -57,9 +57,8 @@ export function findSizeDrops(series: Series): SizeDrop[] {
 }
 
 /**
- * Returns the backups that retention must not delete. For each drop in size, the last backup before the drop
- * is protected. If that backup is damaged or failed a test, the nearest older usable backup is also
- * protected.
+ * A backup that is much smaller than the previous one suggests data loss, so retention must keep the previous
+ * one. If the kept backup is unusable, the next older usable backup is kept too.
  */
 export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
   new Set(

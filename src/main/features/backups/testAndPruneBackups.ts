@@ -12,9 +12,8 @@ import type { BackupTools } from './backupTools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 /**
- * Subtracted from the restore test interval. Without this margin, a weekly test of daily backups would run
- * only every eight days. For example, a test finishes on Monday at 02:10. When the next Monday's backup
- * starts at 02:00, less than a week has passed.
+ * Makes a restore test due slightly early. A test that finished on Monday at 02:10 is less than a week old at
+ * next Monday's 02:00 backup, so a weekly test would otherwise run every eight days.
  */
 const TEST_MARGIN_MS = DAY_MS / 4
 

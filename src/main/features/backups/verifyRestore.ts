@@ -40,7 +40,7 @@ const isNotFound = (error: unknown): boolean => error instanceof AppError && err
 
 /**
  * Checks that the volume contains the expected files. Nothing may write to them during the check.
- * Throws `operation.failed` if a file is missing or has the wrong size. Docker API errors are passed on.
+ * @throws AppError `operation.failed` if a file is missing or has the wrong size, or any Docker API error
  */
 export async function verifyVolume(
   engine: Engine,

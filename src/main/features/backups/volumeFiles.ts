@@ -47,7 +47,7 @@ interface ArchiveOptions {
 
 /**
  * Mounts the volume in a helper container, pauses the given containers, and yields the output of `read`.
- * Throws `engine.notFound` if the volume does not exist.
+ * @throws AppError `engine.notFound` if the volume does not exist
  */
 export async function* withMountedVolume(
   host: Host,
@@ -75,8 +75,8 @@ export async function* withMountedVolume(
 }
 
 /**
- * Yields the volume's files as a zstd-compressed tar archive. Throws `engine.conflict` if the archive is
- * incomplete because files changed during the read.
+ * Yields the volume's files as a zstd-compressed tar archive.
+ * @throws AppError `engine.conflict` if the archive is incomplete because files changed during the read
  */
 export async function* readArchive(
   engine: Engine,
@@ -100,9 +100,8 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
-    // After the first chunk is yielded, it is too late to fall back to the Docker API. However, the
-    // compressor writes a few bytes even if the Docker CLI fails immediately. `batchChunks` holds those bytes
-    // back, so the CLI's error is thrown before anything is yielded.
+    // The compressor writes a few bytes even if the Docker CLI fails immediately. `batchChunks` holds those
+    // bytes back, because falling back to the Docker API works only if nothing has been yielded.
     const compressed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'

@@ -53,9 +53,9 @@ export async function setAutolock(
 }
 
 /**
- * Rotates the unlock key. If Swarmdeck had saved the old key, it also saves the new key. The old key is kept
- * as long as an unreachable manager still needs it.
- * Throws `engine.conflict` if autolock is off.
+ * Rotates the unlock key, and saves the new key if the old key was saved. The old key is kept as long as an
+ * unreachable manager still needs it.
+ * @throws AppError `engine.conflict` if autolock is off
  */
 export async function rotateUnlockKey(
   engine: Engine,

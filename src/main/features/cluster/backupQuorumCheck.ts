@@ -20,8 +20,9 @@ export function quorumWithout(nodes: Iterable<SwarmNode>, id: string): Remaining
 }
 
 /**
- * Throws `input.invalid` for a worker and `engine.conflict` for an unreachable manager. Throws
- * `swarm.quorumAtRisk` if stopping the manager would break quorum and the user has not consented.
+ * @throws AppError `input.invalid` for a worker, or `engine.conflict` for an unreachable manager
+ * @throws AppError `swarm.quorumAtRisk` if stopping the manager would break quorum and the user has not
+ * consented
  */
 export function assertCanBackUp(node: SwarmNode, remaining: RemainingQuorum, consent: boolean): void {
   const { hostname: name } = node

@@ -47,16 +47,15 @@ const EAGER_TASKS_MAX_NODES = 50
 /** With this many tasks, loading is assumed to be slow. */
 const LARGE_SWARM_TASKS = 20_000
 /**
- * All tasks are loaded if too many services are unstable or too many nodes are down. This is the limit for
- * both.
+ * If the fraction of unstable services or of down nodes exceeds this, the tasks of all services are loaded.
  */
 const MAX_UNSTABLE_RATIO = 1 / 4
 /** Tasks are processed in chunks to avoid blocking the event loop. */
 const SERVICES_PER_CHUNK = 500
 
 /**
- * Reads /info, /swarm, /nodes, /services, /networks and /tasks. Throws a `swarm.*` error if the host is not a
- * manager of a working swarm.
+ * Reads /info, /swarm, /nodes, /services, /networks and /tasks.
+ * @throws AppError `swarm.*` if the host is not a manager of a working swarm
  */
 export async function readCluster(
   engine: Engine,
@@ -104,9 +103,8 @@ export async function readCluster(
 }
 
 /**
- * Loads the tasks of unstable services only. A service is unstable if its health is not `running`, or if it
- * has recent task exits or tasks on a down node. Its replica count alone may then be misleading. Returns null
- * if too many services are unstable or too many nodes are down.
+ * Loads tasks only for unstable services, whose replica counts alone may be misleading. Returns null if too
+ * many services are unstable or too many nodes are down.
  */
 async function readUnstableServiceTasks(
   engine: Engine,

@@ -36,7 +36,9 @@ interface Count {
 }
 
 export interface Exits {
-  /** The most recent exits, oldest first. Each `count` also includes exits that were dropped from this list. */
+  /**
+   * The most recent exits, oldest first. An exit's `count` includes earlier exits that are no longer listed.
+   */
   readonly list: readonly Exit[]
   /**
    * The slots whose history is incomplete, because Docker pruned tasks before Swarmdeck saw them. Maps each
@@ -64,8 +66,8 @@ export interface ExitContext {
   readonly history: number
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'updatedAt'>>
   /**
-   * Returns the tasks of all services, which are used to check whether a Docker restart caused an exit. If
-   * `present` is omitted, the result of the previous check is reused.
+   * Returns the tasks of all services, to check whether a Docker restart caused an exit. Without this
+   * callback, the result of the previous check is reused.
    */
   readonly present?: () => Iterable<Task>
 }
@@ -112,8 +114,8 @@ export function updateExits(
 }
 
 /**
- * Computes the restart count and crash streak of each exit. The count of a slot's oldest recorded exit is not
- * recomputed, because it includes earlier exits that are no longer in the list.
+ * Computes the restart count and crash streak at each exit. The oldest exit of a slot keeps its saved count,
+ * which includes exits that are no longer in the list.
  */
 function withCounts(list: readonly Exit[], truncatedSlots: Exits['cut'], resetAt: number): Exit[] {
   const latest = new Map<string, Exit>()
@@ -249,10 +251,7 @@ export const countRestarts = (slots: ReturnType<typeof getCurrentExits>): Count 
 })
 
 const MINUTE_MS = 60_000
-/**
- * A service is crash looping if it exits three times within this period. This value is also the upper limit
- * for `recoveryMs` in `isLoop`, which is how long a service must run without an exit to count as recovered.
- */
+/** A service is crash looping if it exits `MIN_LOOP_EXITS` times within this period. */
 const LOOP_WINDOW_MS = 10 * MINUTE_MS
 const MIN_LOOP_EXITS = 3
 /**
@@ -292,8 +291,8 @@ function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const isDense = exits.some(
     (exit, index) => exit.at - (exits[index + MIN_LOOP_EXITS - 1]?.at ?? -Infinity) <= LOOP_WINDOW_MS,
   )
-  // A service counts as recovered once it has run for `recoveryMs` without an exit. `recoveryMs` is four
-  // times the longest lifetime of a failed task, but at least 1 minute and at most 10 minutes.
+  // The service has recovered once it runs for `recoveryMs` without an exit. The longer its tasks ran before
+  // crashing, the longer it must stay up.
   const longestRunMs = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
   const recoveryMs = Math.min(LOOP_WINDOW_MS, Math.max(MINUTE_MS, 4 * longestRunMs))
   return isDense && now - last.at < recoveryMs

@@ -60,8 +60,8 @@ export function siteFindings({
 }
 
 /**
- * Returns true if it is too early to report that a service's websites have recovered. That is the case if a
- * site has not been checked yet, or if it is still down, possibly for a different reason.
+ * Whether it is too early to report that a service's websites have recovered, because a site is still down
+ * (for any reason) or has not been checked yet.
  */
 export const isSiteRecoveryUnknown = ({ sites }: Pick<ClusterState, 'sites'>, id: string): boolean =>
   sites?.some(

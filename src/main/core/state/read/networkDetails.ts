@@ -40,7 +40,8 @@ export const listAttachedServices = (
 
 /**
  * Inspects the network on the manager and on every ready node, because each node lists only its own
- * containers. Throws `engine.notFound` if the network does not exist.
+ * containers.
+ * @throws AppError `engine.notFound` if the network does not exist
  */
 export async function readNetworkDetails(
   engine: Engine,

@@ -209,8 +209,8 @@ const globalJson = z.object({
 })
 
 /**
- * Chooses the tag of the SDK image. If the image may lack the exact SDK version that global.json requires,
- * `replaces` is set to that version. The build must then change the version in global.json.
+ * Chooses the tag of the SDK image. `replaces` is a version in global.json that the image may lack, and that
+ * the build must therefore overwrite.
  */
 async function chooseSdkImage(
   { read }: AppFolder,

@@ -312,9 +312,8 @@ async function detectPackageManager(
   if (pnpmLock !== null || declaredManager?.[1] === 'pnpm') {
     const format = /^lockfileVersion: '?(\d+)/m.exec(pnpmLock ?? '')?.[1]
     const version = versionOf('pnpm') ?? (format === '5' ? '7' : format === '6' ? '8' : '10')
-    // pnpm 10 runs install scripts only for packages on an approval list. A project written for pnpm 9 has no
-    // such list, and the lock file does not reveal which of the two versions the project uses. So if there is
-    // no list, allow all install scripts.
+    // pnpm 10 runs install scripts only for approved packages. A project without an approval list may be
+    // written for pnpm 9, whose lock file looks the same, so allow all its install scripts.
     const hasApprovalList = /BuiltDependencies|allowBuilds/i.test(
       `${JSON.stringify(pnpm)}${await read('pnpm-workspace.yaml')}`,
     )
@@ -396,8 +395,8 @@ async function findStartCommand(
     (name) =>
       scripts[name] !== undefined &&
       !devServerCommands.test(scripts[name]) &&
-      // A static site's start script usually starts only a preview server. So for a static site, use the
-      // script only if it runs a server file.
+      // In a static site, the start script is usually just a preview server. Use the script only if it runs a
+      // server file.
       (framework?.pages === undefined || runsFile.test(scripts[name])),
   )
   if (script !== undefined) {

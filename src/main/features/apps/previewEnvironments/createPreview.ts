@@ -35,7 +35,10 @@ import {
 
 type CreatePreviewAction = ActionOf<'app.preview'>
 
-/** Throws `engine.notFound` if the app does not exist, or `input.invalid` if the app is itself a preview. */
+/**
+ * @throws AppError `engine.notFound` if the app does not exist, or `input.invalid` if the app is itself a
+ * preview
+ */
 export async function readParentApp(engine: Engine, app: string, signal: AbortSignal) {
   const { Spec: spec } = await readService(engine, app, signal)
   const labels = labelsOf(spec)
@@ -214,8 +217,9 @@ export async function previewCreatePreview(
 }
 
 /**
- * Throws `input.invalid` for an invalid app, branch or pull request, and `engine.conflict` if the requested commit
- * is not the latest. Also throws any error from `deployApp`.
+ * @throws AppError `input.invalid` for an invalid app, branch or pull request
+ * @throws AppError `engine.conflict` if the requested commit is not the latest
+ * @throws any error from `deployApp`
  */
 export async function createPreview(
   engine: Engine,

@@ -63,9 +63,8 @@ export class PreviewReconciler {
     { readonly commit: string; readonly at: number; readonly why: string }
   >()
   /**
-   * Maps each app to the name of its most recently started preview. The name is needed to check whether that
-   * preview is still building. The service list cannot show this, because the service is created only after
-   * the build.
+   * The name of each app's most recently started preview. A preview that is still building has no service
+   * yet, so it cannot be found in the service list.
    */
   readonly #lastStarted = new Map<string, string>()
 

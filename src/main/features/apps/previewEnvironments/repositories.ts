@@ -7,8 +7,8 @@ import { inspectSource, type InspectedSource } from '../inspectSource.ts'
 import { getPullRequest, listOpenPullRequests } from './pullRequests.ts'
 
 /**
- * All methods throw `git.*` errors. Pass `maxAgeMs` to accept a cached response, which helps to stay within
- * the Git server's rate limit.
+ * Errors have `git.*` codes. Pass `maxAgeMs` to accept a cached response, which helps to stay within the Git
+ * server's rate limit.
  */
 export interface Repositories {
   /** @param only the name of a single branch to query. Without it, a very long branch list is truncated. */

@@ -45,8 +45,8 @@ const DIAGNOSTICS_TIMEOUT_MS = 10_000
 
 /**
  * Sends a request to the site and diagnoses any problem.
- * @param history the address at which the site last worked. Only background checks pass this parameter. They
- * collect no diagnostics if the site works.
+ * @param history the address at which the site last worked. Set only for background checks, which skip
+ * diagnostics for a working site.
  */
 export async function checkSite(
   target: CheckedSite,
@@ -70,9 +70,8 @@ export async function checkSite(
     ? noDiagnostics
     : await collectDiagnostics(probe, site, target, state, tools, limit)
   signal.throwIfAborted()
-  // A site behind a CDN serves the CDN's certificate instead of the swarm's. Comparing the two would raise a
-  // false alert that DNS points to the wrong server. So background checks skip the comparison if the served
-  // certificate is trusted.
+  // A certificate that differs from the swarm's suggests that DNS points to the wrong server, but a CDN also
+  // serves its own certificate. To avoid false alerts, background checks accept any trusted certificate.
   const mayBeCdn = history !== undefined && response?.certificate?.trusted === true
   const check = diagnoseSite(
     probe,
@@ -87,9 +86,8 @@ export async function checkSite(
 }
 
 /**
- * Returns the site to check for an app. Throws `engine.notFound` if the app has no URL or does not use
- * `domain`.
  * @param domain one of the app's domains. If undefined, the app's main URL is used.
+ * @throws AppError `engine.notFound` if the app has no URL or does not use `domain`
  */
 export function findAppSite(app: App, domain: string | undefined, { services }: ClusterState): CheckedSite {
   const service = services.get(app.serviceId)

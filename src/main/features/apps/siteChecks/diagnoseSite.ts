@@ -193,9 +193,8 @@ export function diagnoseSite(
   }
 
   const { code, certificate: servedCertificate, isPlain404 } = probe
-  // A domain can resolve to an address outside this swarm for two reasons. The DNS record may be wrong, or a
-  // router or load balancer may forward the traffic to the swarm. Compare certificates to tell these cases
-  // apart. If traffic is forwarded, the domain serves the same certificate as this swarm's Traefik.
+  // An address outside the swarm does not prove that DNS is wrong, because a router or load balancer may
+  // forward the traffic. In that case, the domain serves the same certificate as this swarm's Traefik.
   const isOtherServer =
     isOtherAddress &&
     (diagnostics.matchesOurCertificate === false ||

@@ -33,9 +33,8 @@ export async function probeThroughSsh(
     const address = addresses.find((each) => isIP(each) === 4) ?? addresses[0]
     if (address !== undefined) return { address }
     return (options.resolve ?? resolveLocally)(name).catch((error: unknown) => {
-      // The local lookup failed too. Report that the name does not exist only if getent on the manager agrees
-      // (exit code 2). If getent failed for another reason, the name may still exist in the manager's
-      // network.
+      // The name may exist only in the manager's network. Pass on the local lookup error only if getent on
+      // the manager also reported "not found" (exit code 2).
       throw output?.code === 2 ? error : new Error('The manager could not resolve the hostname.')
     })
   }

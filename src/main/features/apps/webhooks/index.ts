@@ -14,9 +14,9 @@ import type { FollowedRepository } from '../watchCommits.ts'
 import { generateSecret, parseRepositoryName, senderOf, verifySignature } from './signature.ts'
 
 /**
- * Handles an incoming webhook request and returns a result message. Throws `rpc.forbidden` or
- * `input.invalid`.
+ * Handles an incoming webhook request and returns a result message.
  * @param body reads the request body, or returns null if it is too large
+ * @throws AppError `rpc.forbidden` or `input.invalid`
  */
 export type ReceiveWebhook = (
   connectionId: string,

@@ -23,8 +23,9 @@ import { saveImages, type StoreImage } from './saveImages.ts'
 type Context = ActionContext<BackupTools>
 
 /**
- * Decides whether the backup includes a cluster definition, and returns null if it does not. Throws
- * `input.invalid` if secret values or images are requested for a backup that cannot include a definition.
+ * Returns null if the backup does not include a cluster definition.
+ * @throws AppError `input.invalid` if secret values or images are requested for a backup that cannot include
+ * a definition
  */
 export async function planDefinition(
   action: BackupAction,

@@ -6,9 +6,8 @@ const missingCountOf = ({ tested, missingCount }: StoredDefinition): number =>
   tested?.missingCount ?? missingCount
 
 /**
- * Returns the cluster definitions that expire once `added` is stored. The most complete definition (the one
- * with the fewest missing items) never expires, so a series of incomplete backups cannot push out the last
- * complete backup. If several are equally complete, the newest of them is kept.
+ * Returns the cluster definitions that expire once `added` is stored. The definition with the fewest missing
+ * items is always kept, so that incomplete backups cannot push out the last complete backup.
  * @param earlier the other definitions of the same swarm, stack and backup rule, newest first
  */
 export function findExpiredDefinitions(

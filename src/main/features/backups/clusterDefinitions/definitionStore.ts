@@ -134,8 +134,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
      */
     list: async (destination: string, signal: AbortSignal): Promise<DefinitionSummary[]> => {
       const { definitions, sizes, isAllReadable } = await scan(destination, DEFINITIONS_FOLDER, signal)
-      // Return early only if every manifest is readable. Otherwise, continue, so that `backupStore.list`
-      // reports the unreadable manifest to the user.
+      // If a manifest is unreadable, continue so that `backupStore.list` reports it to the user.
       if (definitions.length === 0 && isAllReadable) return []
       const backups = (await backupStore.list(destination, signal)).filter(isUsable)
       const existingPaths = new Set([...sizes.keys(), ...backups.map(({ path }) => path)])
@@ -160,8 +159,9 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       ),
 
     /**
-     * Returns the decrypted definition, which contains secrets. Throws `backup.notFound`, `backup.damaged` or
-     * `backup.destinationRefused`. Throws `input.invalid` if a newer version of Swarmdeck saved it.
+     * Returns the decrypted definition, which contains secrets.
+     * @throws AppError `backup.notFound`, `backup.damaged` or `backup.destinationRefused`
+     * @throws AppError `input.invalid` if a newer version of Swarmdeck saved the definition
      */
     read: async ({ destination, path }: BackupRef, signal: AbortSignal): Promise<ClusterDefinition> => {
       const storage = await open(destination, signal)

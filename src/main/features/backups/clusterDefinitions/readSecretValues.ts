@@ -49,9 +49,9 @@ async function listTasks(
 }
 
 /**
- * Returns the base64-encoded values by secret ID. If some secrets could not be read, `problem` explains why.
- * Secrets that cannot be read from a running container are mounted in a temporary service. If that service
- * cannot be removed afterward, `warn` is called, even if the backup was canceled.
+ * Reads secret values from running containers, or else through a temporary service.
+ * @param warn called if the temporary service cannot be removed, even after a cancellation
+ * @returns the base64-encoded values by secret ID, and a `problem` if some could not be read
  */
 export async function readSecretValues(
   secrets: readonly SavedObject[],

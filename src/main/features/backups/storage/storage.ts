@@ -8,9 +8,9 @@ export interface StoredFile {
 
 export interface BackupStorage {
   /**
-   * Writes a file atomically, replacing any file of the same name. Throws `backup.destinationRefused` or
-   * `backup.destinationFull`. Errors from `data` and from an SSH connection are passed on.
+   * Writes a file atomically, replacing any file of the same name.
    * @param expectedBytes a rough estimate, such as the size of the previous backup
+   * @throws AppError `backup.destinationRefused` or `backup.destinationFull`, or any error from `data` or SSH
    */
   write(
     path: string,

@@ -26,13 +26,13 @@ import { tarEntries } from './tarEntries.ts'
 const neverAborted = new AbortController().signal
 
 /**
- * Creates a function that imports new archives. A call during an import waits for that import instead of
- * starting another. The function throws `store.failed` if the folder cannot be read.
+ * Creates a function that imports new archives. Concurrent calls share one import, which fails with the error
+ * code `store.failed` if the folder cannot be read.
  */
 export function createImporter(folder: string): () => Promise<void> {
   /**
-   * The size and ctime of each invalid archive. If either value changes, the import is retried. For example,
-   * the file may still have been in the middle of a slow copy.
+   * The size and ctime of each invalid archive. An archive may be invalid only because it is still being
+   * copied, so the import is retried when either value changes.
    */
   const invalidArchives = new Map<string, string>()
   let importing: Promise<void> | null = null
