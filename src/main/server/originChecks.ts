@@ -1,6 +1,5 @@
-// Checks the Host and Origin headers of requests to the browser host. A malicious website can make a browser
-// send cross-origin requests to the browser host. The website can also point its own domain at this computer
-// (DNS rebinding). These checks block both attacks.
+// Checks the Host and Origin headers. This stops a malicious website from reaching Swarmdeck's HTTP server
+// through cross-origin requests or DNS rebinding.
 import { isIP } from 'node:net'
 
 const loopback = new Set(['127.0.0.1', 'localhost', '::1'])

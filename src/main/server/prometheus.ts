@@ -74,8 +74,8 @@ export async function scrape(
       }
     }),
   )
-  // Reading a cluster's resource usage requires an open connection to each of its nodes. To limit the number
-  // of connections, only some clusters are selected to report resource usage.
+  // Reading resource usage takes a connection to every node. To limit open connections, read it for only some
+  // clusters.
   const sizes = new Map(
     summaries.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
   )

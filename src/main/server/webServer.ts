@@ -1,6 +1,5 @@
-// The HTTP server for using Swarmdeck in a browser. It serves pages, WebSockets, the REST API and metrics on
-// one port. Every request needs valid Host and Origin headers. Requests also need a token, with two
-// exceptions: pages need no token, and Git webhooks are verified by their signature.
+// Serves pages, WebSockets, the REST API and metrics on one port. Requests need valid Host and Origin headers
+// and, except for pages, a token. Git webhooks are verified by their signature instead.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { hostname } from 'node:os'
 import { contract, type Handlers } from '../../shared/contract/index.ts'

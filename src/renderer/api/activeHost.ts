@@ -50,9 +50,8 @@ interface Page extends Pick<Window, 'localStorage' | 'addEventListener'> {
 }
 
 /**
- * Returns the name of the always-on host that this window shows, or null for this computer. Session storage
- * keeps the selection across reloads. A new window reads local storage instead, which has the selection from
- * the most recently used window.
+ * Returns the name of the always-on host that this window shows, or null for this computer. A reloaded window
+ * keeps its selection. A new window takes the selection of the most recently used window.
  */
 export function restoreSelectedHost(page: Page): string | null {
   const name = (page.sessionStorage.getItem(STORAGE_KEY) ?? page.localStorage.getItem(STORAGE_KEY)) || null

@@ -31,9 +31,8 @@ const stateOf = { connecting: 'connecting', open: 'open', lost: 'reconnecting', 
 /**
  * Connects to the backend, over IPC in the desktop app and over a WebSocket in a browser.
  *
- * After the connection is lost, queries and streams wait until it is restored. Commands fail immediately with
- * `rpc.disconnected`, because applying a change a minute after the click would surprise the user. At startup,
- * commands do wait for the first connection.
+ * All calls wait for the first connection. After a disconnect, queries and streams wait for the reconnect,
+ * but commands fail immediately: a change applied a minute after the click would surprise the user.
  */
 export function connectApi(open: TransportOpener = chooseTransport(window)): ConnectedApi {
   const connection = createReconnectingTransport(open)

@@ -33,8 +33,8 @@ export const appInfoQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.app,
     queryFn: ({ signal }) => client.app.info(undefined, { signal }),
-    // The keyring may become available after startup. Until secrets can be saved permanently, the result
-    // therefore goes stale after 5 s.
+    // Secrets cannot be saved without the keyring, which may become available after startup. Cache the result
+    // only briefly until it does.
     staleTime: ({ state }) => (state.data?.secrets.persistent === false ? 5_000 : Infinity),
   })
 

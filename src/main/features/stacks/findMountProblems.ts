@@ -31,10 +31,9 @@ export function findHiddenDatabaseMounts(
 }
 
 /**
- * Finds CIFS passwords that contain an unescaped comma. The kernel treats such a comma as the end of the
- * password. Swarmdeck's password masking does the same, so it would reveal the text after the comma. To
- * prevent that, this function also escapes the commas in passwords that come from variables.
- * @returns the problems found, and a copy of the requests with those commas escaped
+ * Finds CIFS passwords with an unescaped comma, which the kernel reads as the end of the password.
+ * @returns the problems, and a copy of the requests in which passwords from variables are escaped. Without
+ * the escaping, password masking would also stop at the comma and reveal the rest.
  */
 export function checkSharePasswords(
   requests: StackRequests,

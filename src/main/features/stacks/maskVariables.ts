@@ -58,8 +58,8 @@ export function maskFields(values: readonly string[], fields: readonly PlanField
       text === null ? null : maskText(values, text),
     )
     if (before === undefined || after === undefined) return field
-    // Hide the whole old value if fewer secrets were masked in it than in the new value. The old value may
-    // contain a secret that Swarmdeck does not know, such as a secret deployed with the Docker CLI.
+    // The old value may contain a secret that Swarmdeck does not know, such as one deployed with the Docker
+    // CLI. So if the old value has fewer masked parts than the new value, hide all of it.
     const now =
       before !== null && countNewMasks(field.now, before) < countNewMasks(field.after, after)
         ? MASKED_VALUE

@@ -154,8 +154,7 @@ describe('revisions', () => {
       profiles: [],
     }
     expect(JSON.stringify(withoutSecrets(source, ['key.txt']))).not.toContain('hush')
-    // `kept` lists the secret files that are sent without content. A revision has its own list of secret
-    // files, so `kept` is not stored.
+    // A revision already has a list of its secret files, so the duplicate list in `kept` is not stored.
     expect(withoutSecrets({ ...source, kept: ['key.txt'] }, ['key.txt'])).not.toHaveProperty('kept')
   })
 })

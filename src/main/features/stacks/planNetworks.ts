@@ -151,8 +151,7 @@ function findNameConflict(
       },
     ]
   }
-  // A local network with the same name is not a conflict if the request sets CheckDuplicate to false. Older
-  // Docker versions then allow a swarm network and a local network to share a name.
+  // Older Docker versions let a swarm network and a local network share a name if CheckDuplicate is false.
   if (sameNameNetworks.length === 0 || body['CheckDuplicate'] === false) return []
   return [
     {

@@ -136,8 +136,7 @@ function planNewObject(
 
 /**
  * @param isSame whether a secret's content matches the deployed value, or null if that is unknown
- * @param sizeProblem the result of `checkSize`. It is ignored if a secret has no data, because the deployed
- * value is then kept.
+ * @param sizeProblem the result of `checkSize`
  */
 function planExistingObject(
   object: Omit<DesiredObject, 'verb'> & { readonly live: LiveObject; readonly newName: NewObjectName },

@@ -52,8 +52,8 @@ export function planServices(
     const existing = live.services.find((each) => each.name === name) ?? null
     const image = imageOf(requested)
     const resolveImage = resolveModeFor(name)
-    // Registry lookups are stored per image, so one may exist only because another service uses the same
-    // image. Use the result only if this service also needs its image resolved to a digest.
+    // Services with the same image share one registry lookup. Use its result only if this service needs its
+    // image resolved to a digest.
     const imageLookup = shouldResolveImage(toDockerService(existing), requested, resolveImage)
       ? (imageLookups.get(image) ?? null)
       : null

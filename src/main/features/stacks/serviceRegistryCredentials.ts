@@ -7,12 +7,8 @@ import type { LiveService } from './readLiveSwarm.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 
 /**
- * Returns true if the deploy should leave the service's registry credentials unchanged. They may be newer
- * than the credentials saved in Swarmdeck, for example if CI set them.
- * The deploy sends the saved credentials only if the registry has not rejected them and one of these applies:
- * - The registry accepted the saved credentials during the image lookup.
- * - The image comes from a different repository than before.
- * - The service is new.
+ * Whether the deploy should keep the service's registry credentials instead of sending the credentials saved
+ * in Swarmdeck. The service's credentials may be newer, for example if CI set them.
  * @param image the image that will be deployed
  * @param lookup the result of the registry lookup, or null if the image was not looked up
  */

@@ -89,8 +89,8 @@ async function prepareChange(
       `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
     )
   const { number, outcome } = from.revision
-  // The files of a failed stack deploy do not describe the running stack, so do not edit them. A revision
-  // without a plan is exempt, because it records an update of a single service, not a stack deploy.
+  // The files of a failed stack deploy do not describe the running stack, so do not edit them. `plan` is null
+  // if the revision records a single service update instead of a stack deploy.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = getRevisionSource(from, tools.stacks)
@@ -141,8 +141,8 @@ export async function saveChangedFile(
     digestsOf(serviceFields(canonicalizeSpec(spec, networks))),
   )
   const fieldDigests = new Map(Object.entries(document.digests[after.Name] ?? {}))
-  // Update only the hashes of the fields that this change touched. The other hashes stay the same, so earlier
-  // manual changes to those fields still count as drift.
+  // Update only the hashes of the changed fields, so that earlier manual changes to other fields still count
+  // as drift.
   for (const field of new Set([...Object.keys(previous ?? {}), ...Object.keys(next ?? {})])) {
     const now = next?.[field]
     if (now === previous?.[field]) continue

@@ -273,8 +273,8 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     const known = await plan(stackFile(), { files: { 'key.txt': 'another' } })
     expect(known.findings[0]).toMatchObject({ code: 'plan.dataChanged', newName: { name: 'labst_key_v2' } })
 
-    // For a secret that was created outside Swarmdeck, Docker reports the conflict before the deploy changes
-    // any service.
+    // Swarmdeck has no fingerprint for a secret that the CLI created. Docker rejects the new value instead,
+    // before the deploy changes any service.
     await clean()
     deployByCli(stack, { 'stack.yml': stackFile(), 'key.txt': 'hush', 'motd.txt': 'hello' })
     const secret = await deploy(stackFile({ version: '2.0' }), { files: { 'key.txt': 'another' } })

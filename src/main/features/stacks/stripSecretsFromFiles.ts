@@ -18,9 +18,8 @@ export function secretFilesOf({ read }: ComposeFile, source: StackSource): strin
 }
 
 /**
- * Returns the stack source without the files that contain secrets. The result's `kept` field lists the paths
- * of those files. Unreferenced files are removed too, because one of them may hold the value of a secret that
- * has since become external.
+ * Removes the secret files from a stack source and lists their paths in `kept`. Unreferenced files are
+ * removed too, because they may still hold the value of a secret that is now declared `external`.
  *
  * The caller must encrypt the result's `env` before storing it.
  */

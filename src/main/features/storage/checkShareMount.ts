@@ -33,11 +33,9 @@ const MAX_MISSING_LEVELS = 4
 const PORTMAPPER_PORT = 111
 
 /**
- * Checks that the node can mount the share, and leaves nothing behind on the node. Does nothing if the
- * volume is not a share.
- * Returns `created: true` if the share's folder was missing and has been created.
- * Throws `volume.mountFailed` if the mount fails. If a fix is known, the error's `details.fix` is a `ShareFix`.
- * Can also throw `image.unresolved` or `timeout`.
+ * Checks that the node can mount the share, and leaves nothing behind on the node. A failed mount throws an
+ * error with the code `volume.mountFailed`, and with a `ShareFix` in `details.fix` if a fix is known.
+ * @returns `created: true` if the check created a missing folder on the share
  */
 export async function checkShareMount(
   host: Host,
@@ -110,9 +108,8 @@ export const describeShareFix = (fix: ShareFix): string =>
     : 'the server exports this path for NFS version 3 only; in version 4, paths are relative to the server’s root export (fsid=0)'
 
 /**
- * The script succeeds if the folder is missing and can be created. To check for write access, it creates and
- * removes a test folder. A successful mount is not enough, because NFS 4 also lets clients mount an export's
- * parent folders, which are read-only.
+ * The script succeeds if the folder is missing and can be created. It tests write access with a temporary
+ * folder, because NFS 4 also lets clients mount the read-only parent folders of an export.
  */
 const isMissingScript = (folder: string): string =>
   `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`

@@ -13,15 +13,11 @@ export interface NodeRef {
 const TIMEOUT_MS = 12_000
 
 /**
- * Returns the spec of the volume to migrate to. If the migration copies no data and sets no options, an
- * existing volume with the requested name is reused. The user can therefore undo a migration by migrating
- * back to the old volume.
+ * Returns the spec of the volume to migrate to, or throws if its name conflicts with an existing volume. A
+ * migration that copies no data and sets no options may reuse an existing volume, so that the user can
+ * migrate back to the old volume.
  *
- * `copiedOn` lists the nodes on which data will be copied. Connection errors from other nodes are ignored.
- *
- * Throws `input.invalid` for the `name` field in these cases:
- * - Any node already has the volume, with different options.
- * - A node in `copiedOn` already has the volume.
+ * `copiedOn` lists the nodes on which data will be copied. The name must be unused on those nodes.
  */
 export async function checkVolumeName(
   requested: VolumeSpec,
@@ -42,8 +38,7 @@ export async function checkVolumeName(
         return existing === null ? [] : [{ hostname, isCopied, there: existing }]
       } catch (error) {
         signal.throwIfAborted()
-        // Skip a node that has just become unreachable. If the volume's data has to be copied on that node,
-        // fail instead.
+        // An unreachable node is an error only if data must be copied on that node.
         if (isCopied || !(error instanceof AppError || deadline.aborted)) throw error
         return []
       }

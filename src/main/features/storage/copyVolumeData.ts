@@ -15,10 +15,9 @@ import type { VolumeSpec } from './volumeApi.ts'
 export const copyLabel = 'swarmdeck.volume-copy'
 
 /**
- * Runs the copy in a temporary container, and pulls its image if needed. If the connection drops, this
- * function reconnects and keeps waiting for the container. The container is always removed afterward.
- * Throws `input.invalid` if data would be overwritten, and `host.commandFailed` if the copy fails. Can also
- * throw `image.unresolved`, `volume.mountFailed` or the signal's abort reason.
+ * Copies the data in a temporary container, which is always removed afterward. Reconnects if the connection
+ * drops. Throws an error with the code `input.invalid` if data would be overwritten, or `host.commandFailed`
+ * if the copy fails.
  */
 export async function* copyVolumeData(
   host: Host,

@@ -23,9 +23,8 @@ export interface FillVolumeOptions {
 const CLEANUP_TIMEOUT_MS = 20_000
 
 /**
- * Uploads the files through a container that is never started, and pulls its image if needed. Safe to retry.
- * Throws `image.unresolved` if the image cannot be pulled, and `object.name` if the volume exists with
- * different options. Errors from Docker are passed on.
+ * Uploads the files through a container that is never started. Safe to retry. Throws if the container's image
+ * cannot be pulled, or if the volume exists with different options.
  */
 export async function createVolumeWithFiles(
   engine: Engine,

@@ -71,8 +71,7 @@ export function createStorageFeature(
     publish: (id, shares) => clusters.setShares(id, shares),
     log: deps.log,
   })
-  // Share check results are kept only in memory, so Swarmdeck processes cannot share them. Each process that
-  // shows cluster health runs its own checks.
+  // Check results are kept only in memory, so each process that shows cluster health runs its own checks.
   if (deps.worksInBackground === true) void watch.run(work.signal, deps.shareCheckIntervalMs)
   return {
     profiles,

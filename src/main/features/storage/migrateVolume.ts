@@ -27,8 +27,8 @@ import { describeLeftoverVolume } from './leftoverVolume.ts'
 import { createVolume, listVolumeContainers, removeVolume, type VolumeContainer } from './volumeApi.ts'
 
 /**
- * Plans the migration and returns its steps without running them. Throws `data.atRisk` if the action omits
- * `copy`. Errors from `planMigration` are passed on.
+ * Plans the migration and returns its steps without running them. Throws an error with the code `data.atRisk`
+ * if the action does not say whether to copy the data.
  */
 export async function migrateVolume(action: MigrateAction, context: ActionContext): Promise<AcceptedAction> {
   const { tools } = context

@@ -109,8 +109,8 @@ export async function planMigration(
     spec: rawService.parse(each).Spec,
   }))
   const isShare = ['nfs', 'cifs'].includes(volumeKind(target.driver, target.options))
-  // Record the nodes that run the copy, so that backup rules can switch to one of them. A share's volume
-  // exists only on nodes that have mounted it, and these nodes mount it for the copy.
+  // Backup rules need a node that has the new volume. A network share's volume exists only on nodes that have
+  // mounted it, so record the nodes that run the copy.
   const copiedTo =
     isShare && copySources.length > 0 ? { nodeIds: copySources.map(({ node }) => node.id) } : {}
   const services = currentServices.map(({ id, name: service, image, spec }) => {

@@ -40,9 +40,9 @@ const isDefaultLocalVolume = ({ driver, options }: VolumeSpec): boolean =>
 
 /**
  * Adds the stack label that `docker stack deploy` would add, so that the next deploy does not restart the
- * service. External volumes get no stack label. A local volume without options or labels counts as external,
- * unless it replaces a volume that belongs to the stack.
- * @param replaces the name of the volume being replaced
+ * service. External volumes get no stack label.
+ * @param replaces the name of the volume being replaced. If that volume belongs to the stack, so does the new
+ * volume.
  */
 export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: string): VolumeSpec {
   const stack = stackOf(labelMap.parse(spec['Labels']))

@@ -1,6 +1,6 @@
-// Determines the driver and options for a volume mount. If the action specifies none, they are copied from
-// the existing volume. This lets other nodes create an identical volume, and the renderer never needs the
-// password in the options.
+// Determines the driver and options for a volume mount. By default, they are copied from the existing volume,
+// so that other nodes can create an identical volume. Copying them here keeps any password out of the
+// renderer.
 import { z } from 'zod'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

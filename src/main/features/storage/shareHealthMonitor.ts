@@ -18,8 +18,8 @@ export interface ShareHealthMonitorDeps {
 
 interface NodeRecord {
   /**
-   * The IDs of this node's tasks that had volumes at the last check. A node without shares is checked again
-   * only when these IDs change.
+   * The IDs of the tasks that mounted volumes on this node at the last check. A node without network shares
+   * is checked again only when these IDs change.
    */
   readonly tasks: string
   readonly shares: readonly NodeShare[]

@@ -11,9 +11,10 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 export interface ShareProfiles {
   list(): ShareProfile[]
   /**
-   * If `password` is omitted, the stored password is kept. If it is empty, the stored password is deleted. To
-   * copy another profile's password to a new profile, pass that profile's ID as `passwordOf`.
-   * Throws `object.name` if the name is taken, and `engine.notFound` if no profile has the given `id`.
+   * Omit `password` to keep the stored password, or pass an empty string to delete it. `passwordOf` is the ID
+   * of a profile whose password is copied to a new profile.
+   * Throws an error with the code `object.name` if the name is taken, or `engine.notFound` for an unknown
+   * `id`.
    */
   save(input: {
     readonly id?: string | undefined

@@ -84,8 +84,8 @@ export function suspendRecovery(
   journal: ReplicaJournal,
 ): () => void {
   for (const { id, name } of stoppedServices) {
-    // Set the journal entry's `from` count to 0 before deleting the entry. If `from` were nonzero, the
-    // cleanup at shutdown would assume that the service was restarted, but it is still stopped.
+    // Deleting a journal entry marks the service as restarted if the entry's `from` count is above 0. This
+    // service is still stopped, so set the count to 0 first.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }
@@ -204,10 +204,9 @@ export function restartServicesStep(
 }
 
 /**
- * Waits until the service is running on the nodes with its data, then removes its temporary placement
- * constraints. If the service does not start, the constraints stay, so that it cannot start on another node
- * with an empty volume.
- * Throws `data.leftBehind` if the service runs on another node, and `operation.failed` if it does not start.
+ * Waits until the service runs on the nodes with its data, then removes its temporary placement constraints.
+ * Throws if the service runs elsewhere or does not start. A service that does not start keeps the
+ * constraints, so that it cannot start on another node with an empty volume.
  */
 export async function* returnToNode(
   serviceId: string,

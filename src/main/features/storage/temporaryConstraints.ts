@@ -128,8 +128,8 @@ export async function checkPin(
   if (update === 'updating' || update === 'rollback_started')
     return { state: 'waiting', reason: 'its update is still running' }
 
-  // Ignore a node that the service was pinned to if the service's constraints now exclude that node. In that
-  // case, the service was moved on purpose, for example by a restore.
+  // If the service's constraints now exclude a pinned node, the service was moved on purpose, for example by
+  // a restore. Do not expect tasks on that node.
   const expectedNodeIds = pin.nodes.filter((id) => {
     const node = nodes.get(id)
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))

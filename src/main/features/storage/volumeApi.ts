@@ -54,9 +54,9 @@ export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: Volum
   )
 
 /**
- * Creates the volume, or returns false if an identical volume exists. It checks for an existing volume
- * first, because Docker reports success even if that volume has different options.
- * Throws `object.name` if the existing volume has different options.
+ * Creates the volume, or returns false if an identical volume exists. If the volume exists with different
+ * options, Docker would report success, so this function checks first and throws an error with the code
+ * `object.name`.
  */
 export async function createVolume(engine: Engine, spec: VolumeSpec, signal: AbortSignal): Promise<boolean> {
   const existing = await inspectVolume(engine, spec.name, signal)
@@ -221,8 +221,7 @@ function inUseError(name: string, containers: readonly VolumeContainer[]): AppEr
     'volume.inUse',
     `${name} cannot be removed: ${reason} (${names}${containers.length > 3 ? ', …' : ''}).`,
     {
-      // Suggest waiting. The container that copies the volume runs to completion even if the migration was
-      // interrupted.
+      // The copy runs to completion even if its migration was interrupted, so suggest waiting.
       ...(isBeingCopied ? { hint: 'Try again when the volume has been copied.' } : {}),
       ...(areAllStoppedTasks
         ? { hint: 'You can force the removal. This also deletes the stopped containers and their logs.' }

@@ -46,9 +46,8 @@ interface StartedCommand extends CommandOptions {
 }
 
 /**
- * Wraps a shell command in a parent shell, so that Swarmdeck can always find the command to stop it.
- * Swarmdeck finds the process by a marker in its environment. The command could lose that marker by changing
- * its user or environment, but the parent shell keeps it.
+ * To stop a command, Swarmdeck finds its process by a marker in its environment. A command can lose the
+ * marker by changing its user or environment, so it runs under a parent shell that keeps the marker.
  */
 const argumentsOf = (command: ExecAction['command']): readonly string[] =>
   typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command
@@ -92,8 +91,9 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
 }
 
 /**
- * Waits for the command to end and returns its outcome. Returns null if the `interrupt` signal aborts first.
- * Even after an interrupt, the output is read until the `detach` signal aborts.
+ * Waits for the command to end and returns its outcome.
+ * @param interrupt ends the wait with a null result, but does not stop reading the output
+ * @param detach stops reading the output
  */
 async function waitForOutcome(
   engine: Engine,

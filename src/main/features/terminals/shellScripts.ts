@@ -81,11 +81,10 @@ export const hangUpScript = (info: ShellInfo): string =>
 
 /**
  * Returns a script that stops a command and its descendants with SIGTERM, then with SIGKILL after about 5 s.
- * The script starts with the processes that have `mark` in their environment. It then adds each process whose
- * parent or session leader is already on the list. It prints `stopped`, `survived` or `none` (no process
- * found).
- * @param onNode set this if the script runs on the node instead of in the container. `onNode.pid` is the
- * command's PID on the node. `onNode.container` lets the script verify that the PID has not been reused.
+ * The script prints `stopped`, `survived` or `none` (no process found).
+ * @param mark a value in the command's environment that identifies its processes
+ * @param onNode set this to run the script on the node instead of in the container. `pid` is the command's
+ * PID on the node, and `container` is used to verify that the PID has not been reused.
  */
 export const stopCommandScript = (
   mark: string,

@@ -28,9 +28,8 @@ const versionOptions = [
 ] as const
 
 /**
- * If the user did not choose a new image, the action defaults to the newest build of the service's current
- * tag. That tag is looked up on each run. Storing the tag in the action would be unsafe: a saved automation
- * rule could downgrade a service that has since moved to a newer tag.
+ * If the user chose no new image, defaults to the newest build of the service's current tag. The tag is
+ * looked up on each run, so that an automation rule cannot downgrade a service that has moved to a newer tag.
  */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action
@@ -55,9 +54,8 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
   ])
   const [firstAction] = baseActions
   const isSingleService = baseActions.length === 1
-  // `choices` starts empty and holds only the options that the user changes. Each action of a saved
-  // automation rule can have different options, and options that the user does not change must keep their
-  // values.
+  // The actions of a saved automation rule can have different options. To preserve them, `choices` holds only
+  // the options that the user changes.
   const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
   const form = useFormState({
     initial: { image: firstAction.image, choices: noChoices },

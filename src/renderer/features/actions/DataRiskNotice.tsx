@@ -24,8 +24,8 @@ export function useDataConsent(
   previewRisks: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  // The risks that the user has fixed by adding a placement constraint. Such a fix refreshes the preview, but
-  // the last error still lists the risk. This list is used to hide those risks.
+  // The risks that the user has fixed by adding a placement constraint. The last error still lists them, so
+  // they must be filtered out.
   const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
   const errorRisks = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
     ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),

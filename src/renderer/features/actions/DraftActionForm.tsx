@@ -12,10 +12,9 @@ export interface DraftActionFormProps extends Omit<
   'actions' | 'keptAs' | 'ruleActions' | 'settling'
 > {
   /**
-   * The action to preview and run, compared by value. While the fields are invalid, do one of the following:
-   * - Normally, pass undefined.
-   * - If the action can be saved as an automation rule, pass the action anyway and set `isReady` to false.
-   * In the second case, the form needs the action's kind to offer the scheduling options.
+   * The action to preview and run, compared by value. Pass undefined while the fields are invalid.
+   * For an action that can be scheduled, set `isReady` to false instead, because the form needs the action's
+   * kind to offer the scheduling options.
    */
   readonly action: ActionInput | undefined
   /** If false, there is no preview and the button is disabled. */

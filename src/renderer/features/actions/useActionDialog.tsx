@@ -26,8 +26,8 @@ import { withoutPreconditions } from './withoutPreconditions.ts'
 /**
  * Returns a function that opens the dialog for one action, or for several actions of the same kind.
  *
- * For a scale or image action, pass the service's current replica count or image twice: as the new value,
- * which the user then edits, and as `from`, which is used to detect concurrent changes.
+ * In a scale or image action, set both the new value and `from` to the service's current value. The user
+ * edits the new value, and `from` detects concurrent changes.
  * @param connectionId defaults to the current cluster
  */
 export function useActionDialog(

@@ -106,10 +106,7 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
 /** `docker.notRunning` needs no user action, because the Docker daemon may just be restarting. */
 const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
-/**
- * Shown after Swarmdeck has failed over to another manager. Explains why the original manager cannot be used
- * even though it responds. For example, it may be locked or demoted.
- */
+/** Shown after a failover if the original manager responds but is unusable, for example locked or demoted. */
 function OriginalManagerBanner({
   connectionId,
   failover: { from, to },

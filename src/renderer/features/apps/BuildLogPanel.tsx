@@ -179,9 +179,8 @@ function PortMismatchNotice({ app, build }: { readonly app: App; readonly build:
   const deploy = useDeployCommit(port === null ? app : { ...app, port })
   const blocked = useDisabledReason()
   if (port === null || port === app.port) return null
-  // If this build is running, changing the port setting is enough. If the build was rolled back, the app now
-  // runs another version, which still needs the old port. In that case, offer to deploy this build again with
-  // the new port.
+  // If this build is deployed, changing the port setting is enough. After a rollback, the deployed version
+  // still needs the old port, so offer to redeploy this build with the new port instead.
   const isLive = currentVersion(app)?.commit === build.commit
   return (
     <div className={classes.notice}>

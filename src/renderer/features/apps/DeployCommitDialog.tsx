@@ -65,8 +65,8 @@ function DeployCommitDialog({
       client.apps.look({ ...source, ref: selection?.ref ?? '', type, port }, { signal }),
     enabled: needsInspection,
     retry: false,
-    // The query result refers to a build context that the backend caches for only one hour. Mark the result
-    // as stale well before that build context expires.
+    // The result refers to a build context that the backend keeps for only one hour, so it must go stale
+    // sooner.
     staleTime: 30 * 60_000,
     gcTime: 0,
   })

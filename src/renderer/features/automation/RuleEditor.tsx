@@ -81,8 +81,8 @@ const findCompatibleTriggers = (actions: RuleStep['actions']) =>
 const isValidStep = (step: RuleStep): boolean => Object.keys(validateStep(step)).length === 0
 
 /**
- * Validates the whole rule. Returns the rule's trigger if the rule is valid. Invalid fields in a step or in
- * the trigger fail validation but get no error message here, because their own components show the errors.
+ * Validates the whole rule and returns its trigger. The errors omit step and trigger fields, because their
+ * components show their own errors.
  */
 function validateRule(
   name: string,

@@ -130,8 +130,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     if (selection.kind === 'sources') return selection.sources
     return (reading?.data ?? []).filter((each) => isSelected(selection, each)).map(({ source }) => source)
   }, [initial, sources, selection, reading])
-  // The selected services that have no volume or database. They are not in `sources`, so they are passed
-  // separately. The preview and the result can then report that these services have no data to back up.
+  // The selected services that have no volume or database. The action names them so that its preview and
+  // result can report that they have nothing to back up.
   const reportedServices = useMemo(() => {
     if (selection.kind !== 'services') return []
     const servicesWithData = new Set(
@@ -147,9 +147,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? defaultDestination?.name ?? ''
-  // Saving a rule with an unencrypted destination turns off its secret values and images options. If the
-  // destination could not be read, its encryption is unknown. To avoid losing those options, assume that it
-  // is encrypted if the rule being edited already uses either option.
+  // The `secretValues` and `images` options require an encrypted destination. If the destination cannot be
+  // read but the rule already uses either option, assume encryption, so that saving does not turn them off.
   const isEncrypted =
     destinations.find(({ name }) => name === destination)?.encrypted ??
     Boolean(initial?.secretValues || initial?.images)

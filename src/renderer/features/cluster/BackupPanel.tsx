@@ -134,9 +134,8 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
     choices.length,
     choices.filter((each) => each.reachable).length,
   )
-  // A backup that interrupts quorum needs the user's consent, but the user must see the preview first. The
-  // preview request therefore sets `consent` in advance. The button stays disabled until the user checks the
-  // consent box.
+  // A backup that interrupts quorum requires `consent`. Set it in advance, so that the user can read the
+  // preview before agreeing. The button stays disabled until the user checks the consent box.
   const previewActions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'swarm.backup', node, consent: !keepsQuorum }],
     [node, keepsQuorum],

@@ -40,8 +40,8 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
 
   /** Reapplies the user's edits to the latest settings. */
   const reload = async () => {
-    // `edited` is undefined while the form is invalid, so there are no edits to reapply. Keep the old
-    // baseline (`from`) too. Against a new baseline, the form's outdated values would look like user edits.
+    // Do not reload while the form is invalid, because its edits cannot be reapplied. Updating only the
+    // baseline (`from`) would make the form's outdated values look like user edits.
     if (edited === undefined) return
     const { settings: latest } = await client.swarm.details({ connectionId })
     form.set(settingsFormOf(rebaseSettings(edited, from, latest)))

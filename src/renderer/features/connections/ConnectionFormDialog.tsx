@@ -51,8 +51,8 @@ export function ConnectionFormDialog({ connection, discovered = null, onClose }:
   const [duplicate, setDuplicate] = useState<Connection | null>(null)
   const connections = (useConnections().list ?? []).map((each) => each.connection)
   const isNew = connection === undefined
-  // A saved password or passphrase belongs to the old address. Do not reuse it if a discovered endpoint
-  // replaces that address.
+  // Choosing a discovered endpoint replaces the address, so do not reuse the old address's password or
+  // passphrase.
   const existing = discovered === null ? connection : undefined
   const isDemo = connection?.demo === true
   const form = useEndpointForm(initialForm(connection, discovered), (values) =>

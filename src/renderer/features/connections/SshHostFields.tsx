@@ -55,9 +55,8 @@ export function SshHostFields({
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
   /**
-   * Splits the address into separate fields when the Host field loses focus, unless that would change the
-   * username or the jump hosts. Such a change can add or remove fields, so the form would shift just as the
-   * user clicks another control.
+   * Splits the address into separate fields on blur. Does nothing if the username or jump hosts would change,
+   * because fields could appear or disappear just as the user clicks another control.
    */
   const onHostBlur = () => {
     const parsed = expandHop(hop)

@@ -6,10 +6,7 @@ export type Comparison =
   /** The text contains no fingerprint. */
   | { readonly outcome: 'unreadable' }
   | { readonly outcome: 'agrees' }
-  /**
-   * The fingerprints differ, which may indicate a man-in-the-middle attack. If the pasted text names a
-   * different key type than the server's key, the outcome is `otherKind` instead.
-   */
+  /** The fingerprints differ, which may indicate a man-in-the-middle attack. */
   | { readonly outcome: 'differs'; readonly pasted: string }
   /** The pasted fingerprint is for another key type, so the two cannot be compared. */
   | { readonly outcome: 'otherKind'; readonly kind: string }

@@ -101,9 +101,8 @@ export function LogLines(props: LogLinesProps) {
     getScrollElement: () => viewport.current,
     estimateSize: (index) => (days.has(index) ? LINE_HEIGHT_PX + DAY_HEADER_HEIGHT_PX : LINE_HEIGHT_PX),
     overscan: following ? 4 : 20,
-    // This callback depends on `rows`, so the virtualizer recomputes its layout whenever the rows change. The
-    // virtualizer needs stable keys only to cache measured row heights. If rows have a fixed height, the
-    // index is enough.
+    // The virtualizer caches measured row heights by key, so fixed-height rows can use their index as the
+    // key. The dependency on `rows` makes the virtualizer recompute its layout when the rows change.
     getItemKey: useCallback(
       (index: number) => (isMeasured ? (rows[index]?.line.key ?? index) : index),
       [rows, isMeasured],

@@ -173,14 +173,14 @@ function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (lin
 }
 
 /**
- * The maximum gap between a task's last line and the newest line in the log. If the gap is larger, the task
- * has probably stopped, and `getResumeTime` ignores it.
+ * A task whose last line is this far behind the newest line has probably stopped, so `getResumeTime` ignores
+ * it.
  */
 const MAX_CLOCK_SKEW_MS = 300_000
 
 /**
- * Returns the time from which to resume the log stream: the timestamp of the task that is furthest behind.
- * Tasks that are more than MAX_CLOCK_SKEW_MS behind the newest line are ignored.
+ * Returns the time from which to resume the log stream: the last timestamp of the task that is furthest
+ * behind.
  */
 function getResumeTime(positions: ReadonlyMap<string, ReadPosition>, newest: DisplayLine): string {
   const bound = new Date(newest.ms - MAX_CLOCK_SKEW_MS).toISOString()

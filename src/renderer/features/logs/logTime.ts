@@ -75,10 +75,7 @@ const TICK_STEPS_MS = [
   ...[1, 2, 7, 14, 30, 90, 365].map((each) => each * DAY_MS),
 ]
 
-/**
- * Returns up to `maxTicks` axis ticks at round times. A label includes the date if the day has changed since
- * the previous tick. The first label includes the date unless that date is today.
- */
+/** Returns up to `maxTicks` axis ticks at round times. A label shows the date when the day changes. */
 export function axisTicks(from: number, to: number, maxTicks: number, now = Date.now()): readonly Tick[] {
   const step = TICK_STEPS_MS.find((each) => (to - from) / each <= maxTicks) ?? 365 * DAY_MS
   const midnight = startOfDay(from)

@@ -1,5 +1,5 @@
-// Holds the search text and the range of log lines to load. One hook manages both, because they are linked:
-// when the user searches older logs on the nodes, the search text becomes part of the range.
+// Holds the search text and the range of log lines to load. They share a hook because a search of older logs
+// on the nodes changes both.
 import { useDebouncedCallback } from '@mantine/hooks'
 import { useState } from 'react'
 import { allLines, DEFAULT_RANGE, DEFAULT_COMBINED_RANGE, type LogRange } from './logRange.ts'

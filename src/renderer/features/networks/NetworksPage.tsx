@@ -128,7 +128,8 @@ function networkColumns(connectionId: string): readonly Column<NetworkRow>[] {
       characters: ({ services }) => services[0]?.name.length ?? 0,
       sortBy: ({ services }) => services.length,
       text: ({ services }) => services.map((service) => service.name).join(' '),
-      // The services are listed on the network's page, because a list of links would overflow this cell.
+      // A link to each service would overflow this cell, so several services get one link to the network's
+      // page.
       cell: ({ network, services }) => {
         const [first] = services
         if (first === undefined) return <Dash label="no services" />

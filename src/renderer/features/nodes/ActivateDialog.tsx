@@ -1,5 +1,5 @@
-// A dialog that activates nodes. Afterward, a notification offers to rebalance services. A second dialog
-// would open right under the pointer, so the user could confirm it by accident.
+// A dialog that activates nodes and then offers to rebalance services. The offer is a notification instead of
+// a second dialog, which would open under the pointer and could be confirmed by accident.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { useState } from 'react'

@@ -65,8 +65,8 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   const spec = useQuery({ ...nodeInspectQuery(client, connectionId, node.id), enabled: tab === 'spec' })
   const runningCount = liveTasks.filter((task) => task.phase === 'running').length
   const health = useClusterSelect((state) => state.health)
-  // `isDown` means that the node is down and may still be running containers. It excludes a node that has
-  // left the swarm: Docker reports that node as down too, but its containers have definitely stopped.
+  // A down node may still be running containers. Docker also reports a node that has left the swarm as down,
+  // but its containers have stopped, so exclude it.
   const isDown = node.state === 'down' && !findDepartedNodes(health).has(node.id)
   const allTasks = taskHistory.data === undefined ? null : markDepartedTasksStopped(taskHistory.data, health)
   const possiblyRunning = isDown ? (allTasks?.filter(mayStillRun) ?? null) : null

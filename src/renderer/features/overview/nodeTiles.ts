@@ -22,8 +22,8 @@ export interface NodeTiles {
 }
 
 /**
- * Sorts managers before workers, and then sorts by name. Only the first `max` nodes are shown. If there are
- * more nodes than that, unhealthy nodes are sorted first so that they stay visible.
+ * Returns up to `max` tiles, with managers first and then by name. If not all nodes fit, unhealthy nodes move
+ * to the front so that they stay visible.
  */
 export function nodeTiles(objects: Pick<ClusterObjects, 'nodes' | 'tasksByNode'>, max: number): NodeTiles {
   const all = objects.nodes.map((node): NodeTileData => {

@@ -12,9 +12,8 @@ export interface VerbMatch {
 const stopWords: ReadonlySet<string> = new Set(['the', 'a', 'of', 'to', 'on', 'in', 'for'])
 
 /**
- * Looks for an action's verb at the start or end of the query, as in `restart web` or `web restart`. A prefix
- * of the verb is enough. At the start of the query, a synonym also matches, and a word of four or more
- * letters may contain a typo. Returns null if the verb is not found.
+ * Finds an action's verb, or a prefix of it, at either end of the query: `restart web` or `web restart`.
+ * Synonyms and typos match only at the start.
  * @param keywords synonyms of the verb, separated by spaces
  */
 export function matchVerb(words: readonly string[], label: string, keywords = ''): VerbMatch | null {

@@ -33,9 +33,9 @@ export function openForwardPortDialog(options: OpenPortOptions): void {
 }
 
 /**
- * Shows the port forwarding form only if the window is connected to this computer. If it is connected to an
- * always-on host (Swarmdeck running on a server), this component asks the user to switch to this computer
- * first. Otherwise the port would listen on the server's loopback interface, which the user cannot reach.
+ * If the window is connected to Swarmdeck on a server, asks the user to switch to this computer before
+ * showing the form. A port opened by the server would listen on its loopback interface, which the user cannot
+ * reach.
  */
 function LocalOnlyPortForm(props: OpenPortOptions & { readonly onClose: () => void }) {
   const host = useActiveHost()

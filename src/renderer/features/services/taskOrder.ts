@@ -20,9 +20,8 @@ export function taskRank(task: Task, replacedTaskIds: ReadonlySet<string>): numb
 }
 
 /**
- * Returns the IDs of stopped tasks that a newer task has replaced.
- * The replacement is in the same slot or, for a global service, on the same node.
- * Excludes failed tasks that have no replacement, and tasks on a node that is down.
+ * Returns the IDs of stopped tasks that have a newer task in the same slot (for a global service, on the same
+ * node). Tasks on a down node are excluded, because they may still be running.
  */
 export function findReplacedTasks(tasks: readonly Task[]): ReadonlySet<string> {
   const newestBySlot = new Map<string, Task>()

@@ -94,8 +94,8 @@ const getFreeMemory = (metrics: LiveMetrics, names: ReadonlyMap<string, string>)
 const MIB = 2 ** 20
 
 /**
- * Suggests doubling `limit`. If the peak usage exceeded `limit` by more than 10%, suggests the peak plus 25%
- * instead. Such a peak is possible if the service used to have a higher limit.
+ * Suggests a higher memory limit. If the service once ran with a higher limit, its peak usage shows how much
+ * it needs. Without such a peak, the suggestion is to double `limit`.
  * @param memory the usage history of the service's tasks
  */
 export function suggestMemoryLimit(

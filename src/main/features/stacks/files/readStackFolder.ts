@@ -87,8 +87,7 @@ export async function readStackFolder(
     }
   }
   const source = { files: reader.files(), compose, env: {}, profiles: [] }
-  // Record the folder as the origin only if the files come from a local folder. If `root` is set, they come
-  // from a temporary Git clone instead.
+  // `root` is set only for a temporary Git clone, which must not be recorded as the origin.
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
 
@@ -191,10 +190,9 @@ class StackFileReader {
   }
 
   /**
-   * Reads a file if it exists inside the root folder. Otherwise skips the file, and the Compose loader later
-   * reports it as missing. Two values of `role` behave differently:
-   * - `compose`: throws if the file is outside the root folder.
-   * - `mount`: accepts a folder, and skips content that is too large for a config.
+   * Skips a file that is missing or outside the root folder. The Compose loader later reports it as missing.
+   * @param role `compose` throws if the file is outside the root folder. `mount` also accepts a folder, and
+   * skips content that is too large for a config.
    */
   async readOptional(path: string, role: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()

@@ -11,9 +11,7 @@ import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
 
 /**
  * Returns the template settings of the last successful deploy, because a failed deploy may never have applied
- * its settings. Falls back to the newest revision's settings in two cases:
- * - No deploy has succeeded.
- * - The stack has switched to a different template since the last successful deploy.
+ * its settings. Uses the newest revision if there is no such deploy or it used another template.
  * @param history the stack's revisions, newest first
  */
 export function findDeployedOrigin(history: readonly StoredRevision[]): TemplateOrigin | undefined {

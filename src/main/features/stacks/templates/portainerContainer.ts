@@ -80,7 +80,6 @@ export function containerToCompose(
 }
 
 /**
- * The name of a container's environment variable may contain dots, but the name of a Compose variable may
- * not.
+ * Replaces characters such as dots, which container environment variables allow but Compose variables do not.
  */
 export const toVariableName = (name: string): string => name.replaceAll(/\W|^(?=\d)/g, '_')

@@ -181,9 +181,8 @@ async function cleanUpTarget(move: Move): Promise<void> {
 }
 
 /**
- * Keeps the services pinned to their current nodes, so that none of them can start on the target node and use
- * the copied volume. Swarmdeck later removes every placement constraint that is listed in the journal, so
- * this function deletes the journal entries to keep the constraints.
+ * Keeps the services on their current nodes, so that none can start on the target node and use the leftover
+ * copy. A constraint in the journal is removed later, so deleting its journal entry makes it permanent.
  */
 function makePinsPermanent({ record, tools, warnings }: Move, volume: string): void {
   const { pins } = tools.replicaJournal

@@ -27,8 +27,8 @@ export const moveActions = {
 
 interface MoveFeatureDeps {
   /**
-   * Provides the dependencies for finishing an interrupted move. Swarmdeck attempts this recovery repeatedly,
-   * so these dependencies must not log in again to a node that has rejected the login.
+   * The dependencies for finishing an interrupted move. They must not retry a rejected login, because
+   * recovery runs repeatedly.
    */
   readonly tools: GetTools
   /** Stores the progress of each operation, so that the operation can be finished after a crash. */
@@ -97,8 +97,8 @@ export function createMoveFeature(
     move.operationId = operationId
     for (const service of record.services)
       if (leftStopped.get(operationId)?.includes(service.id) === true) move.stopped.add(service)
-    // If the move got as far as `switching`, this recovery must restart the services. If Swarmdeck crashed
-    // earlier, during `copying`, the general crash recovery restores their replica counts instead.
+    // From the `switching` phase on, this function must restart the services. After a crash in an earlier
+    // phase, the general crash recovery restarts them.
     if (record.phase === 'switching' || record.phase === 'committed') {
       for (const service of record.services) if (service.replicas > 0) move.stopped.add(service)
       move.save({ keepsCopies: true })

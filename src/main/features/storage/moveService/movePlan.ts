@@ -49,8 +49,8 @@ const nodeError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
 
 /**
- * @param running the record of a move that is already in progress. Pass it to recheck that move's plan. The
- * move then keeps its target volume names and is not reported as a conflict with itself.
+ * @param running set this to recheck a move that is in progress. The move keeps its target volume names and
+ * is not reported as a conflict with itself.
  */
 export async function planMove(
   action: MoveAction,

@@ -184,9 +184,8 @@ const copyPass = (
   })
 
 /**
- * Enters the `switching` phase, in which the services are reassigned one by one. After a crash in this phase,
- * some services could be on the source node and others on the target node, so starting them would be unsafe.
- * This function therefore also stops crash recovery from restoring their replica counts.
+ * Enters the `switching` phase and prevents the general crash recovery from restarting the services. They are
+ * reassigned one by one, so a crash could leave them split between the two nodes.
  */
 function beginSwitch(move: Move): void {
   move.save({ phase: 'switching', keepsCopies: false })

@@ -119,7 +119,7 @@ export async function* switchService(
     return pins && side === 'source' ? addPin({ ...raw, Spec }, nodes, tools.state().nodes, pins) : Spec
   }
   yield* requestOrThrow(tools, signal, (engine, each) => updateServiceSpec(engine, id, { apply }, each))
-  // On the target node, a permanent constraint keeps the service in place. Record that the service has no
-  // temporary constraints, so that no constraint is removed later.
+  // The constraint for the target node is permanent. Clear the list of temporary constraints, so that the
+  // cleanup does not remove it.
   if (side === 'target') pins?.add({ id, name, nodes, constraints: [] })
 }

@@ -111,8 +111,8 @@ export class VolumeSync {
   }
 
   /**
-   * Returns true if the target volume differs from the source volume after the last pass. Call this only
-   * while nothing writes to either volume.
+   * Whether the target volume has changed since the last pass. Call this only while nothing writes to either
+   * volume.
    */
   async hasTargetChanged(signal: AbortSignal): Promise<boolean> {
     const options = { isLive: false, signal }
@@ -176,8 +176,8 @@ export class VolumeSync {
   }
 
   /**
-   * Copies the changed blocks of large files. Returns all blocks that this pass wrote. Small files are copied
-   * elsewhere, but each of them appears in the result as a single block.
+   * Copies the changed blocks of large files. Returns those blocks, plus one block for each file that
+   * `#copySmallFiles` copied.
    */
   async #copyBlocks(
     contents: BlockSelection,
@@ -212,9 +212,8 @@ export class VolumeSync {
         yield chunk
       }
     }
-    // During a live pass, files can change while they are packed, so the archive can be incomplete. Errors
-    // from unpacking are therefore tolerated in a live pass. Errors from writing the blocks of a large file
-    // never are.
+    // A running service can change files while they are packed, which leaves the archive incomplete. A live
+    // pass therefore tolerates unpacking errors, but no other write errors.
     const script = { name: 'write', text: write, input: count(), isLive: isLive && write === UNPACK_SCRIPT }
     await runScript(this.#target, script, signal)
   }

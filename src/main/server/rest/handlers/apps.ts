@@ -181,9 +181,8 @@ export const redeploy: Handler = {
   result: deployResult,
   async run(request) {
     const { name, source, type, port, dockerfile } = await findApp(request)
-    // The request names a specific commit. Fetch the branch first, which marks the branch's latest commit as
-    // already seen. Otherwise auto-deploy would treat the latest commit as new and deploy it over the
-    // requested commit.
+    // Before deploying a specific commit, fetch the branch to mark its latest commit as seen. Otherwise,
+    // auto-deploy would treat that commit as new and deploy it over the requested commit.
     if (request.body['commit'] !== undefined) {
       const connectionId = await resolveConnection(request)
       await request.client.apps.lookUp({ connectionId, app: name }, { signal: request.signal })

@@ -146,7 +146,7 @@ function rethrowAtRestField(error: unknown): never {
 
 /**
  * Converts the trigger fields of a request body to a rule's `when` object. Omitted settings are taken from
- * `current`. Returns undefined if the body has no trigger and there is no current schedule to update.
+ * `current`. Returns undefined if there is no trigger to set or update.
  */
 async function readTrigger(
   { client, signal }: RestRequest,

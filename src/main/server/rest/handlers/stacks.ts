@@ -45,8 +45,8 @@ const deployBody = z.object({
   /** The files that the stack file refers to, as a map from path to text or a list of {path, text, encoding}. */
   files: z.union([z.record(z.string(), z.string()), z.array(stackFile)]).default({}),
   /**
-   * The Compose profiles to enable. The stack file can use `profiles:` only if the request includes this
-   * field. Without it, the route behaves like `docker stack deploy`, which does not support profiles.
+   * The Compose profiles to enable. If this field is omitted, the stack file must not use `profiles:`, as
+   * with `docker stack deploy`.
    */
   profiles: z.array(z.string()).optional(),
   /** Relative bind mount paths are resolved against this folder. Defaults to Swarmdeck's working directory. */

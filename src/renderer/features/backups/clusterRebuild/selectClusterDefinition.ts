@@ -6,9 +6,11 @@ export const containsStack = (definition: DefinitionSummary, stack: string | und
   stack === undefined || definition.stacks.includes(stack)
 
 /**
- * Returns the configuration backup to preselect, which is the newest undamaged one. Backups of the current
- * swarm are preferred, because other clusters may use the same destination and stack names. If `stack` is
- * undefined, a backup of a whole cluster is preferred over a backup of a single stack.
+ * Picks the configuration backup to preselect. In order of priority, it prefers:
+ * 1. An undamaged backup.
+ * 2. A backup of this swarm, because other clusters may use the same destination and stack names.
+ * 3. A backup of a whole cluster, if `stack` is undefined.
+ * 4. The newest backup.
  */
 export function proposeDefinition(
   definitions: readonly DefinitionSummary[],

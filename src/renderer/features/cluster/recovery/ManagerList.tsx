@@ -42,9 +42,8 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
 }
 
 /**
- * A button that opens the saved connection to a manager. If that manager has no saved connection, the button
- * opens the current connection for editing, with the manager's address filled in. It does not add a second
- * connection, because the swarm would then be listed twice.
+ * Opens the saved connection to a manager. If there is none, offers to change the current connection to the
+ * manager's address. Adding a second connection instead would list the swarm twice.
  */
 export function ConnectToManagerButton({
   connection,

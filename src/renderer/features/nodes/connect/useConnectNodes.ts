@@ -66,8 +66,8 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   if (unlisted.length > 0)
     setListedNodeIds(new Set([...listedNodeIds, ...unlisted.map(({ nodeId }) => nodeId)]))
 
-  // Test a node's connection automatically if it is untested or needs input, such as a one-time code. Each
-  // node is tested only once. Nodes that rejected their credentials are not tested again.
+  // Automatically test each connection once if it is untested or needs input, such as a one-time code.
+  // Rejected credentials are not retried.
   const testedIds = useRef(new Set<string>())
   useEffect(() => {
     for (const { nodeId, state } of links?.values() ?? []) {

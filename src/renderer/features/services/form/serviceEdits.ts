@@ -112,9 +112,8 @@ export const findConflicts = (
   changes.filter((change) => !isSameSetting(change, readSetting(current, change, names), change.from))
 
 /**
- * Returns the form's new baseline (the spec that edits are compared with) after someone else has changed the
- * service. Settings that the user edited keep their old baseline values, which are needed to detect
- * conflicts. All other settings come from the current spec.
+ * Updates the baseline, which is the spec that edits are compared with, after someone else changes the
+ * service. Settings that the user edited keep their old baseline values, so that conflicts can be detected.
  */
 export const rebaseBaseline = (current: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {

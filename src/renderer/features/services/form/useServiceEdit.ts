@@ -31,8 +31,8 @@ export interface ServiceEdit extends ServiceEdits {
 }
 
 export function useServiceEdit(currentSpec: Json, names: SpecNames): ServiceEdit {
-  // The user's edits are the differences between the form values and this baseline spec. When the service
-  // changes, the baseline follows the change, except in the settings that the user has edited.
+  // The form values are compared with this spec to find the user's edits. `rebaseBaseline` updates it when
+  // the service changes.
   const [baseline, setBaseline] = useState(currentSpec)
   const form = useForm<FormValues>({
     initialValues: toFormValues(currentSpec, names),
