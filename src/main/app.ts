@@ -94,7 +94,7 @@ interface AllFeatures {
   readonly tools: GetTools
 }
 
-/** Opens the database in `deps.dataDir`. Throws `store.failed` if the database cannot be opened. */
+/** Opens the database in `deps.dataDir`. Throws AppError `store.failed` if the database cannot be opened. */
 export async function createApp(deps: AppDeps): Promise<App> {
   // These bindings let a feature call another feature that is created after it.
   const lateBindings = {

@@ -67,7 +67,7 @@ export const wantsJson = (args: readonly string[]): boolean =>
 
 export type Options = NonNullable<ReturnType<typeof parseOptions>>
 
-/** Returns null if the user asked for help. Throws `input.invalid` if the arguments are invalid. */
+/** Returns null if the user asked for help. Throws AppError `input.invalid` if the arguments are invalid. */
 export function parseOptions(verb: StackVerb, args: readonly string[]) {
   const invalid = (message: string) =>
     new AppError('input.invalid', message, { hint: `See swarmdeck ${verb} --help.` })

@@ -6,7 +6,7 @@ import { formatPlan, formatWarnings, hasChanges } from './formatPlan.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 
-/** Prints the plan. Then throws `stack.blocked` if the plan has errors that prevent the deploy. */
+/** Prints the plan. Then throws AppError `stack.blocked` if the plan has errors that prevent the deploy. */
 export async function showPlan(session: Session, source: StackSource, report: Report): Promise<StackPlan> {
   const { client, connectionId, options, terminal } = session
   const { stack, prune, resolveImage, renewCredentials } = options

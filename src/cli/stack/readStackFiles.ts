@@ -23,7 +23,7 @@ export const readInputFile = (path: string): Promise<Buffer> =>
     })
   })
 
-/** Throws `input.invalid` if a file cannot be read, and `compose.invalid` if a file has errors. */
+/** Throws AppError `input.invalid` if a file cannot be read, and `compose.invalid` if a file has errors. */
 export async function readSource(options: Options, terminal: Terminal): Promise<StackSource> {
   const { cwd, homeDir } = terminal
   const folder = dirname(resolve(cwd, options.files[0] ?? '-'))

@@ -26,7 +26,7 @@ export interface Core {
   readonly wake: WakeDetector
 }
 
-/** Throws `store.failed` if the saved data cannot be opened. */
+/** Throws AppError `store.failed` if the saved data cannot be opened. */
 export async function openCore(
   deps: AppDeps,
   observers: ClusterObservers,

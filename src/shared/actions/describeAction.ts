@@ -111,7 +111,7 @@ export const reference = z.string().trim().min(1).max(256)
 
 /**
  * Set to true to accept that a service may lose access to its volume data. Otherwise, an action with that
- * risk fails with error code `data.atRisk`.
+ * risk throws AppError `data.atRisk`.
  */
 export const acceptDataLoss = z.boolean().optional()
 

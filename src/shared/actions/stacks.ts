@@ -14,7 +14,7 @@ const deployCommands = ({ stack }: { readonly stack: string }): string[] => [
 ]
 
 /**
- * Applies a plan from `stacks.plan`. Fails with error code `stack.planGone` if the plan has expired, and
+ * Applies a plan from `stacks.plan`. Throws AppError `stack.planGone` if the plan has expired, and
  * `engine.conflict` if the stack changed after the plan was made.
  */
 export const deployStack = describeAction(
@@ -29,7 +29,7 @@ export const deployStack = describeAction(
 
 /**
  * Plans and deploys the latest commit of the stack's repository.
- * Fails with error code `stack.blocked` if the plan has errors, removes something or is unsafe to deploy
+ * Throws AppError `stack.blocked` if the plan has errors, removes something or is unsafe to deploy
  * unattended. Can also fail with `compose.invalid` or a `git.*` error.
  */
 export const deployNewest = describeAction(

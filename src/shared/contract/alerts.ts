@@ -46,7 +46,7 @@ export const alertsContract = {
   /**
    * Updates a notification channel. The channel stays assigned to the same alert rules unless `to.rules` is
    * set.
-   * Fails with error code `engine.notFound` if the channel does not exist.
+   * Throws AppError `engine.notFound` if the channel does not exist.
    */
   changeChannel: command(z.object({ id: z.string(), to: channelChange }), z.void(), { role: 'admin' }),
   /** Also removes the channel from all rules. */
@@ -55,7 +55,7 @@ export const alertsContract = {
   setQuietHours: command(z.object({ id: z.string(), quiet: quietHours.nullable() }), z.void(), {
     role: 'admin',
   }),
-  /** Sends a test message and returns the response. Throws `alert.undelivered` if sending fails. */
+  /** Sends a test message and returns the response. Throws AppError `alert.undelivered` if sending fails. */
   testChannel: command(z.object({ id: z.string() }), z.object({ detail: z.string() })),
   /** Pass `until: null` to unmute. */
   mute: command(z.object({ ids: z.array(z.number().int()), until: z.iso.datetime().nullable() }), z.void(), {

@@ -22,7 +22,7 @@ export const alwaysOnContract = {
   get: query(z.void(), alwaysOnHost.nullable(), admin),
   /**
    * Tests the connection to a server, then saves the server as the always-on host.
-   * Fails with error code `port.closed` if the Swarmdeck service is not running there. `ssh.*` and `host.*`
+   * Throws AppError `port.closed` if the Swarmdeck service is not running there. `ssh.*` and `host.*`
    * errors are rethrown.
    */
   attach: command(z.object({ endpoint }), alwaysOnHost, admin),
@@ -31,7 +31,7 @@ export const alwaysOnContract = {
   /**
    * Opens an RPC transport through which the UI calls the always-on host. The stream ends when the connection
    * closes.
-   * Fails with error code `host.otherVersion` if the host runs a different Swarmdeck version, and
+   * Throws AppError `host.otherVersion` if the host runs a different Swarmdeck version, and
    * `engine.notFound` if `name` is not the configured host. Can also fail with the same errors as `attach`.
    */
   wire: stream('lossless', z.object({ name: z.string() }), relayMessage, admin),
@@ -94,7 +94,7 @@ export const heartbeatContract = {
   set: command(heartbeatInput, heartbeat, admin),
   remove: command(z.void(), z.void(), admin),
   /**
-   * Sends one heartbeat now. Fails with error code `engine.notFound` if no URL is set, and
+   * Sends one heartbeat now. Throws AppError `engine.notFound` if no URL is set, and
    * `alert.undelivered` if the request fails.
    */
   test: command(z.void(), heartbeat, admin),

@@ -23,12 +23,12 @@ export const appsContract = {
   /** The results of the most recent repository checks. */
   commits: query(onConnection, z.array(appCommits)),
   /**
-   * Checks an app's repository for its latest commit now. Fails with error code `engine.notFound` if the app
+   * Checks an app's repository for its latest commit now. Throws AppError `engine.notFound` if the app
    * does not exist.
    */
   lookUp: command(onApp, appCommits),
   /**
-   * Lists the commits and refs that can be deployed. Fails with error code `engine.notFound` if the app does
+   * Lists the commits and refs that can be deployed. Throws AppError `engine.notFound` if the app does
    * not exist. `git.*` errors are rethrown.
    */
   offers: query(
@@ -41,7 +41,7 @@ export const appsContract = {
   ),
   /** Newest first, optionally filtered by app. */
   builds: query(onConnection.extend({ app: z.string().optional() }), z.array(appBuild)),
-  /** Throws `engine.notFound` if the build is no longer stored. */
+  /** Throws AppError `engine.notFound` if the build is no longer stored. */
   buildLog: query(onConnection.extend({ build: z.number().int() }), z.array(buildLine)),
   /**
    * Counts the errors that the current version (`present`) and the canary (`next`) logged in the last minute.
@@ -50,7 +50,7 @@ export const appsContract = {
   errors: query(onApp, z.object({ present: z.number().nullable(), next: z.number().nullable() })),
   /**
    * Sends one request to the app from this computer. `domain` defaults to the app's first domain.
-   * Fails with error code `engine.notFound` if the app or the address does not exist.
+   * Throws AppError `engine.notFound` if the app or the address does not exist.
    */
   ask: query(onApp.extend({ domain: z.string().optional() }), siteCheck),
   /** Resolves a domain from this computer. The list is empty if there is no DNS record. */
@@ -59,7 +59,7 @@ export const appsContract = {
     z.object({ addresses: z.array(z.string()) }),
   ),
   /**
-   * Saves credentials for the URL's Git server. Fails with error code `input.invalid` if this kind of URL
+   * Saves credentials for the URL's Git server. Throws AppError `input.invalid` if this kind of URL
    * does not support credentials.
    */
   saveLogin: command(
@@ -81,7 +81,7 @@ export const appsContract = {
   refs: query(z.object({ url: appSource.shape.url }), repositoryRefs, { role: 'operator', clusters: 'none' }),
   /**
    * Clones the repository and detects the app type. The files are kept for an hour, for use by `app.deploy`.
-   * Fails with error code `input.invalid` on the `type` field if no app is detected. `git.*` errors are
+   * Throws AppError `input.invalid` on the `type` field if no app is detected. `git.*` errors are
    * rethrown.
    */
   look: command(
@@ -102,7 +102,7 @@ export const appsContract = {
    * The app saves only the type and port overrides. To keep the other overrides for later builds, save the
    * Dockerfile too (`keepsDockerfile`).
    *
-   * Fails with error code `input.invalid` if the files have expired or do not match `type`.
+   * Throws AppError `input.invalid` if the files have expired or do not match `type`.
    */
   plan: query(appOverrides.extend({ context: z.string() }), appPlan, { role: 'operator', clusters: 'none' }),
 }

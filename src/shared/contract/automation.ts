@@ -82,7 +82,7 @@ export const automationContract = {
       },
     },
   ),
-  /** Throws `engine.notFound` if the rule does not exist. */
+  /** Throws AppError `engine.notFound` if the rule does not exist. */
   get: query(byId, automationState, {
     needs: ({ id }, find) => ({ ...find('rule', [id]), role: 'viewer' }),
     show: visibleRule,
@@ -167,7 +167,7 @@ export const automationContract = {
           : toStackResources('rule', id),
     },
   }),
-  /** Throws `engine.notFound` if the rule does not exist. */
+  /** Throws AppError `engine.notFound` if the rule does not exist. */
   remove: command(byId, z.void(), { ...ruleAccess, stacks: scopedById('rule') }),
   /**
    * Runs a rule now. Returns the run when it finishes or after `waitSeconds`, whichever comes first. Fails

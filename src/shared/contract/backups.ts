@@ -47,7 +47,7 @@ export const backupsContract = {
   /**
    * A sudden drop in backup size suggests data loss, so it raises an alert and protects the previous backup
    * from pruning. This call confirms that the drop is expected, which clears the alert and the protection.
-   * Can fail with error code `backup.notFound` or `connection.readOnly`, or with an error from the
+   * Can throw AppError `backup.notFound` or `connection.readOnly`, or with an error from the
    * destination.
    */
   acceptSize: command(onConnection.extend({ dataId: z.string().min(1).max(2000) }), z.void()),
@@ -59,10 +59,10 @@ export const backupsContract = {
   /**
    * Saves a destination after testing it by writing, reading and deleting a small file. Omitted secrets keep
    * their saved values.
-   * Fails with error code `input.invalid` if a setting is wrong or the passphrase cannot decrypt any existing
+   * Throws AppError `input.invalid` if a setting is wrong or the passphrase cannot decrypt any existing
    * backup, and `object.name` if the name is taken. `ssh.*` errors are rethrown.
    */
   saveDestination: command(destinationDraft.extend({ isNew: z.boolean() }), backupDestination, admin),
-  /** The backups at the destination are not deleted. Throws `object.inUse` if a rule uses the destination. */
+  /** The backups at the destination are not deleted. Throws AppError `object.inUse` if a rule uses the destination. */
   removeDestination: command(z.object({ name: destinationName }), z.void(), admin),
 }

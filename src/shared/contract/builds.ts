@@ -40,7 +40,7 @@ export const buildsContract = {
    * - `dockerfilePath` selects the Dockerfile to build. If `<dockerfilePath>.dockerignore` exists, that file
    *   overrides `.dockerignore`.
    *
-   * Fails with error code `input.invalid` if `origin` is not a folder, is empty or is too large. `git.*`
+   * Throws AppError `input.invalid` if `origin` is not a folder, is empty or is too large. `git.*`
    * errors are rethrown.
    */
   hold: command(

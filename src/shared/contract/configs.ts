@@ -9,7 +9,7 @@ const onConfig = onConnection.extend({ config: z.string().min(1) })
 
 export const configsContract = {
   list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),
-  /** Finds a config by ID or name. Throws `engine.notFound` if it does not exist. */
+  /** Finds a config by ID or name. Throws AppError `engine.notFound` if it does not exist. */
   get: query(onConfig, swarmObject, { stacks: { ...scopedByField('config'), show: filterObjectUsers } }),
   /** Emits the full list after every change to a config or to a service that may use a config. */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),

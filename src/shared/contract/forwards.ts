@@ -24,7 +24,7 @@ export const forwardsContract = {
   ports: query(onTask, z.array(z.number().int()), { stacks: scopedByField('task') }),
   /**
    * `localPort` defaults to the container's port number if that is free, and otherwise to any free port.
-   * Fails with error code `host.noShell` if the node is not connected over SSH, and `input.invalid` if the
+   * Throws AppError `host.noShell` if the node is not connected over SSH, and `input.invalid` if the
    * local port is in use. Can also fail with `connection.readOnly` or `engine.notFound`.
    */
   open: command(onTask.extend({ port, localPort: port.optional() }), portForward, {

@@ -8,6 +8,6 @@ export const nodeUpdatesContract = {
   /** Lists pending updates without downloading new package lists on the nodes. Results are cached. */
   list: query(onConnection, z.array(nodeUpdates)),
   get: query(onConnection.extend({ node: z.string().min(1).max(256) }), nodeUpdates),
-  /** Downloads new package lists on the nodes, as root. Can throw `connection.readOnly`. */
+  /** Downloads new package lists on the nodes, as root. Can throw AppError `connection.readOnly`. */
   check: command(onConnection, z.array(nodeUpdates), { role: 'admin' }),
 }

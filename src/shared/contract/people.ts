@@ -13,14 +13,14 @@ export const peopleContract = {
     stacks: stackIndependent,
   }),
   /**
-   * Creates a token, which is returned only once, in this response. Fails with error code `object.name` if
+   * Creates a token, which is returned only once, in this response. Throws AppError `object.name` if
    * the name is taken, and `input.invalid` if a field is invalid.
    */
   add: command(personDraft, z.object({ person, token: z.string() }), { role: 'admin' }),
   /**
    * Revokes a token by ID or name, ends its sessions and disables its automation rules. Returns the disabled
    * rules.
-   * Fails with error code `engine.notFound` if the token does not exist, and `input.invalid` if it is the
+   * Throws AppError `engine.notFound` if the token does not exist, and `input.invalid` if it is the
    * caller's own token.
    */
   revoke: command(z.object({ person: z.string().min(1) }), z.object({ disabledRules: z.array(ownedRule) }), {

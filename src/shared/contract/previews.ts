@@ -9,7 +9,7 @@ const onApp = onConnection.extend({ app: z.string() })
 
 export const previewsContract = {
   /**
-   * Lists the branches and pull requests that can be previewed. Can fail with error code `engine.notFound` or
+   * Lists the branches and pull requests that can be previewed. Can throw AppError `engine.notFound` or
    * a `git.*` error.
    */
   offers: query(
@@ -25,7 +25,7 @@ export const previewsContract = {
   ),
   /** The result of the last check of the app's repository. */
   report: query(onApp, previewReport),
-  /** Lists the resources that a preview currently shares with its app. Can throw `engine.notFound`. */
+  /** Lists the resources that a preview currently shares with its app. Can throw AppError `engine.notFound`. */
   shares: query(onApp, previewShares),
 }
 

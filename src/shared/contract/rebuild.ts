@@ -27,7 +27,7 @@ export type RebuildProposal = z.infer<typeof rebuildProposal>
 export const rebuildContract = {
   /**
    * Suggests a replacement for each old node, and lists the secrets that the user must enter.
-   * Can fail with error code `input.invalid` or `engine.notFound`, or with a `backup.*` error.
+   * Can throw AppError `input.invalid` or `engine.notFound`, or with a `backup.*` error.
    */
   propose: query(onConnection.extend({ scope: rebuildScope }), rebuildProposal, {
     role: 'admin',

@@ -10,7 +10,7 @@ export const registriesContract = {
   /**
    * Verifies the credentials through the cluster's Docker Engine (POST /auth) and stores them encrypted. The
    * cluster pulls the images, so the check must use its proxies, CAs and network access.
-   * Can fail with error code `registry.refused` or `registry.unreachable`, or with a connection error.
+   * Can throw AppError `registry.refused` or `registry.unreachable`, or with a connection error.
    */
   logIn: command(
     z.object({
@@ -28,7 +28,7 @@ export const registriesContract = {
     z.object({ detail: z.string() }),
   ),
   /**
-   * Deletes credentials that are saved in Swarmdeck. Throws `engine.notFound` if there are none for this
+   * Deletes credentials that are saved in Swarmdeck. Throws AppError `engine.notFound` if there are none for this
    * server.
    */
   logOut: command(z.object({ server: registryServer }), z.void()),

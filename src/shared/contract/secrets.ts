@@ -7,7 +7,7 @@ import { scopedByField, filterObjects, filterObjectUsers } from './stackAccessRu
 
 export const secretsContract = {
   list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),
-  /** Finds a secret by ID or name. Throws `engine.notFound` if it does not exist. */
+  /** Finds a secret by ID or name. Throws AppError `engine.notFound` if it does not exist. */
   get: query(onConnection.extend({ secret: z.string().min(1) }), swarmObject, {
     stacks: { ...scopedByField('secret'), show: filterObjectUsers },
   }),

@@ -62,7 +62,7 @@ export const setupContract = {
    * Applies the selected fixes, creates or joins the swarm, and verifies the swarm. Calling it again resumes
    * an interrupted setup. Use the returned operation to track or cancel the setup. `without` lists servers to
    * remove from the setup and the swarm, for example because they failed.
-   * Fails with error code `setup.notReady` if the setup cannot run yet.
+   * Throws AppError `setup.notReady` if the setup cannot run yet.
    */
   run: command(byId.extend({ without: z.array(z.string()).optional() }), operation, admin),
   /** Removes the setup's servers from the swarm. If the setup created the swarm, this dissolves it. */

@@ -81,7 +81,7 @@ export const stacksContract = {
   /**
    * Compares the files with the running stack without changing anything. The main process keeps the plan for
    * an hour, for use by `stack.deploy`.
-   * Fails with error code `compose.invalid` if the files have errors, which are listed in `details.problems`.
+   * Throws AppError `compose.invalid` if the files have errors, which are listed in `details.problems`.
    * Docker errors are rethrown.
    */
   plan: query(
@@ -111,7 +111,7 @@ export const stacksContract = {
    * Plans a redeploy of a revision with its saved variables, whose values are never sent to the UI. By
    * default, the plan uses the revision's `resolveImage` setting and removes services that later revisions
    * added.
-   * Fails with error code `stack.revisionNotFound` if the revision is no longer stored, and `compose.invalid`
+   * Throws AppError `stack.revisionNotFound` if the revision is no longer stored, and `compose.invalid`
    * if its saved variables are lost. Docker errors are rethrown.
    */
   planRevision: query(
@@ -169,7 +169,7 @@ export const stacksContract = {
    * Returns the stack files from the latest commit or template version, with local edits reapplied. Secrets
    * and configs with changed content get a new name. Set `from` to read a different repository, branch or
    * path. The stack tracks that location once the files are deployed.
-   * Fails with error code `compose.invalid` if the stack came from a template and its saved variables are
+   * Throws AppError `compose.invalid` if the stack came from a template and its saved variables are
    * lost. Can also fail with `input.invalid` or a `git.*` error.
    */
   newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {

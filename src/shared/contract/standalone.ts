@@ -36,7 +36,7 @@ export type ComposeProject = z.infer<typeof composeProject>
 export const standaloneContract = {
   /**
    * Returns the Compose command and version on the host.
-   * Fails with error code `standalone.noCompose` if Compose is not installed, and `host.noShell` if the
+   * Throws AppError `standalone.noCompose` if Compose is not installed, and `host.noShell` if the
    * connection cannot run commands.
    */
   compose: query(onConnection, z.object({ command: z.string(), version: z.string() })),

@@ -28,7 +28,7 @@ export const UPLOAD_CHUNK_BYTES = 768 * 1024
 
 export const tasksContract = {
   /**
-   * Returns the raw Docker object for the task or its container. Fails with error code `engine.notFound` if
+   * Returns the raw Docker object for the task or its container. Throws AppError `engine.notFound` if
    * it does not exist.
    */
   inspect: query(onTask.extend({ of: z.enum(['task', 'container']).default('task') }), z.unknown(), {
@@ -38,17 +38,17 @@ export const tasksContract = {
   addresses: query(onTask, z.array(z.object({ network: z.string(), address: z.string() })), {
     stacks: scopedByField('task'),
   }),
-  /** Throws `engine.notFound` if the task does not exist, and `engine.conflict` if it is not running. */
+  /** Throws AppError `engine.notFound` if the task does not exist, and `engine.conflict` if it is not running. */
   processes: query(onTask, z.array(containerProcess), { stacks: scopedByField('task') }),
   /**
-   * Fails with error code `engine.notFound` if the task or path does not exist, and `engine.invalid` if the
+   * Throws AppError `engine.notFound` if the task or path does not exist, and `engine.invalid` if the
    * path is not a folder.
    */
   files: query(onTask.extend({ path }), containerFolder, { role: 'operator', stacks: scopedByField('task') }),
   /**
    * Streams a file, or a folder as a tar archive. The first item has the name and size, and the remaining
    * items are base64 chunks.
-   * Fails with error code `engine.notFound` if the task or path does not exist, and `input.invalid` if the
+   * Throws AppError `engine.notFound` if the task or path does not exist, and `input.invalid` if the
    * download is too large.
    */
   download: stream(
@@ -65,7 +65,7 @@ export const tasksContract = {
    * Starts an upload into a folder, creating subfolders as needed. Send the contents with
    * `tasks.uploadPiece`, one file after another. If a name already exists and `replace` is false, the upload
    * does not start.
-   * Fails with error code `input.invalid` if the upload is too large. Can also fail with
+   * Throws AppError `input.invalid` if the upload is too large. Can also fail with
    * `connection.readOnly` or an `engine.*` error.
    */
   upload: command(

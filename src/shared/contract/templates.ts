@@ -12,7 +12,7 @@ export const templatesContract = {
     stacks: stackIndependent,
   }),
   /**
-   * Clones a catalog, even if it was added before. Fails with error code `input.invalid` if the catalog has
+   * Clones a catalog, even if it was added before. Throws AppError `input.invalid` if the catalog has
    * no templates. `git.*` errors are rethrown.
    */
   addCatalogue: command(catalogSource, catalog, { role: 'admin' }),
@@ -23,7 +23,7 @@ export const templatesContract = {
   /**
    * Renders the files for a new stack from a template, using the user's answers and generated passwords.
    * Nothing is deployed.
-   * Fails with error code `engine.notFound` if the template does not exist, and `input.invalid` if a field is
+   * Throws AppError `engine.notFound` if the template does not exist, and `input.invalid` if a field is
    * invalid. `git.*` errors are rethrown.
    */
   files: query(

@@ -63,7 +63,7 @@ export const volumesContract = {
   /**
    * Lists the server's NFS exports by running `showmount -e` on one node after another, until the server
    * replies.
-   * Can fail with error code `volume.mountFailed` or `host.commandFailed`.
+   * Can throw AppError `volume.mountFailed` or `host.commandFailed`.
    */
   exports: query(onConnection.extend({ server: z.string().trim().min(1).max(255) }), exportList, {
     role: 'operator',
@@ -95,7 +95,7 @@ export const volumesContract = {
   /**
    * Saves a network share as a profile. `password` defaults to the profile's current password or, for a new
    * profile, to the password of the profile given in `passwordOf`.
-   * Fails with error code `object.name` if the name is taken.
+   * Throws AppError `object.name` if the name is taken.
    */
   saveProfile: command(
     z.object({

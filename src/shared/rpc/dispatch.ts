@@ -20,7 +20,7 @@ export interface FoundMethod {
 
 /**
  * Looks up a method by its full name, such as `services.list`.
- * Throws an error with the code `rpc.unknownMethod` if the contract has no such method. Inherited properties
+ * Throws AppError `rpc.unknownMethod` if the contract has no such method. Inherited properties
  * such as `constructor` never match.
  */
 export function findMethod<C extends Contract>(
@@ -77,7 +77,7 @@ export interface OpenStream {
 }
 
 /**
- * Throws an error with the code `input.invalid` if the input does not match the schema. Errors from the
+ * Throws AppError `input.invalid` if the input does not match the schema. Errors from the
  * handler are rethrown.
  */
 export function openStream(found: FoundMethod, input: unknown, context: HandlerContext): OpenStream {
@@ -121,7 +121,7 @@ const stackScopeError = (): AppError =>
 /**
  * Checks that a token limited to specific stacks may access the requested objects. Returns null if there is
  * nothing to check.
- * Fails with error code `access.denied` if the token lacks permission, and `engine.notFound` if an object
+ * Throws AppError `access.denied` if the token lacks permission, and `engine.notFound` if an object
  * belongs to another stack.
  */
 function checkStacks(
@@ -138,7 +138,7 @@ function checkStacks(
   return access.stacks.check(typeof id === 'string' ? id : null, subject, mode, signal)
 }
 
-/** Throws `input.invalid` if the input does not match the schema. See `assertAccess` for access errors. */
+/** Throws AppError `input.invalid` if the input does not match the schema. See `assertAccess` for access errors. */
 function parseInput(
   { kind, input: schema, rules }: Method,
   input: unknown,

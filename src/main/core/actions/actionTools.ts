@@ -60,7 +60,7 @@ export interface ActionTools {
    */
   imageRegistry(): Promise<ImageRegistry>
   /**
-   * Finds the newest patch or minor version of an image. Throws an error with the code `registry.refused` or
+   * Finds the newest patch or minor version of an image. Throws AppError `registry.refused` or
    * `registry.unreachable` if the tags cannot be listed.
    */
   newestImage(
@@ -75,7 +75,7 @@ export interface ActionTools {
    */
   readonly replicaJournal: ReplicaJournal
   /**
-   * Throws an error with the code `data.atRisk` if the changes put data at risk. For most actions, this check
+   * Throws AppError `data.atRisk` if the changes put data at risk. For most actions, this check
    * runs automatically before the action starts. An action that determines its changes only while it runs
    * must call this function itself.
    */

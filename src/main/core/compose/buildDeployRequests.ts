@@ -34,7 +34,7 @@ export interface StackRequests {
 }
 
 /**
- * Throws an error with the code `compose.invalid` if the file cannot be converted, for example because a
+ * Throws AppError `compose.invalid` if the file cannot be converted, for example because a
  * volume is not declared. All errors are listed in `details.problems`.
  * @param apiVersion The Docker API version, such as `1.41`. Fields that this version lacks are omitted.
  */

@@ -13,7 +13,7 @@ const createResponseSchema = z.object({ Id: z.string() })
 /**
  * Creates a container and returns its ID, pulling the image first if necessary. `about` names the container
  * in error messages. If `signal` aborts during the request, the ID is still returned, so that the caller can
- * remove the container. Throws an error with the code `image.unresolved` if the image cannot be pulled. Other
+ * remove the container. Throws AppError `image.unresolved` if the image cannot be pulled. Other
  * Docker errors are passed on.
  */
 export async function createContainer(

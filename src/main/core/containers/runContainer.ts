@@ -33,7 +33,7 @@ const inspectSchema = z.object({
  * Creates and starts a container, waits for it to exit, and always removes it afterward. `body` should
  * request a TTY, so that Docker returns the logs as plain text.
  * @returns the exit code as `status`. If it is not 0, `output` holds the last log lines, joined by `; `.
- * @throws AppError with the code `image.unresolved` or `timeout`. Docker API errors and the signal's abort
+ * @throws AppError `image.unresolved` or `timeout`. Docker API errors and the signal's abort
  * reason are passed on.
  */
 export async function* runContainer(

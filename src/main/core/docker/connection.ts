@@ -94,7 +94,7 @@ export class EngineConnection {
   }
 
   /**
-   * Throws an error with the code `link.lost` while reconnecting, and `connection.notConnected` if there is
+   * Throws AppError `link.lost` while reconnecting, and `connection.notConnected` if there is
    * no connection for another reason. The message includes the last connection error.
    */
   engine(): Engine {

@@ -26,7 +26,7 @@ export interface ExecResult {
 }
 
 /**
- * Throws an error with the code `engine.notFound` if the container does not exist, `engine.conflict` if it is
+ * Throws AppError `engine.notFound` if the container does not exist, `engine.conflict` if it is
  * not running, and `terminal.noShell` if the command does not exist.
  */
 export async function execInContainer(

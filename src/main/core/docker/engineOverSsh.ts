@@ -59,7 +59,7 @@ export async function openSsh(
  * 3. Run `docker system dial-stdio`.
  * 4. Run the same command with `sudo -n`.
  *
- * Throws an error with the code `docker.notFound`, `docker.notRunning`, `docker.permission`, `docker.tooOld`,
+ * Throws AppError `docker.notFound`, `docker.notRunning`, `docker.permission`, `docker.tooOld`,
  * `docker.tooNew` or `docker.notAnEngine`.
  * @param sessions The number of SSH sessions that dial-stdio may use for API requests. Pings use one more.
  */

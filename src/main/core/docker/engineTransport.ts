@@ -47,7 +47,7 @@ export interface EngineTransport {
 
 /**
  * Negotiates the API version and creates a Docker client. If this fails, the caller must close the transport.
- * Throws an error with the code `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are
+ * Throws AppError `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are
  * passed on.
  */
 export async function createEngineLink(transport: EngineTransport, signal: AbortSignal): Promise<EngineLink> {

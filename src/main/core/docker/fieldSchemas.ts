@@ -7,7 +7,7 @@ import { stackLabel } from '../../../shared/access/stackScope.ts'
 /**
  * Validates a Docker API response against a schema.
  * @param about Names the object in the error message, for example `service web`.
- * @throws AppError with the code `engine.failed`. The message names the invalid field.
+ * @throws AppError `engine.failed`. The message names the invalid field.
  */
 export function parseRecord<S extends z.ZodType>(record: S, raw: unknown, about: string): z.output<S> {
   const parsed = fastParse(record, raw)

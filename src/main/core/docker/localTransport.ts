@@ -10,7 +10,7 @@ import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { createSocketTracker } from './socketTracker.ts'
 
 /**
- * Throws an error with the code `docker.notFound`, `docker.notRunning`, `docker.permission`,
+ * Throws AppError `docker.notFound`, `docker.notRunning`, `docker.permission`,
  * `docker.notAnEngine`, `docker.tooOld` or `docker.tooNew`.
  * @param path The socket or named pipe, such as /var/run/docker.sock or //./pipe/docker_engine.
  */

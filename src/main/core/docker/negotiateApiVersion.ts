@@ -21,7 +21,7 @@ export interface NegotiatedVersions {
 
 /**
  * Calls `GET /version` and picks the highest API version that both Docker and Swarmdeck support.
- * Throws an error with the code `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are
+ * Throws AppError `docker.tooOld`, `docker.tooNew` or `docker.notAnEngine`. Socket errors are
  * passed on.
  */
 export async function negotiate(agent: http.Agent, signal: AbortSignal): Promise<NegotiatedVersions> {

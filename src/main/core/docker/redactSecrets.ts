@@ -38,7 +38,7 @@ function redactValue(value: unknown): unknown {
 
 /**
  * Operation details show only the prefix of a join token or unlock key, and a user may copy that shortened
- * value. Throws an error with the code `input.invalid` if `secret` is shortened.
+ * value. Throws AppError `input.invalid` if `secret` is shortened.
  */
 export function assertNotRedacted(secret: string, field: 'joinToken' | 'key'): void {
   if (!secret.includes('…')) return

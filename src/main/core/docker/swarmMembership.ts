@@ -142,7 +142,7 @@ export async function initSwarm(engine: Engine, options: InitOptions, signal: Ab
 /**
  * Joins a swarm, waits until the node is active and returns the node ID. After a failed join, the engine
  * stays in the `pending` or `error` state. It must leave the swarm with `force` before it can try again.
- * @throws AppError `docker.unreachable` if no manager responds. Also throws `swarm.already`,
+ * @throws AppError `docker.unreachable` if no manager responds. Also throws AppError `swarm.already`,
  * `swarm.tokenRefused` or `timeout`.
  */
 export async function joinSwarm(engine: Engine, options: JoinOptions, signal: AbortSignal): Promise<string> {

@@ -16,8 +16,8 @@ import { createSocketTracker } from './socketTracker.ts'
 type TlsEndpoint = Extract<Endpoint, { kind: 'tls' }>
 
 /**
- * Throws an error with the code `tls.fileUnreadable` if a PEM file cannot be read, and `tls.mismatch` if the
- * certificates or the handshake fail. Also throws `docker.unreachable`, `docker.notAnEngine`, `docker.tooOld`
+ * Throws AppError `tls.fileUnreadable` if a PEM file cannot be read, and `tls.mismatch` if the
+ * certificates or the handshake fail. Also throws AppError `docker.unreachable`, `docker.notAnEngine`, `docker.tooOld`
  * or `docker.tooNew`.
  */
 export async function openTlsConnection(

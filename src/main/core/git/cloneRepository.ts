@@ -36,8 +36,8 @@ const CLONE_TIMEOUT_MS = 120_000
  * Git never prompts for a password. It uses the credentials saved in Swarmdeck, and the local SSH agent, keys
  * and credential helpers.
  *
- * Throws an error with the code `git.missing`, `git.loginNeeded` or `git.failed`. A URL scheme that can run
- * programs is also rejected with `git.failed`. Throws `input.invalid` if the path is not in the repository.
+ * Throws AppError `git.missing`, `git.loginNeeded` or `git.failed`. A URL scheme that can run
+ * programs is also rejected with `git.failed`. Throws AppError `input.invalid` if the path is not in the repository.
  */
 export async function withClone<T>(
   location: GitLocation,

@@ -105,7 +105,7 @@ function resolveSubmoduleUrl(url: string, address: string): string {
 
 const LFS_POINTER_PATTERN = '^version https://git-lfs.github.com/spec/v1$'
 
-/** Downloads Git LFS files. Throws `git.failed` if git-lfs is not installed or the download fails. */
+/** Downloads Git LFS files. Throws AppError `git.failed` if git-lfs is not installed or the download fails. */
 async function fetchLargeFiles(url: string, git: Git): Promise<void> {
   const args = ['grep', '-zlIe', LFS_POINTER_PATTERN, '--', ':(attr:filter=lfs)']
   // `git grep` fails without output if nothing matches. That only means that there are no LFS files.

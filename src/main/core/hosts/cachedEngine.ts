@@ -23,7 +23,7 @@ export class CachedEngine {
     return this.#links().some((link) => link.inUse())
   }
 
-  /** Throws `docker.*` if Docker cannot be reached, or the abort reason if `signal` aborts. */
+  /** Throws AppError `docker.*` if Docker cannot be reached, or the abort reason if `signal` aborts. */
   async get(signal: AbortSignal): Promise<Engine> {
     const cached = this.#connection.current
     if (cached) {

@@ -18,7 +18,7 @@ export interface ShellOptions {
   readonly signal: AbortSignal
   /**
    * Runs the script as root, through sudo unless the user is already root. If sudo prompts, it receives the
-   * saved password. If sudo fails, the call throws an error with the code `host.rootNeeded`. In that error,
+   * saved password. If sudo fails, the call throws AppError `host.rootNeeded`. In that error,
    * `details.sudo` is `missing` if a password is required, and `refused` if the password is wrong.
    */
   readonly asRoot?: boolean
@@ -48,13 +48,13 @@ export interface ShellOptions {
 export interface Shell {
   /**
    * Runs a script to completion. A nonzero exit code is returned, not thrown.
-   * @throws AppError with the code `link.lost`, `host.rootNeeded` or `host.noShell` (the user cannot run
+   * @throws AppError `link.lost`, `host.rootNeeded` or `host.noShell` (the user cannot run
    * commands). If the signal aborts, its reason is thrown.
    */
   run(script: string, options: ShellOptions): Promise<ShellResult>
-  /** Returns stdout. On a nonzero exit code, throws `host.commandFailed` with the tail of stderr. */
+  /** Returns stdout. On a nonzero exit code, throws AppError `host.commandFailed` with the tail of stderr. */
   runOrThrow(script: string, options: ShellOptions): Promise<string>
-  /** Streams stdout with backpressure. Throws `host.commandFailed` at the end if the exit code is nonzero. */
+  /** Streams stdout with backpressure. Throws AppError `host.commandFailed` at the end if the exit code is nonzero. */
   bytes(script: string, options: ShellOptions): AsyncIterable<Uint8Array>
 }
 
@@ -84,7 +84,7 @@ export interface Host {
   readonly overSsh?: true
   /**
    * Returns a shell that works without Docker and stays valid after a reconnect.
-   * Throws an error with the code `ssh.*` if the connection fails. TLS and demo hosts have no shell and throw
+   * Throws AppError `ssh.*` if the connection fails. TLS and demo hosts have no shell and throw
    * `host.noShell`.
    */
   shell(signal: AbortSignal): Promise<Shell>
@@ -93,11 +93,11 @@ export interface Host {
    * works if Docker runs in a VM. If this method is absent, use `shell`.
    */
   clientShell?(signal: AbortSignal): Promise<Shell>
-  /** Throws `ssh.*` if the server cannot be reached, or `docker.*` if Docker is unavailable. */
+  /** Throws AppError `ssh.*` if the server cannot be reached, or `docker.*` if Docker is unavailable. */
   engine(signal: AbortSignal): Promise<Engine>
   /**
    * Accepts connections on 127.0.0.1:`port` of the host until the returned function is called.
-   * Throws an error with the code `ssh.forwardRefused` if the port is in use or the host does not allow
+   * Throws AppError `ssh.forwardRefused` if the port is in use or the host does not allow
    * reverse forwarding. Other SSH errors are passed on.
    */
   listen?(port: number, onConnection: (socket: Duplex) => void, signal: AbortSignal): Promise<() => void>
@@ -115,20 +115,20 @@ export interface Host {
   ) => Promise<unknown>
   /**
    * Runs /bin/sh with a TTY as the login user. Arguments must not contain a single quote, a newline or a `!`.
-   * Throws an error with the code `terminal.tooMany` if too many terminals are open (SSH hosts allow at most
-   * 3). Also throws `ssh.*` or `host.noShell`.
+   * Throws AppError `terminal.tooMany` if too many terminals are open (SSH hosts allow at most
+   * 3). Also throws AppError `ssh.*` or `host.noShell`.
    */
   terminal?(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal>
   /**
    * Opens a TCP connection from the host, for example to one of its containers. Absent if unsupported.
-   * Throws an error with the code `port.closed` if nothing is listening on the port. SSH errors are passed
+   * Throws AppError `port.closed` if nothing is listening on the port. SSH errors are passed
    * on.
    */
   connect?(address: string, port: number, signal: AbortSignal): Promise<Duplex>
   /**
    * Tests `auth` by opening a new SSH connection as the same user and running a command. No other
    * authentication method is tried. Only SSH hosts have this method.
-   * Throws an error with the code `ssh.*` if the login fails, or `host.noShell` if the user cannot run
+   * Throws AppError `ssh.*` if the login fails, or `host.noShell` if the user cannot run
    * commands.
    */
   testLogin?(auth: SshAuth, signal: AbortSignal): Promise<void>

@@ -8,7 +8,7 @@ import { RejectedPasswords } from './sudoPassword.ts'
 /**
  * Returns a factory for hosts, which connect on first use. Authentication may require user input, such as a
  * one-time code. In that case, the host reuses an authenticated SSH session or prompts the user through
- * `getPrompter`. If neither is available, the host throws an error with the code `ssh.secretNeeded`.
+ * `getPrompter`. If neither is available, the host throws AppError `ssh.secretNeeded`.
  */
 export function openHost(deps: TransportDeps): OpenHost {
   const rejectedPasswords = new RejectedPasswords()

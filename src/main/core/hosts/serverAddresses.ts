@@ -18,7 +18,7 @@ exit 0
 
 /**
  * Returns the server's addresses, with the best one to advertise first. The list is empty if the host has no
- * shell. Throws an error with the code `ssh.*` or `link.lost` if the connection fails.
+ * shell. Throws AppError `ssh.*` or `link.lost` if the connection fails.
  */
 export async function readServerAddresses(host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<string[]> {
   try {

@@ -108,7 +108,7 @@ export class SshHostConnection {
     this.#startHeartbeat()
   }
 
-  /** Throws `link.lost` if the command cannot start, or the abort reason if `signal` aborts. */
+  /** Throws AppError `link.lost` if the command cannot start, or the abort reason if `signal` aborts. */
   async start(command: ShellCommand, signal: AbortSignal, longRunning = false): Promise<RunningCommand> {
     const done = this.#markInUse()
     try {
@@ -134,7 +134,7 @@ export class SshHostConnection {
     }
   }
 
-  /** Throws `terminal.tooMany` or `link.lost`. If `signal` aborts, throws the abort reason. */
+  /** Throws AppError `terminal.tooMany` or `link.lost`. If `signal` aborts, throws the abort reason. */
   async terminal(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
     const name = hopName(this.#endpoint)
     if (this.#terminalCount >= this.#maxTerminals)
@@ -162,7 +162,7 @@ export class SshHostConnection {
     }
   }
 
-  /** Throws `port.closed` if the connection fails, or the abort reason if `signal` aborts. */
+  /** Throws AppError `port.closed` if the connection fails, or the abort reason if `signal` aborts. */
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
     const done = this.#markInUse()
     try {

@@ -8,7 +8,7 @@ import type { RegistryAuthProvider } from './credentials.ts'
 
 /**
  * Sends POST /images/create. Reads the whole response, because Docker reports failures in the response body.
- * Throws an error with the code `image.unresolved` if the pull fails, or `link.lost` if the connection drops.
+ * Throws AppError `image.unresolved` if the pull fails, or `link.lost` if the connection drops.
  */
 export async function pullImage(
   engine: Engine,

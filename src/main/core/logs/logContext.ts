@@ -67,7 +67,7 @@ export async function findTarget(
   return { kind: 'services', ids: [...new Set(services.map((raw) => normalizeService(raw).id))] }
 }
 
-/** Throws `engine.notFound` if the task, the node or all of the requested services have been removed. */
+/** Throws AppError `engine.notFound` if the task, the node or all of the requested services have been removed. */
 export async function readLogContext(
   engine: Engine,
   target: LogTarget,

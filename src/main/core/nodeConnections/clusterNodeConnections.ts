@@ -37,7 +37,7 @@ export interface ClusterNodeLinksDeps {
   readonly openHost: OpenHost
   readonly transportDeps: TransportDeps
   /**
-   * Returns the cluster's current endpoint and secrets. Throws `connection.notFound` if it has been removed.
+   * Returns the cluster's current endpoint and secrets. Throws AppError `connection.notFound` if it has been removed.
    */
   route(): CurrentRoute
   snapshot(): NodesSnapshot | null

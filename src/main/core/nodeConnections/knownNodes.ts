@@ -29,7 +29,7 @@ export class KnownNodes {
     return this.#rows.get(nodeId) ?? null
   }
 
-  /** Finds a node by ID or hostname. Throws `engine.notFound` unless exactly one node matches. */
+  /** Finds a node by ID or hostname. Throws AppError `engine.notFound` unless exactly one node matches. */
   get(node: string): LinkRow {
     const row = this.#rows.get(node)
     if (row) return row

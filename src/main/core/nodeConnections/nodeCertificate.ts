@@ -12,7 +12,7 @@ export interface CertificateDates {
 
 /**
  * Reads swarm/certificates/swarm-node.crt in Docker's data directory, which requires root.
- * Throws an error with the code `host.rootNeeded` without root access, `engine.notFound` if the file is
+ * Throws AppError `host.rootNeeded` without root access, `engine.notFound` if the file is
  * missing, and `engine.failed` if the file is not a valid certificate.
  */
 export async function readNodeCertificate(

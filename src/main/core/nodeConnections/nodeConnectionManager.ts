@@ -173,7 +173,7 @@ export class AllNodeLinks implements NodeLinks {
     this.#byConnection.clear()
   }
 
-  /** Throws `connection.notFound` if the cluster connection does not exist. */
+  /** Throws AppError `connection.notFound` if the cluster connection does not exist. */
   #getLinks(connectionId: string): ClusterNodeLinks {
     this.#clusters.route(connectionId)
     const existing = this.#byConnection.get(connectionId)

@@ -15,7 +15,7 @@ export interface LinkRow extends KnownNode {
   readonly seenAt: string
 }
 
-/** All functions throw `store.failed` on SQLite errors. */
+/** All functions throw AppError `store.failed` on SQLite errors. */
 export interface NodeLinkTable {
   list(connectionId: string): LinkRow[]
   /** Looks up a node's hostname across all connections. Returns null if unknown. */

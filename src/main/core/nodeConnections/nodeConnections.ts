@@ -53,7 +53,7 @@ export interface NodeLinks {
    * /info to confirm that the right node responded. If Docker is not responding, a method that has worked
    * before is accepted without this check, and only the host's `shell` can be used.
    *
-   * Throws an error with the code `engine.notFound` if the node is unknown, `nodeLink.none` if no connection
+   * Throws AppError `engine.notFound` if the node is unknown, `nodeLink.none` if no connection
    * method is available, and `nodeLink.otherMachine` if a different server responds. SSH and Docker errors
    * are passed on.
    */

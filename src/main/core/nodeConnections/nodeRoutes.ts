@@ -34,7 +34,7 @@ export interface CurrentRoute {
 export interface NodeRoutesDeps {
   readonly transportDeps: TransportDeps
   /**
-   * Returns the cluster's current endpoint and secrets. Throws `connection.notFound` if it has been removed.
+   * Returns the cluster's current endpoint and secrets. Throws AppError `connection.notFound` if it has been removed.
    */
   route(): CurrentRoute
   /** Returns the ID of the node at the cluster connection's endpoint, if known. */
@@ -59,7 +59,7 @@ export class NodeRoutes {
   }
 
   /**
-   * Returns the connection methods to try for a node, in order. Throws an error with the code `nodeLink.none`
+   * Returns the connection methods to try for a node, in order. Throws AppError `nodeLink.none`
    * if there are none.
    */
   async getCandidates(row: LinkRow): Promise<readonly RouteCandidate[]> {

@@ -37,7 +37,7 @@ type ProxyClusterState = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 
 
 /**
  * Returns null if no Traefik service has a Swarm or Docker provider.
- * Throws an error with the code `engine.failed` if Traefik's configuration file cannot be read.
+ * Throws AppError `engine.failed` if Traefik's configuration file cannot be read.
  */
 export async function findProxy(
   engine: Engine,

@@ -11,7 +11,7 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
  * @param hop which host the key is for: 0 is the target, and jump hosts are numbered from 1. Errors report it
  * as `details.hop`.
  * @throws AppError `ssh.passphraseNeeded` if the passphrase is missing or incorrect (see `details.wrong`). Also
- * throws `ssh.keyUnreadable` or `ssh.keyUnsupported`.
+ * throws AppError `ssh.keyUnreadable` or `ssh.keyUnsupported`.
  */
 export async function openPrivateKey(
   path: string,

@@ -72,8 +72,8 @@ export interface LoginContext {
 
 /**
  * Collects the credentials for one SSH host before connecting to it.
- * Throws an error with the code `ssh.agentMissing`, `ssh.keyUnreadable`, `ssh.keyUnsupported` or
- * `ssh.passphraseNeeded` if the agent or key is unusable. Throws `ssh.secretNeeded` if the password is
+ * Throws AppError `ssh.agentMissing`, `ssh.keyUnreadable`, `ssh.keyUnsupported` or
+ * `ssh.passphraseNeeded` if the agent or key is unusable. Throws AppError `ssh.secretNeeded` if the password is
  * missing.
  */
 export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<Login> {

@@ -69,7 +69,7 @@ export interface ClusterObservers {
 }
 const noObservers: ClusterObservers = { recorder: () => null, goneAddress: async () => null }
 
-/** Manages all cluster connections. Methods throw `connection.notFound` for an unknown connection ID. */
+/** Manages all cluster connections. Methods throw AppError `connection.notFound` for an unknown connection ID. */
 export class Clusters {
   readonly #list: ConnectionList
   readonly #swarms: Store['swarms']

@@ -65,7 +65,7 @@ export class SessionRegistry<Session extends { readonly connectionId: string }> 
     for (const listener of this.#listeners) listener()
   }
 
-  /** Throws `connection.readOnly` or `connection.notFound`. */
+  /** Throws AppError `connection.readOnly` or `connection.notFound`. */
   assertWritable(connectionId: string): void {
     const { name, readOnly } = this.#deps.clusters.connection(connectionId)
     if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only: ${this.#readOnlyReason}.`)

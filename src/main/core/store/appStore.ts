@@ -11,7 +11,7 @@ import {
 } from '../../../shared/model/app.ts'
 import { withStoreErrors } from './database.ts'
 
-/** All methods throw `store.failed` on SQLite errors. */
+/** All methods throw AppError `store.failed` on SQLite errors. */
 export interface AppStore {
   commits(connectionId: string): AppCommits[]
   setCommits(connectionId: string, commits: AppCommits): void

@@ -50,7 +50,7 @@ const row = z
   }))
   .pipe(auditEntry)
 
-/** Reads throw `store.failed` on SQLite errors. */
+/** Reads throw AppError `store.failed` on SQLite errors. */
 export function auditLog(database: DatabaseSync, log: Log): AuditLog {
   const write = (subject: string, work: () => number): number => {
     try {

@@ -13,7 +13,7 @@ export interface ImageUse {
   readonly seenAt: string
 }
 
-/** Both methods throw `store.failed` on SQLite errors. */
+/** Both methods throw AppError `store.failed` on SQLite errors. */
 export interface ImageUses {
   /** Keeps the latest time for each service and image. */
   record(swarmId: string, uses: readonly ImageUse[]): void

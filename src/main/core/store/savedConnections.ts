@@ -14,7 +14,7 @@ export interface SavedConnection {
   readonly createdAt: string
 }
 
-/** All methods throw `store.failed` on SQLite errors. */
+/** All methods throw AppError `store.failed` on SQLite errors. */
 export interface SavedConnections {
   /** In the order they were added. */
   list(): SavedConnection[]

@@ -186,7 +186,7 @@ export class Secrets {
     this.#remember(owner, hop, { secret, saved: true })
   }
 
-  /** Saves an endpoint's secrets. A null entry leaves the saved secret unchanged. Throws `store.failed`. */
+  /** Saves an endpoint's secrets. A null entry leaves the saved secret unchanged. Throws AppError `store.failed`. */
   async saveAll(owner: string, { hops, sudo = null }: EndpointSecrets): Promise<void> {
     for (const [hop, secret] of [...hops.entries(), [SUDO_HOP, sudo] as const])
       if (secret !== null) await this.save(owner, hop, secret)

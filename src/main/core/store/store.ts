@@ -17,7 +17,7 @@ export interface Store {
   close(): void
 }
 
-/** Opens the database and decrypts its secrets. On failure, throws `store.failed` and overwrites nothing. */
+/** Opens the database and decrypts its secrets. On failure, throws AppError `store.failed` and overwrites nothing. */
 export async function openStore(
   deps: Pick<AppDeps, 'dataDir' | 'secrets' | 'log' | 'isOneShot'>,
 ): Promise<Store> {

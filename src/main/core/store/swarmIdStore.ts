@@ -12,7 +12,7 @@ export interface SwarmIdStore {
    * @throws AppError `store.failed`
    */
   record(connectionId: string, swarmId: string): void
-  /** Call this when the connection is pointed at a different host. Throws `store.failed`. */
+  /** Call this when the connection is pointed at a different host. Throws AppError `store.failed`. */
   forget(connectionId: string): void
 }
 

@@ -3,7 +3,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { webhookDelivery, type WebhookDelivery } from '../../../shared/model/webhook.ts'
 import { withStoreErrors } from './database.ts'
 
-/** All methods throw `store.failed` on SQLite errors. */
+/** All methods throw AppError `store.failed` on SQLite errors. */
 export interface WebhookStore {
   /** Empty if not set. */
   address(connectionId: string): string

@@ -111,7 +111,7 @@ export class TokenStore {
     return this.#rows('TRUE ORDER BY name COLLATE NOCASE')
   }
 
-  /** Throws `object.name` if a token with this name already exists. */
+  /** Throws AppError `object.name` if a token with this name already exists. */
   add({ name, role: tokenRole, clusters, stacks, expiresAt }: PersonDraft): {
     readonly id: string
     readonly token: string

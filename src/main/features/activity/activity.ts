@@ -65,7 +65,7 @@ export class Activity {
     }
   }
 
-  /** Returns the matching events, oldest first. Throws `store.failed` if the database cannot be read. */
+  /** Returns the matching events, oldest first. Throws AppError `store.failed` if the database cannot be read. */
   list(connectionId: string, filter: ActivityFilter): SwarmEvent[] {
     const swarmId = this.#deps.swarmOf(connectionId)
     return swarmId === null ? [] : this.#deps.getStore(connectionId).list(swarmId, filter)

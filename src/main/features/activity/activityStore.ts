@@ -25,7 +25,7 @@ export interface NewExits {
   readonly nodeName: (id: string) => string | undefined
 }
 
-/** Every function throws `store.failed` if SQLite fails. */
+/** Every function throws AppError `store.failed` if SQLite fails. */
 export interface ActivityStore {
   /**
    * Stores the events and returns their stored versions. Does not overwrite an event that another process has

@@ -218,7 +218,7 @@ it('previews how often a rule would have fired, from past alerts and from record
   // over two hours.
   const values = [10, 95, 10, null, 95, null, 95, 20]
   const past = async () => ({
-    times: values.map((_, HOUR_MS) => HOUR_MS * 60 * MINUTE_MS),
+    times: values.map((_, hour) => hour * 60 * MINUTE_MS),
     cpu: [{ name: '', values }],
     memory: [],
     disk: [],

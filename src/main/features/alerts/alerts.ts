@@ -82,7 +82,7 @@ export class Alerts {
     this.#notifier = new Notifier(deps)
   }
 
-  /** Throws `connection.notConnected` if the cluster is not open. */
+  /** Throws AppError `connection.notConnected` if the cluster is not open. */
   cluster(id: string): ReturnType<AlertsDeps['clusters']>[number] {
     const cluster = this.#deps.clusters().find((each) => each.id === id)
     if (cluster === undefined) throw new AppError('connection.notConnected', 'This cluster is not connected.')
@@ -207,7 +207,7 @@ export class Alerts {
     return { ...channel, usable: true }
   }
 
-  /** Throws `engine.notFound` if the channel does not exist. */
+  /** Throws AppError `engine.notFound` if the channel does not exist. */
   async changeChannel(
     id: string,
     { kind, name, target, page, rules: ruleIds }: ChannelChange,
@@ -241,7 +241,7 @@ export class Alerts {
     }))
   }
 
-  /** Sends a test message to a channel. Throws `alert.undelivered` if the delivery fails. */
+  /** Sends a test message to a channel. Throws AppError `alert.undelivered` if the delivery fails. */
   test(id: string): Promise<string> {
     return this.#notifier.test(id)
   }

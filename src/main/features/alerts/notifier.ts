@@ -97,7 +97,7 @@ export class Notifier {
     })
   }
 
-  /** Sends a test message. Throws `alert.undelivered` if the delivery fails. */
+  /** Sends a test message. Throws AppError `alert.undelivered` if the delivery fails. */
   async test(channelId: string): Promise<string> {
     const channel = this.#deps.alertStore.settings().channels.find(({ id }) => id === channelId)
     if (channel === undefined) throw new AppError('engine.notFound', 'This channel no longer exists.')

@@ -48,7 +48,7 @@ export class HostConnection {
     })
   }
 
-  /** Returns the configured always-on host. Throws `engine.notFound` if there is none. */
+  /** Returns the configured always-on host. Throws AppError `engine.notFound` if there is none. */
   require(): ConfiguredHost {
     const configured = this.chosen()
     if (configured !== null) return configured
@@ -85,7 +85,7 @@ export class HostConnection {
     }
   }
 
-  /** Throws `host.otherVersion` if the host runs a different Swarmdeck version than this computer. */
+  /** Throws AppError `host.otherVersion` if the host runs a different Swarmdeck version than this computer. */
   async requireSameVersion(remote: RemoteHost): Promise<RemoteHost> {
     const { version } = await readStatus(remote)
     const localVersion = this.#core.deps.version
@@ -96,7 +96,7 @@ export class HostConnection {
     )
   }
 
-  /** Throws `ssh.*`, `host.*`, `port.closed` or `timeout` if the connection fails. */
+  /** Throws AppError `ssh.*`, `host.*`, `port.closed` or `timeout` if the connection fails. */
   async connect(endpoint: Endpoint, secrets: EndpointSecrets): Promise<OpenConnection> {
     const host = this.#core.openHost(endpoint, secrets)
     const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)

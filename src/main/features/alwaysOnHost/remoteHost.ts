@@ -23,7 +23,7 @@ export interface RemoteHost {
   /** The URL that opens the host's web UI through the SSH tunnel. It includes the access token. */
   readonly uiUrl: string
   readonly client: Client
-  /** Opens another RPC connection to the host. Throws `rpc.disconnected` if the host is not responding. */
+  /** Opens another RPC connection to the host. Throws AppError `rpc.disconnected` if the host is not responding. */
   openTransport(): Promise<RpcTransport>
   close(): void
 }
@@ -97,7 +97,7 @@ const PING_INTERVAL_MS = 15_000
 const CONNECT_TIMEOUT_MS = 20_000
 
 /**
- * Throws `port.closed` if the Swarmdeck service is not running. `ssh.*` and `host.*` errors are passed on.
+ * Throws AppError `port.closed` if the Swarmdeck service is not running. `ssh.*` and `host.*` errors are passed on.
  */
 export async function connectRemoteHost(host: Host, signal: AbortSignal): Promise<RemoteHost> {
   const shell = await host.shell(signal)

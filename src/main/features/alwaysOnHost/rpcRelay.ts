@@ -33,7 +33,7 @@ export class RpcRelay {
     }
   }
 
-  /** Throws `rpc.disconnected` if the connection is closed. */
+  /** Throws AppError `rpc.disconnected` if the connection is closed. */
   send(id: string, frame: string): void {
     const transport = this.#transports.get(id)
     if (transport === undefined)

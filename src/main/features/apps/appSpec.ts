@@ -130,7 +130,7 @@ export function updateAppSpec(
     : { ...next, Mode: { ...next.Mode, Replicated: { ...next.Mode.Replicated, Replicas: replicas } } }
 }
 
-/** Throws `input.invalid` on the field `address.password` if basic auth has a user but no password. */
+/** Throws AppError `input.invalid` on the field `address.password` if basic auth has a user but no password. */
 export function withSettings(
   baseSpec: RawSpec,
   { app, env, address, domain, memoryLimit, login: newCredentials, labels }: Settings,

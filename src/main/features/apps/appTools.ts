@@ -11,7 +11,7 @@ export interface AppTools extends ImageTools, StackActionTools {
   readonly buildSecrets: BuildSecrets
   /** Builds the image of a commit and delivers it to the nodes. */
   readonly buildVersion: typeof buildVersion
-  /** Commits a Dockerfile to the app's branch and pushes it. Throws `git.*` or `input.invalid`. */
+  /** Commits a Dockerfile to the app's branch and pushes it. Throws AppError `git.*` or `input.invalid`. */
   saveDockerfile(
     file: { readonly source: AppSource; readonly commit: string; readonly text: string },
     signal: AbortSignal,

@@ -48,7 +48,7 @@ export async function findService(
   }
 }
 
-/** Throws `engine.notFound` if the app has no canary. */
+/** Throws AppError `engine.notFound` if the app has no canary. */
 async function readLiveAndCanary(engine: Engine, app: string, signal: AbortSignal) {
   const next = await findService(engine, canaryName(app), signal)
   const record = next === null ? null : readCanaryRecord(labelsOf(next.Spec))
@@ -143,7 +143,7 @@ const removeService = (engine: Engine, id: string): Promise<unknown> =>
     AbortSignal.timeout(TRAEFIK_REFRESH_MS),
   )
 
-/** Throws `input.invalid` for the `image` field if no version of the app has this image. */
+/** Throws AppError `input.invalid` for the `image` field if no version of the app has this image. */
 export async function findBuiltVersion(engine: Engine, app: string, image: string, signal: AbortSignal) {
   const { Spec: spec, ID: id } = await readService(engine, app, signal)
   const record = readAppRecord(labelsOf(spec))
@@ -153,7 +153,7 @@ export async function findBuiltVersion(engine: Engine, app: string, image: strin
   return { spec, id, version, record }
 }
 
-/** Throws `input.invalid` if the version does not exist or Traefik cannot split requests. */
+/** Throws AppError `input.invalid` if the version does not exist or Traefik cannot split requests. */
 export async function startCanary(
   engine: Engine,
   action: ActionOf<'app.beside'>,
@@ -282,7 +282,7 @@ export async function splitTraffic(
   }
 }
 
-/** Promotes or removes the canary. Throws `engine.notFound` if there is none. */
+/** Promotes or removes the canary. Throws AppError `engine.notFound` if there is none. */
 export async function finishCanary(
   engine: Engine,
   action: ActionOf<'app.settle'>,

@@ -70,7 +70,7 @@ export const withoutWeight = (spec: RawSpec, app: string): RawSpec => ({
   Labels: Object.fromEntries(Object.entries(labelsOf(spec)).filter(([key]) => key !== weightKey(app))),
 })
 
-/** Throws `engine.conflict` if the live service and the canary have different Traefik routing labels. */
+/** Throws AppError `engine.conflict` if the live service and the canary have different Traefik routing labels. */
 export function assertSameRoute(app: string, live: RawSpec, next: RawSpec): void {
   const route = (spec: RawSpec): string =>
     JSON.stringify(getRoutingLabels(spec, app).toSorted(([a], [b]) => a.localeCompare(b)))

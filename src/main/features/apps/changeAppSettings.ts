@@ -72,7 +72,7 @@ function findStaleBuildVariables(
   )
 }
 
-/** Throws `engine.notFound` if the app does not exist, or `input.invalid` if a setting is invalid. */
+/** Throws AppError `engine.notFound` if the app does not exist, or `input.invalid` if a setting is invalid. */
 export async function planSettingsChange(
   engine: Engine,
   action: ChangeApp,
@@ -179,7 +179,7 @@ export async function previewChange(
   }
 }
 
-/** Throws `engine.notFound` if the app does not exist, or `input.invalid` if a setting is invalid. */
+/** Throws AppError `engine.notFound` if the app does not exist, or `input.invalid` if a setting is invalid. */
 export async function changeAppSettings(
   engine: Engine,
   action: ChangeApp,

@@ -19,7 +19,7 @@ export interface Builder {
   readonly reason: string
 }
 
-/** Throws `input.invalid` if the chosen node cannot build, or `engine.conflict` if no node can. */
+/** Throws AppError `input.invalid` if the chosen node cannot build, or `engine.conflict` if no node can. */
 export function chooseBuildNode(
   nodes: Iterable<SwarmNode>,
   { buildOn, builtOn, connected, metrics }: BuilderCriteria,

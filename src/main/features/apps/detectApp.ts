@@ -74,7 +74,7 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
   ['static', staticSite],
 ]
 
-/** Throws `input.invalid` if no app, or no app of the requested type, is found. */
+/** Throws AppError `input.invalid` if no app, or no app of the requested type, is found. */
 export async function detectApp(folder: AppFolder, overrides: AppOverrides = {}): Promise<AppPlan> {
   const procfileCommand = await readProcfileCommand(folder)
   // If a detector throws on an invalid file, try the other detectors, because the file may be unrelated to

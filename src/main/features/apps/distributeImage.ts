@@ -94,7 +94,7 @@ interface CopyOptions {
   readonly label: string
 }
 
-/** Copies a previously distributed image to more nodes. Throws `ssh.*` or a push error. */
+/** Copies a previously distributed image to more nodes. Throws AppError `ssh.*` or a push error. */
 export async function copyImage(
   { image, from, nodes, label }: CopyOptions,
   tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,
@@ -220,7 +220,7 @@ export async function checkRegistry(
   if (credentials !== null) await checkCredentials(builder, image.split('/', 1)[0] ?? '', credentials, signal)
 }
 
-/** Returns the image reference with its digest. Throws `registry.refused` or `registry.unreachable`. */
+/** Returns the image reference with its digest. Throws AppError `registry.refused` or `registry.unreachable`. */
 export const pushToRegistry = (
   builder: Engine,
   image: string,

@@ -27,7 +27,7 @@ export interface InspectedSource extends RepositoryCommit {
   readonly context: BuildContext
 }
 
-/** Throws `git.*` if the repository cannot be read, or `input.invalid` if no app is detected. */
+/** Throws AppError `git.*` if the repository cannot be read, or `input.invalid` if no app is detected. */
 export const inspectSource = (
   source: AppSource,
   overrides: AppOverrides,

@@ -21,7 +21,7 @@ import type { AppTools } from './appTools.ts'
 
 type RemoveApp = ActionOf<'app.remove'>
 
-/** Returns the app's main service, then its canary if it has one. Throws `engine.notFound`. */
+/** Returns the app's main service, then its canary if it has one. Throws AppError `engine.notFound`. */
 function servicesOf(
   app: string,
   { services }: Pick<ClusterState, 'services'>,
@@ -45,7 +45,7 @@ function getVolumesToRemove(
   ]
 }
 
-/** Throws `engine.notFound`. */
+/** Throws AppError `engine.notFound`. */
 export async function previewRemoval(
   action: RemoveApp,
   tools: ActionTools,
@@ -108,7 +108,7 @@ export async function previewRemoval(
   }
 }
 
-/** Removes the services of one app, then its images. Throws `engine.notFound`. */
+/** Removes the services of one app, then its images. Throws AppError `engine.notFound`. */
 function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[] {
   const services = servicesOf(app, state)
   const versions = readAppRecord(services[0].labels)?.versions ?? []
@@ -147,7 +147,7 @@ function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[]
   return [...services.toReversed().map(removal), removeImages]
 }
 
-/** Throws `engine.notFound`. */
+/** Throws AppError `engine.notFound`. */
 export async function removeApp(
   action: RemoveApp,
   tools: AppTools,

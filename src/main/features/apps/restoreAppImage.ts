@@ -23,7 +23,7 @@ interface RestoredApp {
   readonly loadArchive: ((node: SwarmNode, tag: string) => Promise<void>) | null
 }
 
-/** Returns the spec with an image that the nodes can run. Throws `git.*`, `build.failed` or `ssh.*`. */
+/** Returns the spec with an image that the nodes can run. Throws AppError `git.*`, `build.failed` or `ssh.*`. */
 export async function* restoreAppImage(
   { spec, record, loadArchive }: RestoredApp,
   tools: AppTools,

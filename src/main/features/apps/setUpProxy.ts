@@ -44,7 +44,7 @@ interface ProxyContext {
   readonly hasNetwork: boolean
 }
 
-/** Throws `input.invalid` for an unusable node, or `engine.conflict` if another service conflicts with Traefik. */
+/** Throws AppError `input.invalid` for an unusable node, or `engine.conflict` if another service conflicts with Traefik. */
 function resolveProxyContext(
   { node: hostname }: SetUpProxy,
   { nodes, services, networks }: ClusterState,
@@ -93,7 +93,7 @@ export function isOlder(version: string, minVersion: string): boolean {
   return major < minMajor || (major === minMajor && minor < minMinor)
 }
 
-/** Throws `engine.conflict`, naming the service or container that uses port 80 or 443 on the node. */
+/** Throws AppError `engine.conflict`, naming the service or container that uses port 80 or 443 on the node. */
 async function assertPortsAvailable(
   { node, existing }: ProxyContext,
   state: ClusterState,

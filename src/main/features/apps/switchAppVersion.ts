@@ -19,7 +19,7 @@ import type { AppTools } from './appTools.ts'
 /** This timeout is short to keep rollbacks fast. A node that times out is assumed to have the image. */
 const IMAGE_CHECK_TIMEOUT_MS = 4000
 
-/** Throws `input.invalid` for an unknown version, or `image.unresolved` if no node has its image. */
+/** Throws AppError `input.invalid` for an unknown version, or `image.unresolved` if no node has its image. */
 export async function switchAppVersion(
   engine: Engine,
   action: ActionOf<'app.switch'>,

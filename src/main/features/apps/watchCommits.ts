@@ -211,7 +211,7 @@ export class CommitWatch {
     return next
   }
 
-  /** Lists the branch's recent commits and updates the app's stored commit status. Throws `git.*`. */
+  /** Lists the branch's recent commits and updates the app's stored commit status. Throws AppError `git.*`. */
   async list(connectionId: string, app: App, signal: AbortSignal): Promise<RepositoryCommit[]> {
     const readAt = new Date().toISOString()
     const recent = await this.#deps.recent(app, signal)

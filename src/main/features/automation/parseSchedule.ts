@@ -27,7 +27,7 @@ const HINT = 'For example: daily at 03:00, Mon-Fri 9:00, every 2 h, monthly on t
 export const invalidSchedule = (message: string, field: 'schedule' | 'timeZone' = 'schedule'): AppError =>
   new AppError('input.invalid', message, { hint: HINT, field })
 
-/** Throws `input.invalid` if the text is not a valid schedule or is ambiguous. */
+/** Throws AppError `input.invalid` if the text is not a valid schedule or is ambiguous. */
 export function parseSchedule(text: string): ParsedSchedule {
   const input = text.trim().replace(/\s+/g, ' ')
   if (input === '') throw invalidSchedule('Enter a schedule.')

@@ -20,7 +20,7 @@ export type RunOutcome = Pick<
 >
 export type RunReason = Pick<AutomationRun, 'trigger' | 'why' | 'commit'>
 
-/** Every method throws `store.failed` if SQLite fails. */
+/** Every method throws AppError `store.failed` if SQLite fails. */
 export interface RuleStore {
   rules(connectionId?: string): StoredRule[]
   find(id: string): StoredRule | null

@@ -61,7 +61,7 @@ export class Rules {
   }
 
   /**
-   * Updates a rule and makes the caller its owner. Throws `engine.notFound` or `input.invalid`.
+   * Updates a rule and makes the caller its owner. Throws AppError `engine.notFound` or `input.invalid`.
    */
   change(id: string, to: Partial<AutomationDraft>, caller: Caller): void {
     const { ruleStore: store } = this.#deps
@@ -77,7 +77,7 @@ export class Rules {
     else store.save(skipPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
   }
 
-  /** Throws `engine.notFound` if the rule does not exist, or `input.invalid` if service labels manage it. */
+  /** Throws AppError `engine.notFound` if the rule does not exist, or `input.invalid` if service labels manage it. */
   remove(id: string): void {
     rejectIfFromLabels(this.get(id).rule)
     this.#deps.ruleStore.remove(id)

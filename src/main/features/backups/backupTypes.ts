@@ -42,7 +42,7 @@ interface BackupAccess {
 
 export interface BackupStore extends BackupAccess {
   readonly open: (destination: string, signal: AbortSignal) => Promise<BackupStorage>
-  /** Throws `backup.destinationRefused` if no passphrase is stored. */
+  /** Throws AppError `backup.destinationRefused` if no passphrase is stored. */
   readonly passphraseOf: (destination: string) => string
   add(
     destination: string,

@@ -30,7 +30,7 @@ const storedDestination = backupDestination.extend({
 })
 export type StoredDestination = z.infer<typeof storedDestination>
 
-/** Every method throws `store.failed` if SQLite fails. */
+/** Every method throws AppError `store.failed` if SQLite fails. */
 export interface DestinationStore {
   /** Sorted by name. */
   list(): StoredDestination[]

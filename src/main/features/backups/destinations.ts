@@ -49,14 +49,14 @@ export class Destinations {
     this.#deps = deps
   }
 
-  /** Throws `engine.notFound` if no destination has this name. */
+  /** Throws AppError `engine.notFound` if no destination has this name. */
   find(name: string): StoredDestination {
     const found = this.#deps.destinationStore.list().find((each) => each.name === name)
     if (found !== undefined) return found
     throw new AppError('engine.notFound', `There is no backup destination named ${name}.`)
   }
 
-  /** Throws `backup.destinationRefused` if the destination is unavailable. SSH errors are passed on. */
+  /** Throws AppError `backup.destinationRefused` if the destination is unavailable. SSH errors are passed on. */
   async open(name: string, signal: AbortSignal): Promise<BackupStorage> {
     const { place: location } = this.find(name)
     const storage = this.#createStorage(location, this.#loadSecrets(name, location), name)
@@ -84,7 +84,7 @@ export class Destinations {
   /**
    * Tests the destination with a small file, then saves the destination. If `draft` omits a secret, the
    * stored value is kept.
-   * @throws AppError with the code `object.name` if the name is taken, `input.invalid` if a field is invalid
+   * @throws AppError `object.name` if the name is taken, `input.invalid` if a field is invalid
    * or the test fails, or `ssh.*`
    */
   async save(draft: DestinationDraft, isNew: boolean, signal: AbortSignal): Promise<BackupDestination> {

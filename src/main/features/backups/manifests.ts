@@ -35,7 +35,7 @@ export function writeManifest(
   return storage.write(path, text(), signal)
 }
 
-/** Throws `backup.notFound` or `backup.damaged`. Errors from the storage are passed on. */
+/** Throws AppError `backup.notFound` or `backup.damaged`. Errors from the storage are passed on. */
 export async function readManifest(
   storage: BackupStorage,
   path: string,

@@ -16,7 +16,7 @@ import type { BackupTools } from './backupTools.ts'
 
 const MAX_LISTED_NAMES = 8
 
-/** Throws `input.invalid` if there is nothing to back up. */
+/** Throws AppError `input.invalid` if there is nothing to back up. */
 export async function previewBackup(
   action: BackupAction,
   context: ActionContext<BackupTools>,

@@ -69,7 +69,7 @@ const CHECK_TIMEOUT_MS = 30_000
 const FALLBACK_IMAGE = 'busybox:stable'
 
 /**
- * Changes nothing until the operation's first step runs. Throws `data.atRisk` and any error from
+ * Changes nothing until the operation's first step runs. Throws AppError `data.atRisk` and any error from
  * `planRestore`.
  */
 export async function restoreBackup(
@@ -486,7 +486,7 @@ export class Restore {
   }
 }
 
-/** Throws `volume.inUse` if a container still uses the volume after `STOP_TIMEOUT_MS`. */
+/** Throws AppError `volume.inUse` if a container still uses the volume after `STOP_TIMEOUT_MS`. */
 async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal): Promise<void> {
   const listBlockingContainers = async (): Promise<string[]> => {
     const engine = await host.engine(signal)

@@ -103,7 +103,7 @@ export async function* runTest(
   }
 }
 
-/** Throws `backup.notFound` if the backup does not exist. Errors from the destination are passed on. */
+/** Throws AppError `backup.notFound` if the backup does not exist. Errors from the destination are passed on. */
 export async function testBackup(
   action: TestAction,
   context: ActionContext<BackupTools>,

@@ -107,7 +107,7 @@ function keyConsequencesWhenOff(isSaved: boolean, unreachable: readonly string[]
   ]
 }
 
-/** Throws `engine.conflict` if autolock is off. */
+/** Throws AppError `engine.conflict` if autolock is off. */
 export async function unlockKeyPreview(
   engine: Engine,
   { unlockKeys }: Keys,

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 /** The name of the manager being backed up, by swarm ID. */
 const inProgress = new Map<string, string>()
 
-/** Throws `engine.conflict` if this process is already backing up the swarm. */
+/** Throws AppError `engine.conflict` if this process is already backing up the swarm. */
 export function assertNoBackupRunning(swarmId: string): void {
   const name = inProgress.get(swarmId)
   if (name === undefined) return
@@ -14,7 +14,7 @@ export function assertNoBackupRunning(swarmId: string): void {
   })
 }
 
-/** Runs `steps` while holding the swarm's backup lock. Throws `engine.conflict` if another backup holds it. */
+/** Runs `steps` while holding the swarm's backup lock. Throws AppError `engine.conflict` if another backup holds it. */
 export async function* withBackupLock<T>(
   swarmId: string,
   name: string,

@@ -21,7 +21,7 @@ export interface RestoreTarget {
 
 /**
  * Returns the name of another connection on which the backed-up swarm is still running with a leader, or
- * null. Throws an error with the code `engine.conflict` if the node to restore on is one of that swarm's
+ * null. Throws AppError `engine.conflict` if the node to restore on is one of that swarm's
  * managers.
  */
 export async function findRunningSwarm(

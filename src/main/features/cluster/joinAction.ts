@@ -24,7 +24,7 @@ const POLL_INTERVAL_MS = 1000
 const ROLLBACK_TIMEOUT_MS = 15_000
 
 /**
- * A rejected join leaves the node unchanged and throws an error with the code `swarm.already`,
+ * A rejected join leaves the node unchanged and throws AppError `swarm.already`,
  * `swarm.tokenRefused` or `docker.unreachable`.
  */
 export async function runJoin(

@@ -16,7 +16,7 @@ import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: numberOrZero })
 
 /**
- * Throws an error with the code `swarm.already` if the node is in a swarm, or `engine.invalid` if Docker's
+ * Throws AppError `swarm.already` if the node is in a swarm, or `engine.invalid` if Docker's
  * live-restore option is on.
  */
 export async function initPreview(
@@ -71,7 +71,7 @@ export async function initPreview(
 }
 
 /**
- * Throws an error with the code `swarm.already` if the node is in a swarm, `engine.invalid` if Docker's
+ * Throws AppError `swarm.already` if the node is in a swarm, `engine.invalid` if Docker's
  * live-restore option is on, or `input.invalid` if the join token is a masked placeholder.
  */
 export async function joinPreview(

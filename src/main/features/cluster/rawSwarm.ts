@@ -60,7 +60,7 @@ export async function readSwarm(engine: Engine, signal: AbortSignal): Promise<Ra
 
 /**
  * Updates the swarm spec and returns the swarm as it was before the update. `apply` must return the complete
- * new spec, and is called again after each version conflict. Throws an error with the code `engine.conflict`
+ * new spec, and is called again after each version conflict. Throws AppError `engine.conflict`
  * if every attempt conflicts.
  */
 export async function changeSwarm(

@@ -78,7 +78,7 @@ export function createRestartStep(
   return { step, describeState: () => job.pendingMessage ?? `Docker is running on ${name}` }
 }
 
-/** Throws `docker.notRunning` if Docker does not start. Errors from `requireDockerService` are passed on. */
+/** Throws AppError `docker.notRunning` if Docker does not start. Errors from `requireDockerService` are passed on. */
 export async function* restart(
   job: DockerRestartJob,
   machine: RaftNodeInfo,

@@ -143,7 +143,7 @@ function otherNodeConsequences(advertise: string, backup: Backup): Consequence[]
 
 /**
  * Warns if the node certificate in the backup has expired according to this computer's clock, which may
- * differ from the node's clock. Throws an error with the code `backup.damaged` if the backup cannot be read.
+ * differ from the node's clock. Throws AppError `backup.damaged` if the backup cannot be read.
  */
 async function expiryConsequences(
   { id }: Backup,

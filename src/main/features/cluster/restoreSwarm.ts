@@ -13,7 +13,7 @@ import type { ClusterTools } from './clusterTools.ts'
 export type RestoreAction = ActionOf<'swarm.restore'>
 
 /**
- * Returns the given unlock key, or else the saved key. Throws an error with the code `input.invalid` if a
+ * Returns the given unlock key, or else the saved key. Throws AppError `input.invalid` if a
  * required key is missing.
  */
 export function resolveBackupKey(
@@ -28,7 +28,7 @@ export function resolveBackupKey(
   return key
 }
 
-/** Throws `backup.notFound`, `backup.damaged` or `input.invalid`. Later failures are reported by the steps. */
+/** Throws AppError `backup.notFound`, `backup.damaged` or `input.invalid`. Later failures are reported by the steps. */
 export async function restore(
   engine: Engine,
   action: RestoreAction,

@@ -10,9 +10,9 @@ import { mergedSettings, settingKeys, settingsOf, withSettings } from './swarmSe
 export type SettingsAction = ActionOf<'swarm.settings'>
 
 /**
- * Updates only the changed settings. Throws an error with the code `engine.invalid` if Docker rejects the
+ * Updates only the changed settings. Throws AppError `engine.invalid` if Docker rejects the
  * settings.
- * Throws `engine.conflict` if someone else has changed an edited setting to a different value.
+ * Throws AppError `engine.conflict` if someone else has changed an edited setting to a different value.
  */
 export async function changeSettings(
   engine: Engine,

@@ -8,7 +8,7 @@ import { readSwarm } from './rawSwarm.ts'
 import { changedSettings, type SettingsAction } from './settingsAction.ts'
 import { formatSetting, mergedSettings, settingsOf } from './swarmSettings.ts'
 
-/** Throws `engine.conflict` if someone else has changed one of the edited settings. */
+/** Throws AppError `engine.conflict` if someone else has changed one of the edited settings. */
 export async function settingsPreview(
   engine: Engine,
   action: SettingsAction,

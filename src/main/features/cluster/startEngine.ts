@@ -24,7 +24,7 @@ const STARTUP_CHECK_DELAY_MS = 2000
 /** `inspectRaftNode` requires a data directory. Any value works here, because only the init system is read. */
 const defaultRootDir = '/var/lib/docker'
 
-/** Throws `engine.failed` if the init system is unknown. `host.*`, `nodeLink.*` and `ssh.*` are passed on. */
+/** Throws AppError `engine.failed` if the init system is unknown. `host.*`, `nodeLink.*` and `ssh.*` are passed on. */
 async function detectService(shell: Shell, name: string, signal: AbortSignal): Promise<EngineService> {
   const { service } = await inspectRaftNode(shell, defaultRootDir, signal)
   if (service !== null) return service

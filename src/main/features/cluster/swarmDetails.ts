@@ -27,7 +27,7 @@ export async function readSwarmRole(
   return { nodeName: name, swarm, swarmId }
 }
 
-/** Throws `swarm.none`, `swarm.notManager`, `swarm.locked` or `swarm.noQuorum`. */
+/** Throws AppError `swarm.none`, `swarm.notManager`, `swarm.locked` or `swarm.noQuorum`. */
 export async function readSwarmDetails(
   engine: Engine,
   unlockKeys: Pick<UnlockKeys, 'all'>,

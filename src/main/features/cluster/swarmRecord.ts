@@ -21,7 +21,7 @@ const swarmRecord = z.object({
   JoinTokens: z.object({ Worker: text, Manager: text }).nullish(),
 })
 
-/** `extra` holds values from other requests. Throws `engine.failed` for an invalid response. */
+/** `extra` holds values from other requests. Throws AppError `engine.failed` for an invalid response. */
 export function normalizeSwarmDetails(
   raw: unknown,
   extra: Pick<SwarmDetails, 'joinAddress' | 'oldAddress' | 'unlockKeyKept'>,

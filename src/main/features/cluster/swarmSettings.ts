@@ -46,7 +46,7 @@ interface SettingsChange {
 
 /**
  * `from` holds the settings as they were before the user's edit. If it is given, only the edited settings are
- * applied, which preserves concurrent changes. Throws an error with the code `engine.conflict` if someone
+ * applied, which preserves concurrent changes. Throws AppError `engine.conflict` if someone
  * else changed the same setting.
  */
 export function mergedSettings(current: SwarmSettings, { settings, from }: SettingsChange): SwarmSettings {

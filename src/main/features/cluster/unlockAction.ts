@@ -25,7 +25,7 @@ const LEADER_TIMEOUT_MS = 30_000
 const UNLOCK_TIMEOUT_MS = 60_000
 
 /**
- * Throws an error with the code `swarm.unlockKeyWrong` if the key is wrong, `engine.conflict` if the node is
+ * Throws AppError `swarm.unlockKeyWrong` if the key is wrong, `engine.conflict` if the node is
  * not locked, and `input.invalid` if no key was given or saved.
  */
 export async function runUnlock(

@@ -19,7 +19,7 @@ export async function readUnlockKey(engine: Engine, signal: AbortSignal): Promis
 
 /**
  * In the result, `persistent` is true if the saved key survives a restart of Swarmdeck.
- * Throws an error with the code `engine.conflict` if autolock is off, and `swarm.*` if the node is not a
+ * Throws AppError `engine.conflict` if autolock is off, and `swarm.*` if the node is not a
  * working manager.
  */
 export async function saveCurrentKey(

@@ -1,5 +1,5 @@
 /**
- * Throws an error with the code `engine.conflict` if the node is not locked, `swarm.none` if it is not in a
+ * Throws AppError `engine.conflict` if the node is not locked, `swarm.none` if it is not in a
  * swarm, and `input.invalid` if no key is given or saved.
  */
 import { AppError } from '../../../shared/errors.ts'

@@ -35,8 +35,8 @@ const rankOf = ({ manager, state, availability }: SwarmNode): number =>
   (manager === null ? 2 : 0) + (state === 'ready' ? 0 : 4) + (availability === 'active' ? 0 : 1)
 
 /**
- * Throws an error with the code `swarm.oldAddress` if no second node is available for the update.
- * Throws `engine.conflict` if the address is already current.
+ * Throws AppError `swarm.oldAddress` if no second node is available for the update.
+ * Throws AppError `engine.conflict` if the address is already current.
  */
 export async function readRenewContext(
   engine: Engine,

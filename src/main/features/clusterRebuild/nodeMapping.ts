@@ -42,7 +42,7 @@ export function proposeMapping(
 }
 
 /**
- * Applies the user's choices to the proposed mapping. Throws an error with the code `input.invalid` if a
+ * Applies the user's choices to the proposed mapping. Throws AppError `input.invalid` if a
  * chosen node is unknown, ambiguous or unavailable.
  */
 export function applyChoices(

@@ -45,7 +45,7 @@ interface LostNodeImpact {
   readonly unreachableDestinations: readonly string[]
 }
 
-/** Throws `input.invalid` if the node is still running, and `engine.notFound` if no service depends on it. */
+/** Throws AppError `input.invalid` if the node is still running, and `engine.notFound` if no service depends on it. */
 export async function readLostNodeSource(reference: string, context: RebuildContext): Promise<RebuildSource> {
   const { tools, signal } = context
   const state = await tools.clusterState(signal)

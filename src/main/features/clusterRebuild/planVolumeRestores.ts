@@ -25,7 +25,7 @@ interface DataInput {
   readonly mapping: NodeMapping
 }
 
-/** Throws `engine.conflict` if an interrupted restore left an incomplete volume. */
+/** Throws AppError `engine.conflict` if an interrupted restore left an incomplete volume. */
 export async function planData(
   { definition, backups, pending, mapping }: DataInput,
   context: RebuildContext,

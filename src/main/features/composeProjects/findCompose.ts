@@ -20,7 +20,7 @@ export interface ComposeCli {
 export const isComposeV1 = ({ version }: Pick<ComposeCli, 'version'>): boolean => version.startsWith('1.')
 
 /**
- * Finds Compose on the host. Throws an error with the code `standalone.noCompose` if it is not installed, or
+ * Finds Compose on the host. Throws AppError `standalone.noCompose` if it is not installed, or
  * `nodeLink.otherMachine` if it talks to a different Docker daemon than `engine` does.
  * @param socket the path of the Docker socket on the host
  */

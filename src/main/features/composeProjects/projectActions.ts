@@ -25,7 +25,7 @@ import type { ProjectTools } from './projectTools.ts'
 
 /**
  * Uploads the project's files and runs `compose up`. An earlier request collects the files, and they are held
- * for a limited time. Throws an error with the code `input.invalid` if they have expired.
+ * for a limited time. Throws AppError `input.invalid` if they have expired.
  */
 export async function projectUp(
   engine: Engine,

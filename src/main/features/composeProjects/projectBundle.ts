@@ -50,7 +50,7 @@ export interface ProjectBundle {
 }
 
 /**
- * Throws an error with the code `input.invalid` if a path is outside the project folder, a variable name is
+ * Throws AppError `input.invalid` if a path is outside the project folder, a variable name is
  * invalid, a Compose file is missing or the folder cannot be read.
  * @param folder a local folder to upload for builds and relative mounts. If `source` has a file with the same
  * path, the file from `source` is used.

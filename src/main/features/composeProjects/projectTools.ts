@@ -2,6 +2,6 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ProjectBundle } from './projectBundle.ts'
 
 export interface ProjectTools extends ActionTools {
-  /** Returns the files that `standalone.hold` collected under this ID. Throws `input.invalid` if they have expired. */
+  /** Returns the files that `standalone.hold` collected under this ID. Throws AppError `input.invalid` if they have expired. */
   project(id: string): ProjectBundle
 }

@@ -60,7 +60,7 @@ const LOW_DISK_BYTES = 2 * 2 ** 30
 const invalidInputError = (field: string, message: string, hint: string): AppError =>
   new AppError('input.invalid', message, { field, hint })
 
-/** Throws `input.invalid` if no matching node is ready and active. */
+/** Throws AppError `input.invalid` if no matching node is ready and active. */
 function chooseNode(requested: string | undefined, { nodes }: ClusterState, tools: ActionTools): SwarmNode {
   const found = sortNodesByFreeSpace(nodes.values(), getFreeDiskBytes(tools)).find(
     ({ id, hostname }) => requested === undefined || id === requested || hostname === requested,
@@ -77,7 +77,7 @@ function chooseNode(requested: string | undefined, { nodes }: ClusterState, tool
 
 /**
  * Finds data that was kept when an earlier database with the same name was removed.
- * Throws an error with the code `input.invalid` if a service or an unrelated secret already uses the name.
+ * Throws AppError `input.invalid` if a service or an unrelated secret already uses the name.
  */
 async function findRetainedDatabase(
   name: string,
@@ -106,7 +106,7 @@ async function findRetainedDatabase(
   return retained
 }
 
-/** Throws `engine.notFound` if the app does not exist, and `input.invalid` if an option cannot be used. */
+/** Throws AppError `engine.notFound` if the app does not exist, and `input.invalid` if an option cannot be used. */
 async function planAdd(action: AddDatabase, context: ActionContext) {
   const { engine: manager, tools, signal } = context
   const { engine, name = defaultDatabaseName(action.app, engine), passwordAs = 'variable' } = action

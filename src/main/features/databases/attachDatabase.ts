@@ -30,7 +30,7 @@ export const readPassword =
   }
 
 /**
- * Throws an error with the code `engine.notFound` if the database or app does not exist, `engine.conflict` if
+ * Throws AppError `engine.notFound` if the database or app does not exist, `engine.conflict` if
  * another app uses the database, and `input.invalid` if the app already has variables with the same names.
  */
 async function planAttach(action: ActionOf<'database.attach'>, context: ActionContext) {
@@ -110,7 +110,7 @@ export const attach = defineAction<'database.attach'>({
   },
 })
 
-/** Throws `engine.notFound` if the database does not exist, and `engine.conflict` if it is not attached. */
+/** Throws AppError `engine.notFound` if the database does not exist, and `engine.conflict` if it is not attached. */
 async function planDetach(service: string, context: ActionContext) {
   const found = await findDatabase(service, context)
   const change = await planAppDetach(found, context)

@@ -44,7 +44,7 @@ export const ignoreNotFound = <T>(request: Promise<T>): Promise<T | undefined> =
 export const networkIdOf = async (engine: Engine, database: string, signal: AbortSignal): Promise<string> =>
   normalizeNetwork(await inspectNetwork(engine, database, signal)).id
 
-/** Throws `engine.notFound` if the app does not exist, and `engine.conflict` while the app has a canary. */
+/** Throws AppError `engine.notFound` if the app does not exist, and `engine.conflict` while the app has a canary. */
 export async function findApp(app: string, { engine, tools, signal }: ActionContext): Promise<RawService> {
   const found = await ignoreNotFound(readService(engine, app, signal))
   if (found === undefined || !isApp(labelsOf(found.Spec)))
@@ -79,7 +79,7 @@ export function withoutAccess(
   return others.length === secrets.length ? next : withSecrets(next, others)
 }
 
-/** Throws `input.invalid` if attaching the database would overwrite existing variables. */
+/** Throws AppError `input.invalid` if attaching the database would overwrite existing variables. */
 export function assertVariablesUnused(spec: RawSpec, record: DatabaseRecord): void {
   const conflictingNames = variableNames(record).filter((name) => Object.hasOwn(variablesOf(spec), name))
   if (conflictingNames.length > 0)
@@ -163,7 +163,7 @@ export interface DetachPlan {
 
 /**
  * Returns null if the app no longer exists or the database is not attached to it.
- * Throws an error with the code `engine.conflict` while the app has a canary.
+ * Throws AppError `engine.conflict` while the app has a canary.
  */
 export async function planAppDetach(
   { name, record }: FoundDatabase,

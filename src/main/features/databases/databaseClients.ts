@@ -38,7 +38,7 @@ export async function readClients(
   }))
 }
 
-/** Throws `engine.conflict` if a client that could write to the database cannot be stopped. */
+/** Throws AppError `engine.conflict` if a client that could write to the database cannot be stopped. */
 export function clientsToStop(
   { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
   clients: readonly Service[],

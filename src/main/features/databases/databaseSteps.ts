@@ -19,7 +19,7 @@ interface ServiceRef {
   readonly name: string
 }
 
-/** Throws `engine.failed` if the service's tasks do not start or Docker rolls the update back. */
+/** Throws AppError `engine.failed` if the service's tasks do not start or Docker rolls the update back. */
 export async function* waitUntilRunning(
   { id, name }: ServiceRef,
   tools: StepTools,

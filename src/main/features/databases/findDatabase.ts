@@ -30,7 +30,7 @@ export interface FoundDatabase {
 }
 
 /**
- * Throws an error with the code `engine.notFound` if the service does not exist, and `input.invalid` if it is
+ * Throws AppError `engine.notFound` if the service does not exist, and `input.invalid` if it is
  * not a managed database.
  */
 export async function findDatabase(
@@ -63,7 +63,7 @@ export const unknownLocationError = (name: string): AppError =>
     hint: 'Edit the service to mount its data volume, and constrain the service to the node that stores the volume.',
   })
 
-/** Throws `engine.notFound` if the node that stores the data has left the swarm. */
+/** Throws AppError `engine.notFound` if the node that stores the data has left the swarm. */
 export function findDataNode(
   { volume, node }: StoredData,
   { nodes }: Pick<ClusterState, 'nodes'>,
@@ -82,7 +82,7 @@ type NodeAccess = Pick<ActionTools, 'nodeHost'>
 export const engineOn = async (nodeId: string, tools: NodeAccess, signal: AbortSignal): Promise<Engine> =>
   (await tools.nodeHost(nodeId, signal)).engine(signal)
 
-/** Throws `engine.notFound` if the volume is missing. Swarm would otherwise silently create an empty volume. */
+/** Throws AppError `engine.notFound` if the volume is missing. Swarm would otherwise silently create an empty volume. */
 export async function assertVolumeExists(
   data: StoredData,
   node: SwarmNode,
@@ -129,7 +129,7 @@ export interface RunningContainer {
 type ServiceRef = Pick<Service, 'id' | 'name'>
 
 /**
- * Throws an error with the code `engine.conflict` if the database is not running. Errors from connecting to
+ * Throws AppError `engine.conflict` if the database is not running. Errors from connecting to
  * its node are passed on.
  */
 export async function findRunningContainer(
@@ -147,7 +147,7 @@ export async function findRunningContainer(
 }
 
 /**
- * Returns the script's stdout. Throws an error with the code `host.commandFailed` if the script fails.
+ * Returns the script's stdout. Throws AppError `host.commandFailed` if the script fails.
  * @param failure The text that the error message starts with.
  */
 export async function runInContainer(

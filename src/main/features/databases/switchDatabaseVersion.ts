@@ -18,7 +18,7 @@ import {
   type FoundDatabase,
 } from './findDatabase.ts'
 
-/** Throws `input.invalid` if the volume does not belong to another version of the database. */
+/** Throws AppError `input.invalid` if the volume does not belong to another version of the database. */
 export function findOtherVersionData({ name, record }: FoundDatabase, volume: string): StoredData {
   const found = record.others.find((each) => each.volume === volume)
   if (found !== undefined) return found

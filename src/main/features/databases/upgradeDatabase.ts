@@ -40,7 +40,7 @@ import { removeVolumeStep } from './removalSteps.ts'
 import { serverConfigs } from './serverConfigs.ts'
 
 /**
- * Throws an error with the code `input.invalid` if the image is not a valid upgrade, and `engine.conflict` if
+ * Throws AppError `input.invalid` if the image is not a valid upgrade, and `engine.conflict` if
  * the database is down or a service that uses it cannot be stopped.
  */
 async function planUpgrade(

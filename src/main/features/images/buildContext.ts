@@ -49,7 +49,7 @@ export interface FolderOptions {
 
 /**
  * Scans a local folder without reading file contents. Symbolic links are sent as links.
- * Throws an error with the code `input.invalid` if the folder is unreadable, is empty, or exceeds 50,000
+ * Throws AppError `input.invalid` if the folder is unreadable, is empty, or exceeds 50,000
  * files or 4 GiB.
  */
 export async function contextFromFolder(

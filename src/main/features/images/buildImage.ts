@@ -19,7 +19,7 @@ import type { ImageTools } from './imageTools.ts'
 
 export type BuildAction = ActionOf<'image.build'>
 
-/** Starts the build. Throws `input.invalid` if the build context has expired or lacks the Dockerfile. */
+/** Starts the build. Throws AppError `input.invalid` if the build context has expired or lacks the Dockerfile. */
 export async function buildImage(
   engine: Engine,
   action: BuildAction,

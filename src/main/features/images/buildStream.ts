@@ -41,7 +41,7 @@ export interface BuildOptions {
 
 /**
  * Runs a BuildKit build. Returns the image ID, or '' if Docker does not report it.
- * Throws an error with the code `build.failed`, which names the failed step, or `link.lost`. Docker errors
+ * Throws AppError `build.failed`, which names the failed step, or `link.lost`. Docker errors
  * are passed on.
  */
 export async function runBuild(
@@ -114,7 +114,7 @@ export async function runBuild(
 }
 
 /**
- * Returns the digest of the pushed image. Throws an error with the code `registry.refused`,
+ * Returns the digest of the pushed image. Throws AppError `registry.refused`,
  * `registry.unreachable` or `link.lost`. Docker errors are passed on.
  * @param registryAuth The value of the X-Registry-Auth header, or null to push anonymously.
  */

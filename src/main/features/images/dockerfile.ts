@@ -4,7 +4,7 @@ import { decodeTextFile } from '../../core/platform/textFiles.ts'
 import type { BuildContext } from './buildContext.ts'
 
 /**
- * Throws an error with the code `input.invalid` if the file is not in the context. Returns '' if the file is
+ * Throws AppError `input.invalid` if the file is not in the context. Returns '' if the file is
  * a symbolic link.
  */
 export async function readDockerfile(context: BuildContext, path: string): Promise<string> {

@@ -36,7 +36,7 @@ export class ExpiringStore<T> {
 
   /**
    * Reading does not remove the entry, so a failed action can be retried with the same ID.
-   * Throws an error with the code `input.invalid` if the entry has expired.
+   * Throws AppError `input.invalid` if the entry has expired.
    */
   get(id: string): T {
     this.#sweep()

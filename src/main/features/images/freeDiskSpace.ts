@@ -12,7 +12,7 @@ import { pruneNodes, readAllImages, summarizeItems, type CleanupDeps } from './p
 
 type PruneAction = ActionOf<'image.prune'>
 
-/** Throws `engine.notFound` if a node does not exist. */
+/** Throws AppError `engine.notFound` if a node does not exist. */
 export async function previewFreeSpace(
   deps: CleanupDeps,
   action: PruneAction,
@@ -61,7 +61,7 @@ export async function previewFreeSpace(
 }
 
 /**
- * Throws an error with the code `engine.notFound` if a node does not exist, and `input.invalid` if the action
+ * Throws AppError `engine.notFound` if a node does not exist, and `input.invalid` if the action
  * removes volumes but lacks the typed confirmation.
  */
 export async function freeDiskSpace(deps: CleanupDeps, action: PruneAction): Promise<AcceptedAction> {

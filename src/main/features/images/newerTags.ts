@@ -30,7 +30,7 @@ export interface NewerTagStore {
   save(found: StoredTag): void
 }
 
-/** Both methods can throw `store.failed`. */
+/** Both methods can throw AppError `store.failed`. */
 export const createNewerTagStore = (database: DatabaseSync): NewerTagStore => ({
   get: (image) =>
     withStoreErrors('read the newer versions of images', () => {

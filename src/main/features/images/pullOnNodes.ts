@@ -12,7 +12,7 @@ import { pullImage } from '../../core/images/pullImage.ts'
 
 type PullAction = ActionOf<'image.pull'>
 
-/** Throws `engine.notFound` if a node does not exist. */
+/** Throws AppError `engine.notFound` if a node does not exist. */
 export async function previewPull(
   state: ClusterState,
   { image, nodes }: PullAction,
@@ -40,7 +40,7 @@ export async function previewPull(
   }
 }
 
-/** Throws `engine.notFound` if a node does not exist. */
+/** Throws AppError `engine.notFound` if a node does not exist. */
 export async function pullOnNodes(
   state: ClusterState,
   action: PullAction,

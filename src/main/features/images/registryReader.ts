@@ -12,7 +12,7 @@ export interface Repository {
 }
 
 /**
- * Each method can throw `registry.refused`, `registry.unreachable` or `timeout`. The errors never contain a
+ * Each method can throw AppError `registry.refused`, `registry.unreachable` or `timeout`. The errors never contain a
  * password or token.
  */
 export interface RegistryReader {

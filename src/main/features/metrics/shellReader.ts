@@ -18,7 +18,7 @@ const infoRecord = z.object({ Name: text, KernelVersion: text, DockerRootDir: te
 const containerRecord = z.object({ State: z.object({ Pid: z.number() }) })
 
 /**
- * Throws an error with the code `host.noShell` if there is no shell access, `host.commandFailed` if a
+ * Throws AppError `host.noShell` if there is no shell access, `host.commandFailed` if a
  * required tool is missing, and `nodeLink.otherMachine` if the shell and Docker are on different hosts.
  */
 export async function openShellReader(host: Host, signal: AbortSignal): Promise<Reader> {

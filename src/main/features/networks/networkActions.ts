@@ -20,7 +20,7 @@ export type RemoveNetworkAction = ActionOf<'network.remove'>
 const createResponse = z.looseObject({ Id: z.string(), Warning: z.string().nullish() })
 
 /**
- * Throws an error with the code `object.name` if the name is taken. Throws `input.invalid` if a subnet is
+ * Throws AppError `object.name` if the name is taken. Throws AppError `input.invalid` if a subnet is
  * invalid or overlaps another subnet, or if the action would create a second ingress network.
  */
 export function checkNetwork(action: CreateNetworkAction, existing: readonly Network[]): void {
@@ -101,7 +101,7 @@ export interface NetworkContext {
   readonly recreateAction: CreateNetworkAction | null
 }
 
-/** Reads a network with its attached services and containers. Throws `engine.notFound` if it does not exist. */
+/** Reads a network with its attached services and containers. Throws AppError `engine.notFound` if it does not exist. */
 export async function readNetworkContext(
   engine: Engine,
   reference: string,
@@ -142,9 +142,9 @@ export async function readNetworkContext(
 }
 
 /**
- * Throws an error with the code `object.inUse` if services or containers are attached, and lists them in the
+ * Throws AppError `object.inUse` if services or containers are attached, and lists them in the
  * error.
- * Throws `input.invalid` for a predefined Docker network.
+ * Throws AppError `input.invalid` for a predefined Docker network.
  */
 export function assertRemovable({ network: { name, ingress }, services, containers }: NetworkContext): void {
   if (predefinedNetworks.has(name) && !ingress) {

@@ -66,7 +66,7 @@ export function createNetworkPreview(
   }
 }
 
-/** Throws `object.inUse` if anything is attached to the network, and `input.invalid` if it is predefined. */
+/** Throws AppError `object.inUse` if anything is attached to the network, and `input.invalid` if it is predefined. */
 export function removeNetworkPreview(context: NetworkContext): PreviewBody {
   assertRemovable(context)
   const { name, stack, ingress } = context.network

@@ -117,7 +117,7 @@ export const findTaskNodes = (tasks: DrainContext['tasks'], serviceId: string): 
 ]
 
 /**
- * Throws an error with the code `engine.conflict` if draining the node would separate a task from its data,
+ * Throws AppError `engine.conflict` if draining the node would separate a task from its data,
  * or would cause downtime that the user has not accepted.
  */
 export function assertDrainable(

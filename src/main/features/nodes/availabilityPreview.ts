@@ -20,7 +20,7 @@ type AvailabilityPreview = Omit<ActionPreview, 'commands' | 'asOf'>
 /** Draining is handled by `drainPreview`. */
 type PauseOrActivateAction = Pick<AvailabilityAction, 'from'> & { readonly availability: 'active' | 'pause' }
 
-/** Throws `engine.conflict` if the node's availability no longer matches `action.from`. */
+/** Throws AppError `engine.conflict` if the node's availability no longer matches `action.from`. */
 export function availabilityPreview(
   action: PauseOrActivateAction,
   context: NodeContext,

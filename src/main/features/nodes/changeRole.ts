@@ -17,9 +17,9 @@ import { waitForManagers, waitForNewManagers, createCatchUpCheck } from './waitF
 import { pause } from '../../../shared/util/pause.ts'
 
 /**
- * Throws an error with the code `engine.conflict` if the role no longer matches `from`.
- * Throws `swarm.quorumAtRisk` if a demotion without `force` would break quorum, or if Docker refuses it.
- * Throws `swarm.lastManager` if the node is the last manager.
+ * Throws AppError `engine.conflict` if the role no longer matches `from`.
+ * Throws AppError `swarm.quorumAtRisk` if a demotion without `force` would break quorum, or if Docker refuses it.
+ * Throws AppError `swarm.lastManager` if the node is the last manager.
  */
 export async function changeRole(
   engine: Engine,

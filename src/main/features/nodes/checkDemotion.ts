@@ -13,7 +13,7 @@ import type { RoleAction } from './rolePreview.ts'
 const NODE_TIMEOUT_MS = 10_000
 
 /**
- * Throws an error with the code `swarm.quorumAtRisk` if too few managers would remain to elect a new leader.
+ * Throws AppError `swarm.quorumAtRisk` if too few managers would remain to elect a new leader.
  *
  * A manager that loses power just after its promotion forgets the other managers (seen with Engine 20.10). It
  * cannot vote, although the leader still reports it as reachable. Each manager is therefore queried directly.

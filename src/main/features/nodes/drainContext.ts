@@ -13,7 +13,7 @@ import type { DrainAction } from './drainPreview.ts'
 import type { RemoveAction } from './nodeRemovalPlan.ts'
 
 /**
- * Throws an error with the code `engine.notFound` if the node to drain does not exist. Nodes listed in
+ * Throws AppError `engine.notFound` if the node to drain does not exist. Nodes listed in
  * `together` are ignored if they have left the swarm.
  */
 export async function readDrainContext(

@@ -28,7 +28,7 @@ import { createTemporaryScaleUp } from './temporaryScaleUp.ts'
 /**
  * Drains the node. The drain may first have to wait for extra replicas to start, or for other nodes in the
  * same drain to stop accepting tasks. The node is paused during that wait.
- * Throws an error with the code `engine.conflict` if the node's availability is no longer `action.from`.
+ * Throws AppError `engine.conflict` if the node's availability is no longer `action.from`.
  */
 export async function drainNode(
   engine: Engine,
@@ -127,7 +127,7 @@ export interface NodeOperationStatus {
 }
 
 /**
- * Throws an error with the code `engine.conflict` if the node's availability no longer matches `from`, which
+ * Throws AppError `engine.conflict` if the node's availability no longer matches `from`, which
  * means that someone else changed it.
  */
 async function setAvailability(

@@ -12,7 +12,7 @@ import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 export type DrainAction = ActionOf<'node.drain'>
 
-/** Throws `engine.conflict` if the node's availability has changed from the expected value, `action.from`. */
+/** Throws AppError `engine.conflict` if the node's availability has changed from the expected value, `action.from`. */
 export function* drainPreview(
   { from, scaleUpFirst }: DrainAction,
   context: DrainContext,

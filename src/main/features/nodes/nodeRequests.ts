@@ -40,7 +40,7 @@ export type RawNodeSpec = RawNode['Spec']
 const UPDATE_TIMEOUT_MS = 120_000
 const MAX_ATTEMPTS = 6
 
-/** Reads a node by ID or name. Throws `engine.notFound` if it does not exist. */
+/** Reads a node by ID or name. Throws AppError `engine.notFound` if it does not exist. */
 export async function readNode(engine: Engine, reference: string, signal: AbortSignal): Promise<RawNode> {
   const response = await inspectNode(engine, reference, signal)
   const parsed = rawNode.safeParse(response)

@@ -68,8 +68,8 @@ export function simulateDemotion(nodes: Iterable<SwarmNode>, id: string): Demoti
 export const forcible = { forcible: true } as const
 
 /**
- * Throws an error with the code `swarm.quorumAtRisk` if the demotion would break the quorum, unless `force`
- * is set. Throws `swarm.lastManager` for the last manager, even if `force` is set.
+ * Throws AppError `swarm.quorumAtRisk` if the demotion would break the quorum, unless `force`
+ * is set. Throws AppError `swarm.lastManager` for the last manager, even if `force` is set.
  * @param operation the subject of the error message, such as `Demoting node2`
  */
 export function guardQuorum(

@@ -11,7 +11,7 @@ import type { RebalanceContext } from './rebalancePreview.ts'
 
 /**
  * Reads the requested services, their tasks and all nodes from Docker. Tasks of other services come from the
- * cached `state`. Throws an error with the code `engine.notFound` if none of the requested services exists.
+ * cached `state`. Throws AppError `engine.notFound` if none of the requested services exists.
  */
 export async function readRebalanceContext(
   engine: Engine,

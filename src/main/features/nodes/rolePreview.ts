@@ -21,9 +21,9 @@ export interface ConnectedNode {
 }
 
 /**
- * Throws an error with the code `engine.conflict` if the role no longer matches `from`.
- * Throws `swarm.quorumAtRisk` if a demotion without `force` would break quorum.
- * Throws `swarm.lastManager` if the node is the last manager.
+ * Throws AppError `engine.conflict` if the role no longer matches `from`.
+ * Throws AppError `swarm.quorumAtRisk` if a demotion without `force` would break quorum.
+ * Throws AppError `swarm.lastManager` if the node is the last manager.
  */
 export function rolePreview(action: RoleAction, context: RoleContext & ConnectedNode): PreviewBody {
   const { role, from, force } = action

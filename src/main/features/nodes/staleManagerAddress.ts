@@ -70,7 +70,7 @@ export async function findStaleAddresses(
 }
 
 /**
- * Throws an error with the code `swarm.oldAddress` if any address is stale, because a new manager could not
+ * Throws AppError `swarm.oldAddress` if any address is stale, because a new manager could not
  * reach the existing managers.
  */
 export function assertNoStaleAddress(stale: readonly OldAddress[]): void {

@@ -21,7 +21,7 @@ const changeIfDifferent: typeof changeNode = async (engine, reference, apply, si
     : changeNode(engine, reference, apply, signal)
 }
 
-/** Throws `engine.conflict` if the node's availability no longer matches `action.from`. */
+/** Throws AppError `engine.conflict` if the node's availability no longer matches `action.from`. */
 export async function setAvailability(
   engine: Engine,
   action: AvailabilityAction,
@@ -68,7 +68,7 @@ export async function setAvailability(
 /**
  * Changes a node's labels. `action.from` holds the labels that the user saw before editing.
  * - If `action.from` is set, only the user's edits are applied, and concurrent changes to other labels are
- *   kept. Throws an error with the code `engine.conflict` if someone else has changed a label that the user
+ *   kept. Throws AppError `engine.conflict` if someone else has changed a label that the user
  *   edited.
  * - If `action.from` is not set, all labels are replaced.
  */

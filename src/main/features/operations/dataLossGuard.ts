@@ -38,7 +38,7 @@ interface DataGuardDeps {
 export interface DataGuard {
   preview(action: Action, context: ActionContext): Promise<ActionPreview>
   /**
-   * Throws an error with the code `data.atRisk` if the action risks data loss that the user has not accepted.
+   * Throws AppError `data.atRisk` if the action risks data loss that the user has not accepted.
    * The action's errors are passed on.
    */
   run(action: Action, context: ActionContext): Promise<AcceptedAction>

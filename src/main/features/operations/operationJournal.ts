@@ -14,7 +14,7 @@ export interface UnfinishedOperation {
   readonly leftovers?: readonly string[]
 }
 
-/** Every function throws `store.failed` if SQLite fails. */
+/** Every function throws AppError `store.failed` if SQLite fails. */
 export interface OperationJournal {
   /** Saves the operation without its log, which may contain command output. */
   note(operation: Operation, who: string, leftovers?: readonly string[]): void

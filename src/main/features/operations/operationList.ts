@@ -38,7 +38,7 @@ export class OperationList implements Listed {
     return this.#entries.get(id)?.operation
   }
 
-  /** Throws `engine.notFound` if the operation is not in the list. */
+  /** Throws AppError `engine.notFound` if the operation is not in the list. */
   get(id: string): Operation {
     const operation = this.find(id)
     if (operation === undefined) {

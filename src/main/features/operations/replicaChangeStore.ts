@@ -18,7 +18,7 @@ export interface AbandonedReplicaChange extends ReplicaChange {
   readonly connectionId: string
 }
 
-/** Every function throws `store.failed` if SQLite fails. */
+/** Every function throws AppError `store.failed` if SQLite fails. */
 export interface ReplicaChangeStore {
   save(connectionId: string, change: ReplicaChange): void
   remove(connectionId: string, serviceId: string): void

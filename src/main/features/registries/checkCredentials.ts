@@ -12,7 +12,7 @@ const httpError = z.looseObject({ statusCode: z.number() })
 
 /**
  * Some registries issue an identity token to use instead of the password. If so, the token is returned.
- * Throws an error with the code `registry.refused` or `registry.unreachable`, or a connection error. Errors
+ * Throws AppError `registry.refused` or `registry.unreachable`, or a connection error. Errors
  * never contain the password.
  */
 export async function checkCredentials(

@@ -12,7 +12,7 @@ export interface Registries {
   list(): Promise<RegistryLogin[]>
   /** Returns null if no credentials are saved or they can no longer be decrypted. */
   saved(server: string): RegistryAuthConfig | null
-  /** Verifies the credentials and saves them if they work. Throws `registry.*` or a connection error. */
+  /** Verifies the credentials and saves them if they work. Throws AppError `registry.*` or a connection error. */
   logIn(engine: Engine, input: CredentialsInput, signal: AbortSignal): Promise<RegistryLogin>
   /**
    * Saves credentials that another Swarmdeck instance has verified. If the registry already has credentials,
@@ -20,12 +20,12 @@ export interface Registries {
    */
   adopt(server: string, username: string, secret: RegistrySecret): Promise<boolean>
   /**
-   * Checks that the registry accepts the stored credentials. Throws an error with the code `engine.notFound`
+   * Checks that the registry accepts the stored credentials. Throws AppError `engine.notFound`
    * if there are no credentials, `registry.helperFailed` if the credential helper fails, and other
    * `registry.*` errors if the login fails.
    */
   test(engine: Engine, server: string, signal: AbortSignal): Promise<{ detail: string }>
-  /** Throws `engine.notFound` if Swarmdeck has no saved credentials for the registry. */
+  /** Throws AppError `engine.notFound` if Swarmdeck has no saved credentials for the registry. */
   logOut(server: string): void
 }
 

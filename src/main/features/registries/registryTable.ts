@@ -19,7 +19,7 @@ export interface RegistryTable {
   remove(server: string): void
 }
 
-/** All methods can throw `store.failed`. */
+/** All methods can throw AppError `store.failed`. */
 export function createRegistryTable(database: DatabaseSync): RegistryTable {
   const parseRow = (input: unknown): StoredRegistry => {
     const { server, username, added_at: addedAt } = row.parse(input)

@@ -6,7 +6,7 @@ import { postObject } from './secretAndConfigRequests.ts'
 
 export type CreateObjectAction = ActionOf<'secret.create' | 'config.create'>
 
-/** Throws `object.name` if the name is taken, and `input.invalid` if `data` is empty or too large. */
+/** Throws AppError `object.name` if the name is taken, and `input.invalid` if `data` is empty or too large. */
 export async function createSecretOrConfig(
   engine: Engine,
   action: CreateObjectAction,

@@ -17,7 +17,7 @@ const MAX_ATTEMPTS = 6
 
 /**
  * Sends the current spec with the new labels to POST /secrets/{id}/update or /configs/{id}/update.
- * Throws an error with the code `engine.conflict` if the current labels no longer match `action.from`.
+ * Throws AppError `engine.conflict` if the current labels no longer match `action.from`.
  */
 export async function labelSecretOrConfig(
   engine: Engine,

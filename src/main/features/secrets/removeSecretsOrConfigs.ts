@@ -53,7 +53,7 @@ export async function removeSecretsOrConfigs(
   }
 }
 
-/** Finds objects by name or ID, without duplicates. Throws `engine.notFound` if an object does not exist. */
+/** Finds objects by name or ID, without duplicates. Throws AppError `engine.notFound` if an object does not exist. */
 export function resolveObjects(
   kind: ObjectKind,
   all: readonly SwarmObject[],
@@ -68,7 +68,7 @@ export function resolveObjects(
 }
 
 /**
- * Throws an error with the code `object.inUse` if any object is in use. The error lists the services that use
+ * Throws AppError `object.inUse` if any object is in use. The error lists the services that use
  * each object.
  */
 export function assertUnused(kind: ObjectKind, objects: readonly SwarmObject[]): void {

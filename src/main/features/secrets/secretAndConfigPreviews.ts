@@ -14,7 +14,7 @@ import { assertUnused } from './removeSecretsOrConfigs.ts'
 
 const nonDestructive = { destructive: false, typedName: null, note: null }
 
-/** Throws `object.name` if the name is taken. */
+/** Throws AppError `object.name` if the name is taken. */
 export function createObjectPreview(action: CreateObjectAction, all: readonly SwarmObject[]): PreviewBody {
   const kind: ObjectKind = action.kind === 'secret.create' ? 'secret' : 'config'
   const { name } = action
@@ -81,7 +81,7 @@ export function labelObjectPreview(
   }
 }
 
-/** Throws `object.inUse` if a service uses any of the objects. */
+/** Throws AppError `object.inUse` if a service uses any of the objects. */
 export function removeObjectsPreview(kind: ObjectKind, objects: readonly SwarmObject[]): PreviewBody {
   assertUnused(kind, objects)
   const names = objects.map(({ name }) => name)

@@ -15,7 +15,7 @@ const rawObject = z.looseObject({
 })
 export type RawObject = z.infer<typeof rawObject>
 
-/** Throws `engine.notFound` if the secret or config does not exist. */
+/** Throws AppError `engine.notFound` if the secret or config does not exist. */
 export async function readObject(
   engine: Engine,
   kind: ObjectKind,
@@ -38,7 +38,7 @@ export interface NewObject {
 const createResponse = z.looseObject({ ID: z.string() })
 
 /**
- * Creates a secret or config and returns its ID. Throws an error with the code `object.name` if the name is
+ * Creates a secret or config and returns its ID. Throws AppError `object.name` if the name is
  * taken, and `engine.invalid` if Docker rejects the request. Error messages never contain the value.
  */
 export async function postObject(
@@ -78,7 +78,7 @@ function addMayExistHint(kind: ObjectKind, name: string, error: unknown): unknow
 export const nameTakenError = (kind: ObjectKind | 'network', name: string): AppError =>
   new AppError('object.name', `A ${kind} named ${name} already exists.`, { field: 'name' })
 
-/** Throws `engine.notFound` if the object does not exist, and `object.inUse` if a service uses it. */
+/** Throws AppError `engine.notFound` if the object does not exist, and `object.inUse` if a service uses it. */
 export async function deleteObject(
   engine: Engine,
   kind: ObjectKind,

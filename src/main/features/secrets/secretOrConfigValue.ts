@@ -23,7 +23,7 @@ const alphabets = {
 
 /**
  * Returns the content as bytes, generating a value if requested.
- * Throws an error with the code `input.invalid` if the content is empty, too large or redacted.
+ * Throws AppError `input.invalid` if the content is empty, too large or redacted.
  */
 export function toObjectBytes(kind: ObjectKind, data: ObjectData): Buffer {
   const bytes = bytesOf(data)

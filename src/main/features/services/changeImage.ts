@@ -29,7 +29,7 @@ const LOOKUP_TIMEOUT_MS = 45_000
 export interface PreparedImage {
   readonly resolved: ResolvedImage
   /**
-   * Throws an error with the code `image.unresolved` if the nodes cannot pull the new image and the update
+   * Throws AppError `image.unresolved` if the nodes cannot pull the new image and the update
    * would stop running tasks.
    */
   readonly check: (before: RawSpec) => void
@@ -110,7 +110,7 @@ export function withImage(spec: RawSpec, { image, platforms }: ResolvedImage): R
   }
 }
 
-/** Throws `engine.conflict` if the current image no longer matches `action.from`. */
+/** Throws AppError `engine.conflict` if the current image no longer matches `action.from`. */
 export function imagePreview(action: ImageAction, context: ServiceContext): PreviewBody {
   const { name } = context.service
   const current = imageOf(context.raw.Spec)
@@ -191,7 +191,7 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
 const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
   newest !== undefined && !withRegistryAuth
 
-/** Throws `engine.conflict` if the current image does not match `from`. */
+/** Throws AppError `engine.conflict` if the current image does not match `from`. */
 function applyImage(spec: RawSpec, { image: requestedImage, from }: ImageAction): RawSpec {
   const current = imageOf(spec)
   if (from !== undefined && from !== current)

@@ -31,7 +31,7 @@ const createResponse = z.looseObject({
 const network = z.looseObject({ Id: z.string() })
 
 /**
- * Throws an error with the code `input.invalid` if a network does not exist, `engine.conflict` if the service
+ * Throws AppError `input.invalid` if a network does not exist, `engine.conflict` if the service
  * name is taken, and `engine.invalid` if Docker rejects the spec.
  */
 export async function createService(

@@ -7,7 +7,7 @@ import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { checkFloatingDatabase } from './databaseVersionGuard.ts'
 
 /**
- * Throws an error with the code `input.invalid` if any of the services is a database with a floating tag.
+ * Throws AppError `input.invalid` if any of the services is a database with a floating tag.
  * @param alternative advice on what to do instead, which is appended to the error's hint
  */
 export async function assertNoFloatingDatabaseTags(

@@ -18,7 +18,7 @@ const labels = z.record(z.string(), z.string()).catch({})
 const engineOf = (spec: RawSpec) => readDatabaseRecord(labels.parse(spec['Labels']))?.engine
 
 /**
- * Returns `after` unchanged, or throws an error with the code `input.invalid` if the database's major version
+ * Returns `after` unchanged, or throws AppError `input.invalid` if the database's major version
  * could change. If the new major version is known, the error's `details.raise` holds the arguments for the
  * upgrade action to run instead.
  */
@@ -49,7 +49,7 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
 }
 
 /**
- * Throws an error with the code `input.invalid` if a rollback would switch a database to a volume that
+ * Throws AppError `input.invalid` if a rollback would switch a database to a volume that
  * belongs to a different database version.
  */
 export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {

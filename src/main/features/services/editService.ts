@@ -38,8 +38,8 @@ import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
 type EditAction = ActionOf<'service.edit'>
 
 /**
- * Throws an error with the code `engine.conflict` if a setting's current value differs from `change.from`.
- * Throws `input.invalid` if a network, secret or config does not exist.
+ * Throws AppError `engine.conflict` if a setting's current value differs from `change.from`.
+ * Throws AppError `input.invalid` if a network, secret or config does not exist.
  */
 export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], names: SpecNames): RawSpec {
   for (const change of changes) {

@@ -18,7 +18,7 @@ import { previewServiceAction } from './servicePreviewContext.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 
-/** Does not wait for the tasks to stop. Throws `engine.notFound` if the service does not exist. */
+/** Does not wait for the tasks to stop. Throws AppError `engine.notFound` if the service does not exist. */
 export async function removeService(
   engine: Engine,
   action: RemoveAction,

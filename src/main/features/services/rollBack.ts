@@ -20,7 +20,7 @@ import { readService, replicasOf, type RawSpec } from '../../core/state/read/raw
 
 export type RollbackAction = ActionOf<'service.rollback'>
 
-/** Throws `input.invalid` if Docker has no previous spec for the service. */
+/** Throws AppError `input.invalid` if Docker has no previous spec for the service. */
 export async function rollbackService(
   engine: Engine,
   action: RollbackAction,
@@ -97,7 +97,7 @@ export async function findMissingObjects(
 }
 
 /**
- * Throws `input.invalid` if there is no previous version.
+ * Throws AppError `input.invalid` if there is no previous version.
  * @param missing the result of `findMissingObjects`
  */
 export function rollbackPreview(

@@ -20,8 +20,8 @@ import { isDatabase } from '../../../shared/databases/databasePorts.ts'
 export type ScaleAction = ActionOf<'service.scale'>
 
 /**
- * Changes only Mode.Replicated.Replicas. Throws an error with the code `input.invalid` for a global service
- * or a job. Throws `engine.conflict` if the current replica count no longer matches `from`.
+ * Changes only Mode.Replicated.Replicas. Throws AppError `input.invalid` for a global service
+ * or a job. Throws AppError `engine.conflict` if the current replica count no longer matches `from`.
  */
 function applyScale(spec: RawSpec, { replicas, from }: ScaleAction): RawSpec {
   const current = replicasOf(spec)

@@ -37,7 +37,7 @@ export const formatTaskLocation = (task: Task, nodes: ReadonlyMap<string, SwarmN
 export const formatPublishedPorts = (ports: Service['ports']): string[] =>
   ports.filter(({ published }) => published !== null).map((port) => `${port.published}/${port.protocol}`)
 
-/** Fetches the service and its tasks from Docker. Throws `engine.notFound` if the service does not exist. */
+/** Fetches the service and its tasks from Docker. Throws AppError `engine.notFound` if the service does not exist. */
 export async function loadServiceContext(
   engine: Engine,
   state: ClusterState,

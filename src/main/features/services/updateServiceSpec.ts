@@ -33,7 +33,7 @@ const MAX_ATTEMPTS = 6
 const updateResponse = z.looseObject({ Warnings: z.array(z.string()).nullish() })
 
 /**
- * Throws an error with the code `engine.notFound` if the service does not exist, and `engine.conflict` if
+ * Throws AppError `engine.notFound` if the service does not exist, and `engine.conflict` if
  * every attempt conflicts with a concurrent update. Errors from `change.apply` are passed on.
  */
 export async function updateServiceSpec(

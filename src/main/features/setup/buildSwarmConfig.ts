@@ -118,7 +118,7 @@ export function optionsOf(
 }
 
 /**
- * Throws an error with the code `setup.notReady` if the setup cannot start yet. The error names the field
+ * Throws AppError `setup.notReady` if the setup cannot start yet. The error names the field
  * that the user must fix.
  */
 export function buildRunSpec(input: RunSpecInput): RunSpec {

@@ -26,7 +26,7 @@ export function deleteFinishedCredentials(
 
 /**
  * Copies the credentials from the saved node connections back to a finished setup. Call this before rerunning
- * or undoing the setup. On failure, throws an error with the code `store.failed`.
+ * or undoing the setup. On failure, throws AppError `store.failed`.
  */
 export function restoreCredentials(
   { secrets, table }: Pick<SetupDeps, 'secrets' | 'table'>,

@@ -53,7 +53,7 @@ function isBlocking(machineId: string, finding: Finding, { choices, repairs }: R
   return !(finding.about === 'reachability' && choices.accepted.includes(`${machineId}/${finding.about}`))
 }
 
-/** Throws `setup.notReady` with the field to fix. */
+/** Throws AppError `setup.notReady` with the field to fix. */
 export function assertReady(input: ReadinessInput): void {
   const { choices, checks, reach, previous, startedIds } = input
   if (choices.machines.length === 0) throw notReadyError('This setup has no servers.', 'choices.machines')
@@ -104,7 +104,7 @@ export function assertReady(input: ReadinessInput): void {
   }
 }
 
-/** Throws `setup.notReady` for problems that appear only after roles and addresses are assigned. */
+/** Throws AppError `setup.notReady` for problems that appear only after roles and addresses are assigned. */
 export function validateAssignments({ kind }: ReadinessInput, machines: readonly MachineSpec[]): void {
   const managers = machines.filter(({ role }) => role === 'manager').length
   if (kind === 'new' && managers === 0) {

@@ -17,7 +17,7 @@ const WATCH_THROTTLE_MS = 100
 const POLL_INTERVAL_MS = 1000
 
 /**
- * A method that takes an ID throws an error with the code `setup.notFound` if the ID is unknown. See
+ * A method that takes an ID throws AppError `setup.notFound` if the ID is unknown. See
  * shared/contract/setup.ts for each method's documentation.
  */
 export class SetupManager {

@@ -22,7 +22,7 @@ import { type SetupState, withoutMachines } from './setupState.ts'
 /** The methods that the `swarm.addMachines` and `swarm.removeMachines` actions call. */
 export interface MachineSetup {
   /**
-   * Throws `setup.notReady` if the setup cannot start yet.
+   * Throws AppError `setup.notReady` if the setup cannot start yet.
    * @param without IDs of servers to skip
    */
   preview(without: readonly string[]): {
@@ -34,7 +34,7 @@ export interface MachineSetup {
   /** The names of the servers that an undo would remove. */
   machinesToRemove(): readonly string[]
   /**
-   * Throws an error with the code `setup.notReady` or `setup.running`.
+   * Throws AppError `setup.notReady` or `setup.running`.
    * @param connectionId the connection to the existing swarm, or to the first server of a new swarm
    */
   add(without: readonly string[], connectionId: string): AcceptedAction
@@ -65,7 +65,7 @@ export class SetupRunner implements MachineSetup {
 
   /**
    * Runs the setup. For a new swarm, it first saves a connection to the first server, because every action
-   * must belong to a saved connection. Throws an error with the code `setup.notReady` or `setup.running`.
+   * must belong to a saved connection. Throws AppError `setup.notReady` or `setup.running`.
    */
   async run(skippedIds: readonly string[], caller: Caller): Promise<Operation> {
     this.#state.assertNotRunning()
@@ -210,7 +210,7 @@ export class SetupRunner implements MachineSetup {
 
   /**
    * Stores the spec, saves a connection to the swarm if there is none, and returns the connection's ID.
-   * Throws an error with the code `setup.running` if another setup is using one of the servers.
+   * Throws AppError `setup.running` if another setup is using one of the servers.
    */
   async #saveSpec(spec: RunSpec): Promise<string> {
     this.#assertMachinesAvailable(spec)
@@ -291,7 +291,7 @@ export class SetupRunner implements MachineSetup {
     }
   }
 
-  /** Throws `setup.running` if another setup is running on one of the servers. */
+  /** Throws AppError `setup.running` if another setup is running on one of the servers. */
   #assertMachinesAvailable({ machines }: RunSpec): void {
     const busy = this.#deps.busyEndpoints(this.#state.id)
     for (const { id, name } of machines) {

@@ -82,7 +82,7 @@ export class SetupSession {
     }
   }
 
-  /** Throws `input.invalid` if a field is invalid, and `setup.running` if the setup is running. */
+  /** Throws AppError `input.invalid` if a field is invalid, and `setup.running` if the setup is running. */
   async change(patch: ChoicesPatch): Promise<void> {
     this.state.assertNotRunning()
     const { kind, choices: before, ended, scene: spec, begun } = this.state.document
@@ -131,7 +131,7 @@ export class SetupSession {
 
   /**
    * Accepts a password, passphrase or one-time code for a server. A null `machineId` applies the secret to
-   * the SSH account that the servers share. Throws an error with the code `input.invalid` if the server or
+   * the SSH account that the servers share. Throws AppError `input.invalid` if the server or
    * jump host does not exist.
    */
   async provideSecret(machineId: string | null, hop: number, secret: string): Promise<void> {

@@ -45,7 +45,7 @@ export class SetupState {
     return ended === 'stopped' && isInOtherProcess ? 'running' : (ended ?? 'draft')
   }
 
-  /** Throws `setup.running` if this process or another Swarmdeck process is running the setup. */
+  /** Throws AppError `setup.running` if this process or another Swarmdeck process is running the setup. */
   assertNotRunning(): void {
     if (this.stateOf(this.document) !== 'running') return
     const { name } = this.document.choices

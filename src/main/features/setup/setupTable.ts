@@ -9,14 +9,14 @@ import { createNodeLinkTable } from '../../core/nodeConnections/nodeConnectionTa
 import { withStoreErrors } from '../../core/store/database.ts'
 import { setupDocument, type SetupDocument } from './setupDocument.ts'
 
-/** Every method throws `store.failed` on a SQLite error. */
+/** Every method throws AppError `store.failed` on a SQLite error. */
 export interface SetupTable {
   /** Oldest first. Invalid rows are skipped but not deleted. */
   all(): SetupDocument[]
-  /** Throws `setup.notFound`. */
+  /** Throws AppError `setup.notFound`. */
   read(id: string): SetupDocument
   add(document: SetupDocument): void
-  /** Throws `setup.notFound`. */
+  /** Throws AppError `setup.notFound`. */
   change(id: string, patch: Partial<SetupDocument>): void
   remove(id: string): void
   /** Returns the endpoint that is configured specifically for this node, if any. It contains no secrets. */

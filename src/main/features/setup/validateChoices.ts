@@ -19,7 +19,7 @@ export interface ValidationContext {
 /**
  * Applies the patch and validates the result. If the patch removes a server, the server's entries in `plans`
  * and `accepted` are removed too.
- * Throws an error with the code `input.invalid` and a field path such as `choices.machines.2.way.host`.
+ * Throws AppError `input.invalid` and a field path such as `choices.machines.2.way.host`.
  */
 export function applyChoicesPatch(
   before: SetupChoices,

@@ -44,7 +44,7 @@ export const stackActions = {
 
 /**
  * Previews a rollback by comparing the revision's files with the running stack.
- * Throws an error with the code `stack.revisionNotFound` if the revision does not exist. Planning errors are
+ * Throws AppError `stack.revisionNotFound` if the revision does not exist. Planning errors are
  * passed on.
  */
 async function restorePreview(

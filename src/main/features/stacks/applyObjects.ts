@@ -55,7 +55,7 @@ export async function createNetwork(
 
 /**
  * Creates a secret or config, or updates it if it exists, and returns its ID.
- * Throws an error with the code `engine.conflict` if the existing object has different data, because Swarm
+ * Throws AppError `engine.conflict` if the existing object has different data, because Swarm
  * cannot change the data. In that case, the error may suggest another name in `details.newName`.
  */
 export async function applyObject(

@@ -45,7 +45,7 @@ const serviceResponse = z.looseObject({
 })
 const MAX_ATTEMPTS = 6
 
-/** Throws `engine.conflict` if someone changed the service after the deploy was planned. */
+/** Throws AppError `engine.conflict` if someone changed the service after the deploy was planned. */
 export function applyService(
   engine: Engine,
   options: ApplyServiceOptions,
@@ -119,7 +119,7 @@ async function update(
   }
 }
 
-/** Throws `engine.conflict` if the service changed after planning. The error lists the changed fields. */
+/** Throws AppError `engine.conflict` if the service changed after planning. The error lists the changed fields. */
 export function assertUnchanged(planned: LiveService, live: LiveService, networks: NetworkNames): void {
   const [before, current] = [canonicalizeSpec(planned.spec, networks), canonicalizeSpec(live.spec, networks)]
   if (stableStringify(before) === stableStringify(current)) return

@@ -38,7 +38,7 @@ export function listNonDatabasePorts(services: readonly DesiredService[]): Publi
 }
 
 /**
- * Throws an error with the code `input.invalid` if no Compose file lists the ports in a form that can be
+ * Throws AppError `input.invalid` if no Compose file lists the ports in a form that can be
  * edited safely.
  */
 export function unpublishPorts(source: StackSource, ports: ServicePorts): StackSource {

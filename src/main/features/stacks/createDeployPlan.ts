@@ -104,7 +104,7 @@ export interface PlanDeps {
 }
 
 /**
- * Throws `compose.invalid` if the file cannot be converted to Docker specs. Docker errors are passed on.
+ * Throws AppError `compose.invalid` if the file cannot be converted to Docker specs. Docker errors are passed on.
  */
 export async function createDeployPlan(
   deps: PlanDeps,

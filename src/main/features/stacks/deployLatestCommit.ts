@@ -14,7 +14,7 @@ import type { StackActionTools } from './stackActionTools.ts'
 type DeployNewestAction = ActionOf<'stack.deployNewest'>
 
 /**
- * Throws an error with the code `stack.blocked` if the deploy would remove a service or needs manual review.
+ * Throws AppError `stack.blocked` if the deploy would remove a service or needs manual review.
  * Errors from planning and deploying are passed on.
  */
 export async function deployNewest(

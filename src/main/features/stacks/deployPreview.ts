@@ -7,7 +7,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
-/** Throws `stack.planGone` if the plan has expired or was already deployed. */
+/** Throws AppError `stack.planGone` if the plan has expired or was already deployed. */
 export async function deployPreview(
   _engine: Engine,
   _getState: () => Promise<ClusterState>,

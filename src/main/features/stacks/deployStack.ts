@@ -15,7 +15,7 @@ import type { StackActionTools } from './stackActionTools.ts'
 export type DeployAction = ActionOf<'stack.deploy'>
 
 /**
- * Throws an error with the code `stack.planGone` if the plan has expired, `stack.blocked` if the plan has
+ * Throws AppError `stack.planGone` if the plan has expired, `stack.blocked` if the plan has
  * errors, and `engine.conflict` if the stack changed after it was planned.
  */
 export async function deployStack(

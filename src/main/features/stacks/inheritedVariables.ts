@@ -54,7 +54,7 @@ export function withInheritedVariables(
 }
 
 /**
- * Throws `compose.invalid` if the files use a variable whose saved value is lost. Without this check, the
+ * Throws AppError `compose.invalid` if the files use a variable whose saved value is lost. Without this check, the
  * deploy would silently use the variable's default. If the revision was deleted, every unset variable counts
  * as lost.
  */

@@ -81,7 +81,7 @@ export class PendingPlans {
     }
   }
 
-  /** Throws `stack.planGone` if the plan is unknown, has expired, or belongs to another connection or stack. */
+  /** Throws AppError `stack.planGone` if the plan is unknown, has expired, or belongs to another connection or stack. */
   get(id: string, connectionId: string, stack: string): PendingPlan {
     this.#removeExpired()
     const pendingPlan = this.#plans.get(id)?.plan

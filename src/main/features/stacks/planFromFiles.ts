@@ -52,7 +52,7 @@ export interface PlanContext {
 }
 
 /**
- * Throws `compose.invalid` if the files have errors, and lists them in `details.problems`. Docker errors are
+ * Throws AppError `compose.invalid` if the files have errors, and lists them in `details.problems`. Docker errors are
  * passed on.
  */
 export async function planSource(

@@ -24,7 +24,7 @@ export interface GitRevision extends StoredRevision {
   readonly git: GitOrigin
 }
 
-/** Throws `stack.revisionNotFound` if the last deploy did not come from a Git repository. */
+/** Throws AppError `stack.revisionNotFound` if the last deploy did not come from a Git repository. */
 export function getLastGitRevision(history: readonly StoredRevision[], stack: string): GitRevision {
   const [newest] = history
   const git = newest?.document.source.git
@@ -44,7 +44,7 @@ interface NewestRequest {
 
 /**
  * Returns the repository URL, branch and path that the stack tracks, with any overrides in `from` applied.
- * Throws `stack.revisionNotFound` if no repository URL is known.
+ * Throws AppError `stack.revisionNotFound` if no repository URL is known.
  */
 export function getTrackedLocation(
   history: readonly StoredRevision[],

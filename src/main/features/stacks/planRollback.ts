@@ -21,7 +21,7 @@ export interface PlanRevisionOptions {
   readonly resolveImage?: StackPlan['resolveImage'] | undefined
 }
 
-/** Throws `stack.revisionNotFound` if the revision does not exist or belongs to another stack. */
+/** Throws AppError `stack.revisionNotFound` if the revision does not exist or belongs to another stack. */
 export function getRevision(
   { revisions }: Pick<StackTools, 'revisions'>,
   id: string,
@@ -46,7 +46,7 @@ export function getRevisionSource(
 
 /**
  * Plans the rollback. Secrets keep their current values, because revisions do not store secret values.
- * Throws `stack.revisionNotFound` if the revision does not exist. Planning errors are passed on.
+ * Throws AppError `stack.revisionNotFound` if the revision does not exist. Planning errors are passed on.
  */
 export async function planRevision(
   context: PlanContext,

@@ -23,7 +23,7 @@ import { runSteps, type Step } from '../../core/actions/steps.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>
 
-/** Throws `engine.notFound` if no service, network, secret or config has the stack's label. */
+/** Throws AppError `engine.notFound` if no service, network, secret or config has the stack's label. */
 export async function loadRemovalPlan(
   engine: Engine,
   { stack, volumes }: RemoveStackAction,
@@ -39,7 +39,7 @@ export async function loadRemovalPlan(
 }
 
 /**
- * Throws `engine.notFound` if the stack does not exist. If an object is still in use, the removal starts but
+ * Throws AppError `engine.notFound` if the stack does not exist. If an object is still in use, the removal starts but
  * later fails with `engine.conflict`.
  */
 export async function removeStack(

@@ -20,7 +20,7 @@ export const exportRevision = (
 
 /**
  * Imports each revision that is newer than the latest local revision of its stack. Existing revisions
- * never change. Returns the number of revisions added. Throws `input.invalid` if a revision cannot be parsed,
+ * never change. Returns the number of revisions added. Throws AppError `input.invalid` if a revision cannot be parsed,
  * and `store.failed` on a database error.
  * @param incoming the revisions to import, oldest first
  */

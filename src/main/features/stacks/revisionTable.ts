@@ -27,7 +27,7 @@ const storedDocument = revisionDocument.extend({ program: z.string().default('')
 export type StoredRevision = { readonly revision: StackRevision; readonly document: RevisionDocument }
 export type Outcome = StackRevision['outcome']
 
-/** Every method throws `store.failed` on a SQLite error. */
+/** Every method throws AppError `store.failed` on a SQLite error. */
 export interface RevisionTable {
   /** Newest first. */
   list(swarmId: string, stack: string): StoredRevision[]

@@ -13,7 +13,7 @@ import type { StackActionTools } from './stackActionTools.ts'
 export type RestoreAction = ActionOf<'stack.restore'>
 
 /**
- * Throws `stack.revisionNotFound` if the revision does not exist, `stack.planGone` if the plan has expired,
+ * Throws AppError `stack.revisionNotFound` if the revision does not exist, `stack.planGone` if the plan has expired,
  * and `stack.blocked` if the plan has errors. Errors from planning and deploying are passed on.
  */
 export async function rollBackStack(

@@ -103,7 +103,7 @@ async function prepareChange(
 
 /**
  * If an edit adds a network share, the stack file gets a variable in place of the share's password. Returns
- * the values of these new variables. Throws `stack.fileUnchanged` if a password is missing, or if its
+ * the values of these new variables. Throws AppError `stack.fileUnchanged` if a password is missing, or if its
  * variable name is already in use.
  */
 function getSharePasswordVariables(
@@ -175,7 +175,7 @@ export async function saveChangedFile(
   return { onEnd: (state, detail) => stacks.revisions.settle(added.id, outcomeOf(state), detail) }
 }
 
-/** Returns the edited file without saving it. Throws `stack.fileUnchanged` if it cannot be edited safely. */
+/** Returns the edited file without saving it. Throws AppError `stack.fileUnchanged` if it cannot be edited safely. */
 export function applyChangeToFile(
   source: StackSource,
   live: LiveStack,

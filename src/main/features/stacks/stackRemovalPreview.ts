@@ -8,7 +8,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { loadRemovalPlan } from './removeStack.ts'
 
-/** Throws `engine.notFound` if the stack does not exist. */
+/** Throws AppError `engine.notFound` if the stack does not exist. */
 export async function stackRemovalPreview(
   engine: Engine,
   getState: () => Promise<ClusterState>,

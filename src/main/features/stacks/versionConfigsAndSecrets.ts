@@ -17,7 +17,7 @@ import { isOutOfSequence } from '../services/index.ts'
 import { readLiveSwarm, type LiveObject, type LiveSwarm } from './readLiveSwarm.ts'
 
 /**
- * Throws `connection.readOnly` if a secret must be compared over a read-only connection, because the
+ * Throws AppError `connection.readOnly` if a secret must be compared over a read-only connection, because the
  * comparison sends an update request. Errors from Docker are passed on.
  */
 export async function versionConfigsAndSecrets(

@@ -16,7 +16,7 @@ export const copyLabel = 'swarmdeck.volume-copy'
 
 /**
  * Copies the data in a temporary container, which is always removed afterward. Reconnects if the connection
- * drops. Throws an error with the code `input.invalid` if data would be overwritten, or `host.commandFailed`
+ * drops. Throws AppError `input.invalid` if data would be overwritten, or `host.commandFailed`
  * if the copy fails.
  */
 export async function* copyVolumeData(

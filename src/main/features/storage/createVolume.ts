@@ -14,7 +14,7 @@ import { createVolume, isSameVolume, inspectVolume } from './volumeApi.ts'
 
 export type CreateVolumeAction = ActionOf<'volume.create'>
 
-/** Throws `engine.notFound` if a node does not exist, and `input.invalid` if a required password is not saved. */
+/** Throws AppError `engine.notFound` if a node does not exist, and `input.invalid` if a required password is not saved. */
 export async function createVolumes(
   action: CreateVolumeAction,
   tools: ActionTools,

@@ -27,7 +27,7 @@ import { describeLeftoverVolume } from './leftoverVolume.ts'
 import { createVolume, listVolumeContainers, removeVolume, type VolumeContainer } from './volumeApi.ts'
 
 /**
- * Plans the migration and returns its steps without running them. Throws an error with the code `data.atRisk`
+ * Plans the migration and returns its steps without running them. Throws AppError `data.atRisk`
  * if the action does not say whether to copy the data.
  */
 export async function migrateVolume(action: MigrateAction, context: ActionContext): Promise<AcceptedAction> {

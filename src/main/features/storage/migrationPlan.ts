@@ -51,8 +51,8 @@ export interface MigrationPlan {
 }
 
 /**
- * Throws `engine.notFound` if no node has the volume and no service mounts it.
- * Throws `input.invalid` in these cases:
+ * Throws AppError `engine.notFound` if no node has the volume and no service mounts it.
+ * Throws AppError `input.invalid` in these cases:
  * - Copying would mix different data.
  * - No image is available to run the copy.
  * - The new name is taken.
@@ -172,7 +172,7 @@ function assertDataReachable(
 }
 
 /**
- * Selects the volumes to copy from. Throws `input.invalid` if the source folder is inside the target folder
+ * Selects the volumes to copy from. Throws AppError `input.invalid` if the source folder is inside the target folder
  * or vice versa, or if different data from several nodes would be merged into one share.
  */
 function selectCopySources(

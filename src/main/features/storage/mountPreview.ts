@@ -85,7 +85,7 @@ function describeContents(
   ]
 }
 
-/** Throws `engine.notFound` if nothing is mounted at the target path. */
+/** Throws AppError `engine.notFound` if nothing is mounted at the target path. */
 export async function previewUnmount(action: UnmountAction, context: ActionContext): Promise<PreviewBody> {
   const { engine, tools, signal } = context
   const serviceContext = await loadServiceContext(

@@ -55,7 +55,7 @@ export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: str
     : { ...volume, labels: { ...volume.labels, [stackLabel]: stack } }
 }
 
-/** Returns the spec with the mount added. Throws `input.invalid` if the target path already has a mount. */
+/** Returns the spec with the mount added. Throws AppError `input.invalid` if the target path already has a mount. */
 export function mountedSpec(
   spec: RawSpec,
   { target, readOnly }: Pick<MountAction, 'target' | 'readOnly'>,
@@ -86,7 +86,7 @@ export function mountedSpec(
   return withMounts(spec, [...mountsOf(spec), added])
 }
 
-/** Returns the spec without the mount. Throws `engine.notFound` if nothing is mounted at the target path. */
+/** Returns the spec without the mount. Throws AppError `engine.notFound` if nothing is mounted at the target path. */
 export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
   const existing = mountAt(spec, target)
   if (existing === undefined)
@@ -99,7 +99,7 @@ export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
   )
 }
 
-/** Throws `input.invalid` if the target path already has a mount, or if a required password is not saved. */
+/** Throws AppError `input.invalid` if the target path already has a mount, or if a required password is not saved. */
 export async function mountVolume(action: MountAction, context: ActionContext): Promise<AcceptedAction> {
   const { engine, tools, signal } = context
   const { volumeSpec: request } = await resolveVolumeOptions(
@@ -125,7 +125,7 @@ export async function mountVolume(action: MountAction, context: ActionContext): 
   }
 }
 
-/** Throws `engine.notFound` if nothing is mounted at the target path. */
+/** Throws AppError `engine.notFound` if nothing is mounted at the target path. */
 export async function unmountVolume(action: UnmountAction, context: ActionContext): Promise<AcceptedAction> {
   const { id, name, accepted } = await changeMounts(context, action, (spec) =>
     unmountedSpec(spec, action.target),

@@ -12,7 +12,7 @@ const EXIT_NOT_FOUND = 127
 
 /**
  * Runs `showmount -e` (NFS version 3) on each ready node in turn, because a firewall may block some nodes.
- * Throws `volume.mountFailed` if no node gets a response from the server, and `host.commandFailed` if no node
+ * Throws AppError `volume.mountFailed` if no node gets a response from the server, and `host.commandFailed` if no node
  * has showmount.
  */
 export async function listNfsExports(

@@ -17,7 +17,7 @@ import { listVolumeContainers, removeVolume, inspectVolume } from './volumeApi.t
 export type RemoveVolumesAction = ActionOf<'volume.remove'>
 
 /**
- * Throws `volume.inUse` if a service mounts one of the volumes, because the service's next task would get an
+ * Throws AppError `volume.inUse` if a service mounts one of the volumes, because the service's next task would get an
  * empty volume. `force` skips this check, but never removes a volume that a running container uses.
  */
 export async function removeVolumes(
@@ -57,7 +57,7 @@ export async function removeVolumes(
   }
 }
 
-/** Throws `volume.inUse` if a service mounts one of the volumes. The error lists those services. */
+/** Throws AppError `volume.inUse` if a service mounts one of the volumes. The error lists those services. */
 export async function assertNotMounted(
   engine: Engine,
   names: readonly string[],

@@ -36,7 +36,7 @@ const service = z.object({
   }),
 })
 
-/** Throws `input.invalid` if the volume needs a password that is not saved. */
+/** Throws AppError `input.invalid` if the volume needs a password that is not saved. */
 export async function resolveVolumeOptions(
   engine: Engine,
   state: ClusterState,

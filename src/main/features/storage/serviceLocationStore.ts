@@ -22,7 +22,7 @@ const row = z.object({
 export type PinStore = ReturnType<typeof createPinStore>
 
 /**
- * Every function throws `store.failed` if SQLite fails.
+ * Every function throws AppError `store.failed` if SQLite fails.
  * @param isAlive returns true if a process with this PID is running
  */
 export function createPinStore(database: DatabaseSync, isAlive?: (pid: number) => boolean) {

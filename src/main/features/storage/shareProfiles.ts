@@ -13,7 +13,7 @@ export interface ShareProfiles {
   /**
    * Omit `password` to keep the stored password, or pass an empty string to delete it. `passwordOf` is the ID
    * of a profile whose password is copied to a new profile.
-   * Throws an error with the code `object.name` if the name is taken, or `engine.notFound` for an unknown
+   * Throws AppError `object.name` if the name is taken, or `engine.notFound` for an unknown
    * `id`.
    */
   save(input: {

@@ -4,7 +4,7 @@ import { passwordPlaceholder } from '../../../shared/storage/shareOptions.ts'
 import { passwordOption } from '../../../shared/storage/volumeOptions.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 
-/** Throws `input.invalid` if the options contain a masked password but the share has no saved password. */
+/** Throws AppError `input.invalid` if the options contain a masked password but the share has no saved password. */
 export function unmaskSharePassword(
   {
     options,

@@ -174,7 +174,7 @@ export async function listVolumeContainers(
 }
 
 /**
- * Returns false if the volume was already gone. Throws `volume.inUse` if containers use the volume, and lists
+ * Returns false if the volume was already gone. Throws AppError `volume.inUse` if containers use the volume, and lists
  * them in the error.
  * @param removeStopped if true, first removes the stopped task containers that use the volume. This
  * deletes their logs.

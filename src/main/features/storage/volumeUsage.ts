@@ -25,7 +25,7 @@ export interface VolumeUsage {
 
 const TIMEOUT_MS = 12_000
 
-/** Accepts IDs and hostnames, or `*` for all ready nodes. Throws `engine.notFound` if a node does not exist. */
+/** Accepts IDs and hostnames, or `*` for all ready nodes. Throws AppError `engine.notFound` if a node does not exist. */
 export function resolveNodes(state: ClusterState, references: readonly string[]): SwarmNode[] {
   const all = [...state.nodes.values()]
   if (references.includes(allNodes)) return all.filter((node) => node.state === 'ready')

@@ -12,7 +12,7 @@ const topResponse = z.object({
   Processes: z.array(z.array(z.string())).nullish(),
 })
 
-/** Throws `engine.notFound` if the container does not exist, and `engine.conflict` if it is not running. */
+/** Throws AppError `engine.notFound` if the container does not exist, and `engine.conflict` if it is not running. */
 export async function listProcesses(
   { engine, id, name }: TaskContainer,
   signal: AbortSignal,

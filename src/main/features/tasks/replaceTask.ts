@@ -42,7 +42,7 @@ interface ReplacementPlan {
 }
 
 /**
- * Throws `engine.notFound` if the task does not exist. Throws `engine.conflict` if the task is not running or
+ * Throws AppError `engine.notFound` if the task does not exist. Throws AppError `engine.conflict` if the task is not running or
  * if Swarm would not replace it.
  */
 function planReplacement({ service, raw, tasks, nodes }: ServiceContext, reference: string): ReplacementPlan {

@@ -25,12 +25,12 @@ export interface TaskContainer {
   readonly engine: Engine
 }
 
-/** Throws `engine.notFound` if the task does not exist. */
+/** Throws AppError `engine.notFound` if the task does not exist. */
 export const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
   requestJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: 'such task' }, signal)
 
 /**
- * Throws `engine.notFound` if the task does not exist, and `engine.conflict` if it has no container. Errors
+ * Throws AppError `engine.notFound` if the task does not exist, and `engine.conflict` if it has no container. Errors
  * from connecting to the node are passed on.
  */
 export async function findTaskContainer(

@@ -69,7 +69,7 @@ export class Terminals {
   }
 
   /**
-   * Throws `connection.readOnly` if the connection is read-only, `engine.notFound` if the task or node does not
+   * Throws AppError `connection.readOnly` if the connection is read-only, `engine.notFound` if the task or node does not
    * exist, and `engine.conflict` if the task is not running. Connection errors are passed on.
    */
   async open(

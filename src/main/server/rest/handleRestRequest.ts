@@ -103,7 +103,7 @@ function match(pattern: readonly string[], segments: readonly string[]): Record<
 /**
  * Returns one page of a list. `?limit=N` sets the page size, and `?after` takes the `next` value from the
  * previous page. Returns the response unchanged if it is not a list or if neither parameter is set.
- * Throws `input.invalid` if the limit is invalid or the `after` item is no longer in the list.
+ * Throws AppError `input.invalid` if the limit is invalid or the `after` item is no longer in the list.
  */
 function paginate(response: RestResponse, query: URLSearchParams): RestResponse {
   const [limit, after] = [query.get('limit'), query.get('after')]

@@ -13,7 +13,7 @@ const dockerAliases: Readonly<Record<string, string>> = {
   environment: 'env',
 }
 
-/** Throws `input.invalid` if `value` has a field, at any depth, that `schema` lacks. Null fields are ignored. */
+/** Throws AppError `input.invalid` if `value` has a field, at any depth, that `schema` lacks. Null fields are ignored. */
 export function rejectUnknownFields(
   schema: z.core.$ZodType,
   value: unknown,

@@ -49,7 +49,7 @@ export async function resolveConnection({ query, client, signal }: RestRequest):
   return first.id
 }
 
-/** Reads a body as a JSON object. Throws `input.invalid` for anything else, or for more than `maxBytes` bytes. */
+/** Reads a body as a JSON object. Throws AppError `input.invalid` for anything else, or for more than `maxBytes` bytes. */
 export async function readBody(
   request: IncomingMessage,
   maxBytes = MIB,

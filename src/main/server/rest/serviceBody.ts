@@ -19,7 +19,7 @@ export const serviceBody = z.object({ ...serviceDraft.shape, ...shorthandSchema.
  * - `mode` as a string
  * - `env` as `{"NAME":"value"}` or `["NAME=value"]`
  * - ports without `published`
- * Throws `input.invalid` for an invalid field.
+ * Throws AppError `input.invalid` for an invalid field.
  */
 export function parseServiceBody(body: Readonly<Record<string, unknown>>): ServiceDraft {
   const { replicas, mode, env, ports, ...rest } = parseInput(shorthandSchema, body)

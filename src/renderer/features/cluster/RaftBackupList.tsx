@@ -145,7 +145,7 @@ interface SaveProgress {
 }
 
 /**
- * Downloads a Raft backup as a file. Throws `backup.damaged` if the download is incomplete, and `cancelled`
+ * Downloads a Raft backup as a file. Throws AppError `backup.damaged` if the download is incomplete, and `cancelled`
  * if `signal` is aborted.
  */
 async function saveBackup(

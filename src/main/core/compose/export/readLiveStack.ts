@@ -32,7 +32,7 @@ const swarmPools = z.looseObject({
 /**
  * Returns the stack file and notes about the settings that it cannot express. Reads /services, /networks,
  * /secrets, /configs and /swarm. Networks that /networks omits are fetched by ID.
- * Throws an error with the code `engine.notFound` if the stack or service does not exist. Other Docker errors
+ * Throws AppError `engine.notFound` if the stack or service does not exist. Other Docker errors
  * are passed on.
  */
 export async function exportLive(

@@ -16,7 +16,7 @@ export type NodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
 /** Nodes that do not respond within this time are listed in the result's `unread` field. */
 const NODE_TIMEOUT_MS = 8_000
 
-/** Returns Docker's verbose inspect output for a network ID or name. Throws `engine.notFound`. */
+/** Returns Docker's verbose inspect output for a network ID or name. Throws AppError `engine.notFound`. */
 export async function inspectNetwork(
   engine: Engine,
   reference: string,

@@ -53,7 +53,7 @@ export const rawService = z.looseObject({
 })
 export type RawService = z.infer<typeof rawService>
 
-/** Reads a service by ID or name. Throws `engine.notFound` if it does not exist. */
+/** Reads a service by ID or name. Throws AppError `engine.notFound` if it does not exist. */
 export async function readService(
   engine: Engine,
   reference: string,

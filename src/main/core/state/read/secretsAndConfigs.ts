@@ -50,7 +50,7 @@ export async function listObjects(
     .sort((a, b) => byName(a.name, b.name))
 }
 
-/** Reads a secret or config by ID or name. Throws `engine.notFound` if it does not exist. */
+/** Reads a secret or config by ID or name. Throws AppError `engine.notFound` if it does not exist. */
 export async function getObject(
   engine: Engine,
   kind: ObjectKind,
@@ -62,7 +62,7 @@ export async function getObject(
   return { ...object, ...(await readUses(engine, kind, signal))(object.id) }
 }
 
-/** Returns Docker's inspect output for a secret or config. Throws `engine.notFound` if it does not exist. */
+/** Returns Docker's inspect output for a secret or config. Throws AppError `engine.notFound` if it does not exist. */
 export async function inspectObject(
   engine: Engine,
   kind: ObjectKind,
@@ -81,7 +81,7 @@ export async function inspectObject(
   throw new AppError('engine.notFound', `There is no ${subject}.`)
 }
 
-/** Throws `engine.notFound` if the config does not exist. */
+/** Throws AppError `engine.notFound` if the config does not exist. */
 export async function readConfig(
   engine: Engine,
   reference: string,

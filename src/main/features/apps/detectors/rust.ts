@@ -143,7 +143,7 @@ const manifest = z.object({
   dependencies: z.record(z.string(), z.unknown()).default({}),
 })
 
-/** Throws `input.invalid` if the manifest is invalid. */
+/** Throws AppError `input.invalid` if the manifest is invalid. */
 async function readManifest({ read }: AppFolder, folder: string): Promise<z.infer<typeof manifest>> {
   const path = posix.join(folder, 'Cargo.toml')
   try {

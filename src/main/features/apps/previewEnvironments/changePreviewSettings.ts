@@ -22,7 +22,7 @@ import { readParentApp } from './createPreview.ts'
 
 type ChangePreviews = ActionOf<'app.previews'>
 
-/** Throws `engine.notFound` for an unknown app, or `input.invalid` for an unknown secret or network. */
+/** Throws AppError `engine.notFound` for an unknown app, or `input.invalid` for an unknown secret or network. */
 async function validateSettings(
   engine: Engine,
   action: ChangePreviews,

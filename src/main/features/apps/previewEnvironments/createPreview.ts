@@ -53,7 +53,7 @@ export async function readParentApp(engine: Engine, app: string, signal: AbortSi
   return { spec, labels, record }
 }
 
-/** Resolves the requested branch or pull request to a Git ref. Throws `input.invalid` or `git.*`. */
+/** Resolves the requested branch or pull request to a Git ref. Throws AppError `input.invalid` or `git.*`. */
 async function resolveOrigin(
   { app: of, branch, pullRequest: number, automatic }: CreatePreviewAction,
   url: string,

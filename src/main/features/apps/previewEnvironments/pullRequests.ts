@@ -123,7 +123,7 @@ const MAX_RATE_LIMIT_WAIT_MS = 3_600_000
 /** When each rate limit expires, keyed by server and token. GitHub may ban clients that ignore the limit. */
 const rateLimitedUntil = new Map<string, number>()
 
-/** Throws `git.failed`. */
+/** Throws AppError `git.failed`. */
 async function requestApi<T>(
   url: string,
   git: GitDeps,
@@ -196,7 +196,7 @@ async function get(address: string, authorization: string | null, git: GitDeps, 
   return { status: response.status, headers: response.headers, text: await response.text() }
 }
 
-/** Newest first. Returns an empty list for a local folder. Throws `git.failed`. */
+/** Newest first. Returns an empty list for a local folder. Throws AppError `git.failed`. */
 export const listOpenPullRequests = async (
   url: string,
   git: GitDeps,
@@ -206,7 +206,7 @@ export const listOpenPullRequests = async (
     ? []
     : requestApi(url, git, (api) => [`${api.url}?${api.open}`, z.array(api.item)], signal)
 
-/** Throws `git.failed`, including when the pull request does not exist. */
+/** Throws AppError `git.failed`, including when the pull request does not exist. */
 export const getPullRequest = (
   url: string,
   number: number,

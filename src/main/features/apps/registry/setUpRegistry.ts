@@ -10,7 +10,7 @@ import { deployPlan, planSource } from '../../stacks/index.ts'
 import type { AppTools } from '../appTools.ts'
 import { registryFiles, relayImage, storeImage } from './registryStackFiles.ts'
 
-/** Throws `input.invalid` for an unusable node, or `engine.conflict` if the stack name or port is taken. */
+/** Throws AppError `input.invalid` for an unusable node, or `engine.conflict` if the stack name or port is taken. */
 function assertCanSetUp({ node: hostname }: ActionOf<'app.registry'>, state: ClusterState): void {
   const services = [...state.services.values()]
   if (services.some(({ stack }) => stack === registryStack))

@@ -141,7 +141,7 @@ export function createSites(core: Core, getTools: GetTools) {
   return {
     handlers,
     guardSites,
-    /** Checks one of an app's addresses now. Throws `engine.notFound` if the app has no such address. */
+    /** Checks one of an app's addresses now. Throws AppError `engine.notFound` if the app has no such address. */
     checkApp: async (
       id: string,
       app: App,

@@ -28,7 +28,7 @@ export function newId({ at, node }: Pick<Backup, 'at' | 'node'>): string {
   return `${time}-${name}-${randomBytes(3).toString('hex')}`.replace(/^-+/, '')
 }
 
-/** Returns an empty list if the folder does not exist. Throws `store.failed`. */
+/** Returns an empty list if the folder does not exist. Throws AppError `store.failed`. */
 export async function listFiles(folder: string): Promise<string[]> {
   try {
     return await readdir(folder)

@@ -1,7 +1,7 @@
 // The store for Raft backups, which live in `backups/` in the data folder.
 import type { Backup } from '../../../../shared/model/swarm.ts'
 
-/** Methods throw `backup.notFound`, `backup.damaged` on a checksum mismatch, or `store.failed`. */
+/** Methods throw AppError `backup.notFound`, `backup.damaged` on a checksum mismatch, or `store.failed`. */
 export interface Backups {
   /** Newest first. */
   list(): Promise<Backup[]>

@@ -26,7 +26,7 @@ export interface TransferProgress {
 
 /**
  * Downloads an archive from the node. If the connection is lost, the download resumes where it stopped.
- * Throws an error with the code `backup.damaged` after the last byte if the checksum does not match.
+ * Throws AppError `backup.damaged` after the last byte if the checksum does not match.
  * @param limitMs how long the node may be unreachable
  */
 export async function* downloadArchive(
@@ -94,7 +94,7 @@ export async function* reportProgress<T>(
 
 /**
  * Uploads an archive to the node. If the connection is lost, calls `read` again and restarts from the
- * beginning. Throws an error with the code `backup.damaged` if the checksum does not match.
+ * beginning. Throws AppError `backup.damaged` if the checksum does not match.
  */
 export async function* uploadArchive(
   workDir: WorkDir,

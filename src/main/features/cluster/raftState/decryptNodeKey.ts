@@ -29,7 +29,7 @@ export function isKeyEncrypted(text: string): boolean {
 
 /**
  * Decrypts the key file and returns it in the format that Docker uses when autolock is off. Docker encrypts
- * the file again once the node is the leader. Throws an error with the code `swarm.unlockKeyWrong` if the
+ * the file again once the node is the leader. Throws AppError `swarm.unlockKeyWrong` if the
  * unlock key does not match, or `engine.failed` if the format is unknown.
  * @param text the contents of `certificates/swarm-node.key`
  */

@@ -99,7 +99,7 @@ export class DockerRestartJob {
 
   /**
    * Waits until the job reaches `targetPhase`. If `signal` aborts, asks the job to stop and throws the abort
-   * reason. Throws an error with the code `docker.notRunning` if Docker does not start, or `timeout` if the
+   * reason. Throws AppError `docker.notRunning` if Docker does not start, or `timeout` if the
    * job is stuck in a phase.
    */
   async *waitForPhase(
@@ -162,7 +162,7 @@ export class DockerRestartJob {
 
   /**
    * Asks the most recently started job to undo its change. If the change is already committed, runs
-   * `rollbackJob` instead. Throws an error with the code `engine.failed` if the rollback fails, or
+   * `rollbackJob` instead. Throws AppError `engine.failed` if the rollback fails, or
    * `docker.notRunning` if Docker does not start.
    */
   async *rollBack(rollbackJob: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
@@ -243,7 +243,7 @@ type JobEnd =
 
 /**
  * Polls until the job reaches a phase. The job keeps running on the node if the connection drops.
- * Throws an error with the code `docker.notRunning` if Docker does not start, or `engine.failed` if the job
+ * Throws AppError `docker.notRunning` if Docker does not start, or `engine.failed` if the job
  * is missing. Also throws if the signal aborts.
  * @param timeoutMs how long the node may be unreachable
  */

@@ -27,7 +27,7 @@ export interface RaftNodeInfo {
   readonly addresses: readonly string[]
 }
 
-/** Runs the inspection script as root on the node. Throws `host.rootNeeded`, `host.commandFailed` or `link.lost`. */
+/** Runs the inspection script as root on the node. Throws AppError `host.rootNeeded`, `host.commandFailed` or `link.lost`. */
 export async function inspectRaftNode(
   shell: Shell,
   rootDir: string,
@@ -91,7 +91,7 @@ function serviceOf(kind: string | undefined, units: readonly string[]): EngineSe
   }
 }
 
-/** Throws `engine.failed` if the init system is unknown or a required tool is missing. */
+/** Throws AppError `engine.failed` if the init system is unknown or a required tool is missing. */
 export function requireDockerService(machine: RaftNodeInfo, name: string): EngineService {
   if (machine.service === null) {
     throw new AppError(
@@ -115,7 +115,7 @@ export function requireDockerService(machine: RaftNodeInfo, name: string): Engin
 }
 
 /**
- * Throws an error with the code `engine.failed` if the node has less than `bytes` free. Does nothing if the
+ * Throws AppError `engine.failed` if the node has less than `bytes` free. Does nothing if the
  * free space is unknown.
  */
 export function assertFreeSpace({ freeBytes, rootDir }: RaftNodeInfo, bytes: number, name: string): void {

@@ -11,7 +11,7 @@ import {
 import { isKeyEncrypted, decryptNodeKey } from './decryptNodeKey.ts'
 import type { WorkDir } from './workDir.ts'
 
-/** Throws `backup.damaged` if the data is not gzip. */
+/** Throws AppError `backup.damaged` if the data is not gzip. */
 export async function measureUnpackedBytes(
   bytes: AsyncIterable<Uint8Array>,
   signal: AbortSignal,

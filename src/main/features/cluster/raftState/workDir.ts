@@ -38,7 +38,7 @@ export interface WorkDir {
   stop(signal: AbortSignal): Promise<void>
   /** Makes the change permanent, unless the node has already started to roll it back. */
   commit(signal: AbortSignal): Promise<void>
-  /** Deletes the working directory. Throws `host.commandFailed` instead if Docker may still be stopped. */
+  /** Deletes the working directory. Throws AppError `host.commandFailed` instead if Docker may still be stopped. */
   remove(signal: AbortSignal): Promise<void>
   /** Runs a script as root and returns its stdout. The script can use `$dir` and the shell function `checksum`. */
   run(script: string, signal: AbortSignal): Promise<string>

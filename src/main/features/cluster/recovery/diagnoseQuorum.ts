@@ -28,7 +28,7 @@ export interface RecoveryDeps {
 const QUORUM_TIMEOUT_MS = 8000
 
 /**
- * Queries the connected node, then all other managers in parallel. Throws an error with the code `link.lost`
+ * Queries the connected node, then all other managers in parallel. Throws AppError `link.lost`
  * or `docker.*` if the connected node fails. Errors from other managers are returned in the result instead.
  */
 export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Promise<Recovery> {

@@ -50,7 +50,7 @@ const fixCommands = (name: string, now: string, hasOtherManagers: boolean): stri
       ]
     : [`# on ${name}`, forceNewCommand(now)]
 
-/** Throws `swarm.oldAddress` if the manager advertises a stale address, because the join command would not work. */
+/** Throws AppError `swarm.oldAddress` if the manager advertises a stale address, because the join command would not work. */
 export function assertAddressCurrent(stale: LostAddress | null): void {
   if (stale === null) return
   const { name, old, now, commands } = stale

@@ -120,7 +120,7 @@ export class NetworkMonitor {
     this.#deps.store.addOverlay(connectionId, test)
   }
 
-  /** Tests all ports between all nodes immediately. Throws `connection.notConnected` or `store.failed`. */
+  /** Tests all ports between all nodes immediately. Throws AppError `connection.notConnected` or `store.failed`. */
   async test(connectionId: string): Promise<NetworkState> {
     await this.#running.get(connectionId)
     if (this.#membershipKey(connectionId) === null)

@@ -17,7 +17,7 @@ import { withStoreErrors } from '../../../core/store/database.ts'
 
 export type StoredNetworkState = Omit<NetworkState, 'running' | 'earlier'> & { readonly changedAt: string }
 
-/** All methods can throw `store.failed`. */
+/** All methods can throw AppError `store.failed`. */
 export interface NetworkTestStore {
   get(connectionId: string): StoredNetworkState
   /** Time of the last write for this connection. Empty if there was none. */

@@ -75,7 +75,7 @@ export class MachineChecker {
 
   /**
    * Checks the given servers, or all servers if `machineIds` is undefined, and then compares the servers with
-   * each other. Pass an empty list to run only the comparison. Throws an error with the code `input.invalid`
+   * each other. Pass an empty list to run only the comparison. Throws AppError `input.invalid`
    * for an unknown server.
    */
   check(machineIds: readonly string[] | undefined): void {

@@ -78,7 +78,7 @@ export async function withoutAutolock<T>(context: RunContext, work: () => Promis
 
 /**
  * Reads the key from any unlocked manager. Returns an empty string if autolock is off or no manager provides
- * the key. Throws an error with the code `swarm.noQuorum` or a similar error during a leader election.
+ * the key. Throws AppError `swarm.noQuorum` or a similar error during a leader election.
  */
 async function findUnlockKey({ tools, spec, signal }: RunContext): Promise<string> {
   try {
@@ -119,8 +119,8 @@ export async function waitForRejoin(
 
 /**
  * Unlocks a server that an earlier setup run added and that is now locked.
- * Throws an error with the code `swarm.locked` if the server is in another swarm or the key is unavailable.
- * Throws `swarm.unlockKeyWrong` if Docker rejects the key.
+ * Throws AppError `swarm.locked` if the server is in another swarm or the key is unavailable.
+ * Throws AppError `swarm.unlockKeyWrong` if Docker rejects the key.
  */
 export async function unlockMachine(
   context: RunContext,

@@ -15,7 +15,7 @@ export interface JoinParams {
   readonly remark: string
 }
 
-/** Throws `swarm.noQuorum` or a similar error if the swarm has no leader. */
+/** Throws AppError `swarm.noQuorum` or a similar error if the swarm has no leader. */
 export async function readJoinParams(
   context: RunContext,
   machine: MachineSpec,

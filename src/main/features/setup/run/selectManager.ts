@@ -9,7 +9,7 @@ import type { RunContext } from './stepHandler.ts'
 const PING_TIMEOUT_MS = 5000
 
 /**
- * If no manager responds, throws the error from the first manager. Throws an error with the code `swarm.none`
+ * If no manager responds, throws the error from the first manager. Throws AppError `swarm.none`
  * if the swarm does not exist yet.
  * @param except the ID of a server to skip, because it is still joining or is about to leave
  */

@@ -52,7 +52,7 @@ export async function readNodeId(context: RunContext, machine: MachineSpec): Pro
 
 /**
  * Removes the server from the swarm's node list. First restores quorum if the server broke it by failing to
- * join as the second manager. Throws an error with the code `swarm.quorumAtRisk` if a manager cannot be
+ * join as the second manager. Throws AppError `swarm.quorumAtRisk` if a manager cannot be
  * removed.
  * @param nodeId the server's node ID, or null if it is unknown
  */

@@ -86,7 +86,7 @@ export function otherSwarmError(name: string, membership: SwarmMembership): AppE
 }
 
 /**
- * Throws an error with the code `swarm.locked` if the daemon is locked. A locked daemon does not report which
+ * Throws AppError `swarm.locked` if the daemon is locked. A locked daemon does not report which
  * swarm it is in, so the server cannot be safely added or removed.
  */
 export function assertUnlocked(name: string, membership: SwarmMembership): void {

@@ -32,7 +32,7 @@ const MAX_MOUNT_BYTES = 1000 * 1024
 const MAX_MOUNT_FILES = 50
 
 /**
- * Throws `input.invalid` if there is no Compose file at the path, a Compose file is outside `root`, or the
+ * Throws AppError `input.invalid` if there is no Compose file at the path, a Compose file is outside `root`, or the
  * files exceed a size limit.
  * @param path a folder or a Compose file
  * @param root no file outside this folder is read. Defaults to the stack's folder.

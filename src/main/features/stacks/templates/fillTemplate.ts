@@ -27,7 +27,7 @@ interface FillOptions {
 }
 
 /**
- * Throws `input.invalid` if a required node or port is missing, or if a domain is set but the swarm has no
+ * Throws AppError `input.invalid` if a required node or port is missing, or if a domain is set but the swarm has no
  * Traefik. Errors from `template.render` are passed on.
  */
 export async function fillTemplate(

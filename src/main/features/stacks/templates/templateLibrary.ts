@@ -19,7 +19,7 @@ interface TemplateLibraryDeps {
 }
 
 export interface TemplateLibrary {
-  /** Throws `engine.notFound` if the template does not exist. */
+  /** Throws AppError `engine.notFound` if the template does not exist. */
   readonly find: (reference: { readonly catalogue: string; readonly id: string }) => Promise<Template>
   /** Reads the cluster details that `fillTemplate` needs. Searches for Traefik only if `domain` is not empty. */
   readonly readTarget: (

@@ -47,7 +47,7 @@ const toCommand = (name: string): string[] => ['sh', '-c', LOADER, `swarmdeck-mo
 const MAX_OUTPUT_BYTES = 400 * 2 ** 20
 const HELPER_LIFETIME_SECONDS = 7 * 24 * 3600
 
-/** Yields the script's output. Throws `host.commandFailed` if the script fails, or `timeout` if no data flows. */
+/** Yields the script's output. Throws AppError `host.commandFailed` if the script fails, or `timeout` if no data flows. */
 export async function* streamScript(
   shell: VolumeShell,
   { name, text, input, isLive = false }: Script,

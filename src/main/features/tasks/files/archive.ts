@@ -29,7 +29,7 @@ export interface PathStat {
 }
 
 /**
- * Returns the type and size of a path in the container, following symlinks. Throws `engine.notFound` if the
+ * Returns the type and size of a path in the container, following symlinks. Throws AppError `engine.notFound` if the
  * path does not exist. The archive API also reports paths in a tmpfs mount or /proc as missing.
  */
 export async function statPath(

@@ -16,7 +16,7 @@ export type Download =
  */
 const CHUNK_BYTES = 192 * 1024
 
-/** Throws `engine.notFound` if the path does not exist, and `input.invalid` if the download is too large. */
+/** Throws AppError `engine.notFound` if the path does not exist, and `input.invalid` if the download is too large. */
 export async function* download(
   container: TaskContainer,
   path: string,

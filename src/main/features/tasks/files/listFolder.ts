@@ -33,7 +33,7 @@ export const listScript = [
   'exit 0',
 ].join('\n')
 
-/** Throws `engine.notFound` if the path does not exist, and `engine.invalid` if it is not a readable folder. */
+/** Throws AppError `engine.notFound` if the path does not exist, and `engine.invalid` if it is not a readable folder. */
 export async function listFolder(
   container: TaskContainer,
   path: string,

@@ -21,7 +21,7 @@ export interface Selection {
   readonly folderName: string
 }
 
-/** Throws `input.invalid` if there are too many files or they are too large. */
+/** Throws AppError `input.invalid` if there are too many files or they are too large. */
 export async function readFiles(chosen: readonly ChosenFile[]): Promise<readonly StackFile[]> {
   if (chosen.length > MAX_FILES)
     throw new AppError(

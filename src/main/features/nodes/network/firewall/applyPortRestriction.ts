@@ -16,7 +16,7 @@ import { findExposedSwarmPorts } from './findExposedSwarmPorts.ts'
 import { getTrialSeconds, type ScriptCommand } from './portRestrictionScript.ts'
 
 /**
- * Returns a summary for the user. Throws an error with the code `engine.failed` on failure and `cancelled` if
+ * Returns a summary for the user. Throws AppError `engine.failed` on failure and `cancelled` if
  * `signal` aborts. Both errors tell the user whether the new rules were undone.
  */
 export async function applyPortRestriction(

@@ -39,8 +39,8 @@ interface RestrictionOptions {
 }
 
 /**
- * Inspects the nodes without changing them. Throws an error with the code `nodeLink.none` if Swarmdeck cannot
- * run commands on a ready node. Throws `host.rootNeeded` if it has root access to none of the selected nodes.
+ * Inspects the nodes without changing them. Throws AppError `nodeLink.none` if Swarmdeck cannot
+ * run commands on a ready node. Throws AppError `host.rootNeeded` if it has root access to none of the selected nodes.
  */
 export async function planPortRestriction(
   engine: Engine,

@@ -102,7 +102,7 @@ export async function createTestService(
 
 /**
  * Polls until a test task is running on each of the nodes.
- * Throws an error with the code `image.unresolved` if a node cannot pull the image, `engine.failed` if a task
+ * Throws AppError `image.unresolved` if a node cannot pull the image, `engine.failed` if a task
  * fails to start, and `timeout` if the tasks take too long.
  */
 export async function waitForTestTasks(

@@ -66,7 +66,7 @@ export interface OverlayProbeResult {
   readonly skippedNodes: readonly string[]
 }
 
-/** Runs the overlay test and cleans up afterward. Throws `image.unresolved`, `engine.failed` or `timeout`. */
+/** Runs the overlay test and cleans up afterward. Throws AppError `image.unresolved`, `engine.failed` or `timeout`. */
 export async function probeOverlay(
   plan: OverlayProbeOptions,
   signal: AbortSignal,
@@ -175,7 +175,7 @@ export const isWorking = ({ result }: OverlayPair): boolean => result === 'whole
 export const isMtuProblem = ({ result }: OverlayPair): boolean => result === 'small'
 
 /**
- * Returns a one-sentence summary, or throws an error with the code `engine.failed` if any route is broken.
+ * Returns a one-sentence summary, or throws AppError `engine.failed` if any route is broken.
  * @param advice sentences to put at the start of the error's hint. A period is added to each.
  */
 export function checkOverlayResult(
