@@ -211,7 +211,8 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
       Dockerfile: 'FROM registry.lab:5000/web:1.0\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
     })
     expect(formatOperation(await expectDeployed({ replicas: 4 }))).toContain('3 of 3 nodes')
-    expect([1, 2, 3].map((node) => containersOn(node).length)).not.toContain(0)
+    // node1 may get no new task, because Swarm still counts its old tasks during the update.
+    expect([2, 3].map((node) => containersOn(node).length)).not.toContain(0)
   })
 
   it('deletes the selected volumes when the app is removed', async () => {
