@@ -17,7 +17,10 @@ const onService = labelsFor('service')
 /** An app name must be valid both in Docker image names and in Traefik router names. */
 export const appName = z
   .string()
-  .regex(/^[a-z0-9]+(?:[-_][a-z0-9]+)*$/, 'Use lowercase letters and digits, separated by a single - or _.')
+  .regex(
+    /^[a-z0-9]+(?:[-_][a-z0-9]+)*$/,
+    'Use lowercase letters and digits, separated by single hyphens or underscores.',
+  )
   .pipe(serviceName)
 
 const variables = z.record(z.string().regex(/^[^=\s\0]+$/), z.string())

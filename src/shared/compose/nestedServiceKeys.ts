@@ -95,7 +95,7 @@ export const objectReferences = (noun: string, folder: string): ListShape =>
       text,
       map(
         [
-          key('source', text, `The name under which this file declares the ${noun}.`),
+          key('source', text, `The name of a ${noun} declared in this file.`),
           key(
             'target',
             text,

@@ -205,9 +205,7 @@ export const serviceKeys: readonly ComposeKey[] = [
     'restart',
     suggested('no', 'always', 'on-failure', 'unless-stopped'),
     'When to restart a container.',
-    ignored(
-      'Swarm uses this key only if deploy.restart_policy is not set. Use deploy.restart_policy instead.',
-    ),
+    ignored('Use deploy.restart_policy instead. If both keys are set, this key is ignored.'),
   ),
   key('security_opt', texts, 'Security profiles.', ignored('docker stack deploy ignores this key.')),
   key(

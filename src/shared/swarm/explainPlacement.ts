@@ -284,7 +284,7 @@ function suggestRemedies(
     const rest = candidates.filter((each) => onlyFailedRule(each)?.constraint === constraint).length
     remedies.push({
       title: 'Remove the constraint',
-      detail: `Without ${constraint}, ${rest === 1 ? unmet.node.hostname : `${rest} nodes`} can run the task.${startsEmpty}`,
+      detail: `Removing “${constraint}” lets ${rest === 1 ? unmet.node.hostname : `${rest} nodes`} run the task.${startsEmpty}`,
       button: {
         label: 'Remove constraint…',
         does: edit({

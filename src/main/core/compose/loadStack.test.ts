@@ -309,7 +309,7 @@ describe('several files', () => {
       return [file?.services[0]?.ports?.map((each) => each.target), problems.map((each) => each.message)]
     }
     const lost = (port: string): string =>
-      `Port ${port} will be dropped from web. When files are merged, only the last entry for each published port is kept. If several entries have no published port, only the last of them is kept.`
+      `Port ${port} will be dropped from web. When files are merged, only the last entry for each published port is kept. Entries without a published port also overwrite each other.`
     expect(merged('ports: ["53:53", "53:53/udp"]', 'hostname: h')).toEqual([[53], [lost('53:53/tcp')]])
     expect(merged('ports: ["80:80"]', 'ports: ["80:81"]')).toEqual([[81], [lost('80:80/tcp')]])
     expect(merged('ports: ["80", "81"]', 'hostname: h')).toEqual([[81], [lost('80/tcp')]])

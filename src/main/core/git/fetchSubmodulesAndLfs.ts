@@ -57,7 +57,7 @@ function toSubmoduleError(
     {
       field: 'url',
       hint: isOtherServer
-        ? `First load any repository from ${server}, so that Swarmdeck saves your credentials for that server. Then load this repository again.`
+        ? `Save your credentials for ${server} by loading any repository from that server. Then load this repository again.`
         : hint,
       ...(details === undefined ? {} : { details }),
     },

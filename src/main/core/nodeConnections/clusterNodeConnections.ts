@@ -65,8 +65,7 @@ const areCredentialsRejected = ({ error, testedAt }: FailedState): boolean =>
 
 /** Only an active manager can report the state of the swarm. */
 function assertActiveManager(name: string, { state, manager }: SwarmMembership): void {
-  if (state === 'locked')
-    throw new AppError('swarm.locked', `${name} has been locked since Docker restarted.`)
+  if (state === 'locked') throw new AppError('swarm.locked', `${name} is locked because Docker restarted.`)
   if (state === 'active' && manager) return
   throw new AppError('swarm.notManager', `${name} is not currently an active manager.`)
 }

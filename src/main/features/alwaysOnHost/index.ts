@@ -70,7 +70,7 @@ export function createAlwaysOnFeature(
         (await hostConnection.requireSameVersion(remote)).openTransport(),
       )
     throw new AppError('engine.notFound', `${name} is no longer the always-on host.`, {
-      hint: 'Choose the host again in the settings on this computer.',
+      hint: 'Switch to this computer, then check Settings ▸ Always-on host.',
     })
   }
 

@@ -195,7 +195,7 @@ export class Handovers {
     ]
     return names.length === 0
       ? `${state.host} has not confirmed the move`
-      : `${state.host} has not confirmed receiving these rules, which were turned off on this computer: ${formatList(names, 5)}`
+      : `These rules were turned off on this computer, but ${state.host} has not confirmed receiving them: ${formatList(names, 5)}`
   }
 
   failures(connectionId: string): Failure[] {

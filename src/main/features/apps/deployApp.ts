@@ -262,7 +262,7 @@ async function withSavedDockerfile(
       'This app is part of a workspace and is built from the repository root.',
       {
         field: 'saveDockerfile',
-        hint: 'Deploy without saving the Dockerfile. It would be saved in the app’s folder, where it cannot access the rest of the workspace.',
+        hint: 'Deploy without saving the Dockerfile. A Dockerfile in the app’s folder cannot access the rest of the workspace.',
       },
     )
   // Validate the deploy first, so that the Dockerfile is not pushed if the settings are invalid.

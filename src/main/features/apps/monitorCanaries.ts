@@ -84,7 +84,7 @@ export function monitorCanaries(
       // The promotion needs a user's confirmation. Setting the canary's traffic to 0% stops further attempts
       // and shows the reason on the app's page.
       const why =
-        'The new version might not use the app’s current data, so you must confirm before it replaces the old version.'
+        'The new version might not use the app’s current data. Replacing the old version requires your confirmation.'
       await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })
     }
   }

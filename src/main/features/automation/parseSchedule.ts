@@ -112,7 +112,7 @@ function parseRepetition(text: string, startDate?: string, startTime?: string): 
   if (!fitsClock || startDate !== undefined) {
     if (window !== null || days.field !== '*' || offset !== undefined)
       throw invalidSchedule(
-        'A schedule with specific days or a time window must use an interval that divides evenly into an hour or a day. Such a schedule cannot have a start date.',
+        'To use specific days or a time window, choose an interval that divides evenly into an hour or a day, and omit the start date.',
       )
     const { hour, minute } = parseTime(startTime ?? '00:00')
     return {

@@ -350,7 +350,7 @@ const findUnmountedShares = (services: readonly Service[], { state, volumes }: C
     // Skip templated volume names, such as those with {{.Task.Slot}}, because nodes list only the expanded names.
     if (user === undefined || volume.name.includes('{{')) return []
     const hint = `Start ${user.name}, or exclude it with the service label swarmdeck.backup=false.`
-    const message = `No reachable node has the volume for the share ${volume.name}.`
+    const message = `The shared volume ${volume.name} was not found on any reachable node.`
     return missingItem(volume.name, new AppError('engine.notFound', message, { hint }))
   })
 

@@ -181,7 +181,7 @@ async function describeDestination(
     const backups = await tools.copies.listOwn(destination, signal)
     const newest = new Map(backups.toReversed().map((backup) => [dataIdOfBackup(backup), backup.storedBytes]))
     const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
-    const size = bytes === 0 ? '' : `Last time, this data took up ${formatPreciseBytes(bytes)}.`
+    const size = bytes === 0 ? '' : `The last backup of this data used ${formatPreciseBytes(bytes)}.`
     const deleted = [
       ...(await tools.copies.wouldDelete(destination, dataIds, keep, signal)),
       ...(await predictExpiredDefinitions(action, context)),

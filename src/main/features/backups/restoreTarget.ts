@@ -12,8 +12,7 @@ import {
   type VolumeUsage,
 } from '../storage/index.ts'
 
-const MANUAL_MOUNT_HINT =
-  'Restore into a new volume, but do not switch services to it. Then mount the new volume'
+const MANUAL_MOUNT_HINT = 'Restore into a new, unattached volume. Then mount that volume'
 
 /**
  * Returns the volume that was backed up. If the services have since switched to another volume, returns that

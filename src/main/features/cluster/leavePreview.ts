@@ -87,7 +87,7 @@ async function impactConsequences(
           : consequence(
               'bad',
               'The swarm will lose quorum.',
-              `That leaves ${impact.left} of ${impact.managers} managers reachable, but quorum requires ${impact.needed}. Without quorum, you cannot change the swarm. Demote this node first, or add a manager.`,
+              `Only ${impact.left} of ${impact.managers} managers will be reachable, but quorum requires ${impact.needed}. Without quorum, you cannot change the swarm. Demote this node first, or add a manager.`,
             ),
         consequence('hold', 'The swarm will list the node as down until you demote and remove it.'),
       ]
@@ -154,9 +154,7 @@ async function deletedObjectConsequences(
           consequence(
             'bad',
             `${formatList(objects)} will be deleted.`,
-            secrets === 0
-              ? ''
-              : 'You cannot save the secret values first, because Docker cannot export them.',
+            secrets === 0 ? '' : 'Docker cannot export secret values, so make sure you have your own copies.',
           ),
         ]),
   ]

@@ -44,7 +44,7 @@ export async function restorePreview(
   const runningSwarmSource = await findRunningSwarm({ backup, membership, advertise }, engine, tools, signal)
   return {
     title: `Restore ${backup.connectionName} on ${name}?`,
-    intro: `${name} will become the only manager of the backed-up swarm, as it was on ${formatUtcTime(backup.at)}.`,
+    intro: `${name} will become the only manager, using the swarm state from ${formatUtcTime(backup.at)}.`,
     consequences: [
       ...(runningSwarmSource === null
         ? [dataLossConsequence]

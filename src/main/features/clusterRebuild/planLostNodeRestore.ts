@@ -241,7 +241,7 @@ async function planReplacement(
         'warn',
         'Services that have data on other nodes will be skipped',
         impact.skipped,
-        `The Backups page lists the backups of their data from ${lost.hostname}.`,
+        `To restore the data they stored on ${lost.hostname}, use the Backups page.`,
       ),
       ...moves.flatMap(({ before, after }) => describePlacement(before, after)),
     ],

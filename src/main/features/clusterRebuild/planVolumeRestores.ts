@@ -132,7 +132,7 @@ export async function planData(
       if (existingVolumeUser !== undefined && state === 'absent')
         addRisk(
           `${existingVolumeUser.name} will keep its own copy of ${volume} and will not share the restored data.`,
-          `Replace ${from.hostname} with the node that runs ${existingVolumeUser.name}.`,
+          `To share the data, choose ${existingVolumeUser.name}’s node as the replacement for ${from.hostname}.`,
         )
       restores.push({
         backup,

@@ -62,7 +62,7 @@ export async function projectPreview(
             }
           : {
               tone: 'warn',
-              text: `${existing.running} of ${existing.containers.length} containers are running. Compose will recreate any whose image or configuration changed`,
+              text: `${existing.running} of ${existing.containers.length} containers are running. Compose will recreate a container if its image or configuration has changed`,
               detail: 'Services that are no longer in the Compose files will be removed.',
             },
         ...(existing === undefined || isManagedBySwarmdeck(existing)

@@ -31,13 +31,13 @@ test.each<[string, ActionInput, string, RegExp]>([
     'a service that is not a managed database',
     { kind: 'database.raise', service: 'auth_db', image: 'postgres:18' },
     'service',
-    /not a database that/,
+    /not a database created by Swarmdeck/,
   ],
   [
     'an unrelated volume',
     { kind: 'database.prune', service, volume: 'auth_db-data' },
     'volume',
-    /does not hold the data/,
+    /No other version of/,
   ],
   [
     'another major version',

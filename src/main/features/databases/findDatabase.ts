@@ -41,7 +41,7 @@ export async function findDatabase(
   const service = normalizeService(raw)
   const record = readDatabaseRecord(service.labels)
   if (record === null)
-    throw new AppError('input.invalid', `${service.name} is not a database that was added to an app.`, {
+    throw new AppError('input.invalid', `${service.name} is not a database created by Swarmdeck.`, {
       field: 'service',
     })
   return { name: service.name, service, spec: raw.Spec, record, state: await tools.clusterState(signal) }

@@ -22,7 +22,7 @@ import {
 export function findOtherVersionData({ name, record }: FoundDatabase, volume: string): StoredData {
   const found = record.others.find((each) => each.volume === volume)
   if (found !== undefined) return found
-  throw new AppError('input.invalid', `${volume} does not hold the data of another version of ${name}.`, {
+  throw new AppError('input.invalid', `No other version of ${name} is stored in the volume ${volume}.`, {
     field: 'volume',
   })
 }

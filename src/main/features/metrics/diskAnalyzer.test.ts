@@ -25,7 +25,7 @@ it('adds disk usage details to the full-disk warning, and refreshes them once an
   expect(read).toHaveBeenCalledOnce()
   expect(clusterHealth({ ...sampleState({ nodes: [sampleNode()] }), pressures }).reasons).toMatchObject([
     {
-      text: 'node1 has 6 GiB of disk space left, full in about 2 h',
+      text: 'node1 has 6 GiB of disk space left and will run out in about 2 h',
       because:
         '92% of Docker’s data disk is used: images 31 GiB, build cache 26 GiB, volumes 22 GiB (billing_db 14 GiB)',
       action: { label: 'Free space on node1', action: { kind: 'image.prune', nodes: ['node1'] } },

@@ -54,7 +54,7 @@ export function selectNodes(all: readonly SwarmNode[], action: UpdateAction, isR
       'swarm.quorumAtRisk',
       `A swarm with ${managers === 1 ? 'one manager' : 'two managers'} loses its quorum while a manager restarts.`,
       {
-        hint: 'Use three managers, select only workers, or accept the interruption with acceptQuorumLoss.',
+        hint: 'Use three managers, select only workers, or set “acceptQuorumLoss” to allow the interruption.',
       },
     )
   }

@@ -132,7 +132,7 @@ export function findPlacementCauses(
 function suggestConstraintFix(constraints: readonly string[]): string {
   const labels = constraints.filter((each) => labelKeyOf(each) !== null && each.includes('=='))
   if (constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each.trim())))
-    return 'Constrain the service to a label that several nodes have, instead of to a single node.'
+    return 'Replace the single-node constraint with a label that several nodes share.'
   if (constraints.some((each) => /^node\.role\s*==\s*manager/i.test(each.trim())))
     return 'Promote a second node to manager, or drop the constraint.'
   if (labels.length === constraints.length)

@@ -81,7 +81,7 @@ test('refuses a demotion that breaks the quorum, and warns if forced', () => {
     }),
   )
   expect(previewLines('worker', context, { force: true })[0]).toBe(
-    'The swarm may lose its quorum. Of the remaining 2 managers, 1 is available, but 2 are needed. The swarm would accept no changes until node3 is back. Running tasks are not affected.',
+    'The swarm may lose its quorum. Only 1 of the remaining 2 managers is available, but 2 are needed. The swarm would accept no changes until node3 is back. Running tasks are not affected.',
   )
   expect(getPreview('worker', context, { force: true })).toMatchObject({
     typedName: 'node2',

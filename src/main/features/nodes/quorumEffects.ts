@@ -18,7 +18,7 @@ export function describeQuorumAfterDemotion({
       consequence(
         'bad',
         'The swarm may lose its quorum.',
-        `Of the remaining ${pluralize(after.managers, 'manager')}, ${after.answering} ${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed. ` +
+        `Only ${after.answering} of the remaining ${pluralize(after.managers, 'manager')} ${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed. ` +
           `The swarm would accept no changes until ${names} ${isSingle ? 'is' : 'are'} back. Running tasks are not affected.`,
       ),
     ]

@@ -30,7 +30,7 @@ describe('an interrupted restore', () => {
   it('rolls back automatically if the node was not the leader yet', () => {
     const { detail, log } = describeInterruptedRecovery({ action: restore, steps: journaledSteps('waiting') })
     expect(detail).toBe(
-      'node4 is either unchanged or will roll back automatically within a few minutes. If the node becomes the leader of the restored swarm before then, it will not roll back',
+      'Any changes to node4 will be rolled back automatically within a few minutes. If the node becomes the leader of the restored swarm before then, it will not roll back',
     )
     expect(log[0]).toBe(
       'If node4 has become the leader or was rebooted, restore the previous state manually:',
@@ -117,6 +117,6 @@ it.each([
     { title: onlyManagerTitle('node4'), state: 'skipped', detail: skipped },
   ]
   const { detail, log } = describeInterruptedRecovery({ action: restore, steps })
-  expect(detail).toMatch(/^node4 is either unchanged/)
+  expect(detail).toMatch(/^Any changes to node4 will be rolled back/)
   expect(log[2]).toContain('test -d swarm.before-restore-20260131T100000Z')
 })

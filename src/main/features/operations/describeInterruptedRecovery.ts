@@ -31,7 +31,7 @@ export function describeInterruptedRecovery({
   if (forceNewStep.state === 'done') return { detail: `${name} is the leader`, log: [] }
   // Journals from earlier releases use "Not begun".
   if (forceNewStep.state === 'waiting' || ['Not started', 'Not begun'].includes(forceNewStep.detail)) {
-    const detail = `${name} is either unchanged or will roll back automatically within a few minutes`
+    const detail = `Any changes to ${name} will be rolled back automatically within a few minutes`
     if (folder === null) return { detail, log: [] }
     // If the restored swarm has only one manager, the node elects itself leader without waiting for
     // Swarmdeck. Once the node is the leader, the restore is no longer rolled back.

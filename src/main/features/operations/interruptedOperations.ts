@@ -39,7 +39,7 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   if (action.kind === 'app.deploy') return getDeployEffect(action, undo, state)
   if (action.kind === 'alwaysOn.move')
     return {
-      detail: 'The rules will stay on this computer unless the always-on host confirms that it received them',
+      detail: 'The rules will stay on this computer until the always-on host confirms the move',
       undo,
     }
   if (action.kind === 'node.update')

@@ -42,7 +42,7 @@ export function recordExternalImageChange(
       'engine.conflict',
       `${service.Spec.Name} was not updated: it now runs ${withoutDigest(current)}, and this rule would replace that image with ${withoutDigest(action.image)}.`,
       {
-        hint: 'Edit the rule and set Version to the newest build of the current tag (newest: "build"), or enter the tag that you want to deploy next.',
+        hint: 'Edit the rule and set “Version” to the newest build of the current tag (newest: "build"), or enter the tag that you want to deploy next.',
       },
     )
   const { lastImage, except = [] } = action

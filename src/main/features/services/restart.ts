@@ -152,7 +152,7 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
             consequence(
               'idle',
               'The service’s settings will change. The next deploy will revert these changes.',
-              `The service will ${count === null ? '' : `keep ${pluralize(count, 'replica')}, `}get the label ${RUN_ONCE_LABEL}${count === null ? '' : ','} and update all tasks at once without pausing.`,
+              `The service will get the label ${RUN_ONCE_LABEL}${count === null ? '' : ` and stay scaled to ${pluralize(count, 'replica')}`}. Updates will replace all tasks at once and will not pause on failure.`,
             ),
           ]),
     ],

@@ -65,7 +65,7 @@ export function planSteps(
           id: 'allow',
           kind: 'allow',
           machineId: null,
-          title: 'Allow the new servers on the swarm ports',
+          title: 'Open the swarm ports to the new servers',
           commands: [allowCommand],
           needs: [preflightId],
         })

@@ -178,7 +178,7 @@ export function findIgnoredStartIntervals(
         'warning',
         'plan.startInterval',
         name,
-        `${nodeLabel} ${outdatedNodes.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores start_interval. On that version, tasks of ${name} will stay in the starting state until their first health check, after ${formatDuration(interval)}.`,
+        `${nodeLabel} ${outdatedNodes.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores start_interval. On that version, tasks of ${name} will stay in the starting state for ${formatDuration(interval)}, until their first health check.`,
         'Set a shorter healthcheck.interval, or update Docker to 25 or later.',
       ),
     ]
@@ -222,7 +222,7 @@ export function findSharedNames(
         'warning',
         'plan.sharedName',
         stackService,
-        `On the network ${network}, ${name} also resolves to ${formatList(others)}, so requests may reach the wrong service.`,
+        `On the network ${network}, the name “${name}” also resolves to ${formatList(others)}, so requests may reach the wrong service.`,
         `Use ${stackService} as the address, or disconnect one of the services from ${network}.`,
       ),
     ]

@@ -461,7 +461,7 @@ describe('a planned service', () => {
       {
         item: 'green_db',
         message:
-          'On the network common, db also resolves to blue_db, so requests may reach the wrong service.',
+          'On the network common, the name “db” also resolves to blue_db, so requests may reach the wrong service.',
         hint: expect.stringContaining('Use green_db'),
       },
     ])
@@ -483,7 +483,7 @@ describe('a planned service', () => {
     const service = wanted('web', { ContainerSpec: { Healthcheck: check } })
     const [old, current] = ['20.10.24', '28.5.1'].map((engineVersion) => sampleNode({ engineVersion }))
     expect(findIgnoredStartIntervals([service], [old ?? expect.fail()])[0]?.message).toMatch(
-      /runs Docker 20\.10\.24, .* first health check, after 5m/,
+      /runs Docker 20\.10\.24, .* starting state for 5m/,
     )
     expect(findIgnoredStartIntervals([service], [current ?? expect.fail()])).toEqual([])
   })

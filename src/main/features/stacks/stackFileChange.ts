@@ -188,7 +188,7 @@ export function applyChangeToFile(
   )
   if (secret !== undefined)
     throw fileUnchangedError(
-      `${secret[0]} may be a password, so it is not written to the file.`,
+      `${secret[0]} may be a password, so it will not be written to the file.`,
       variableHint,
     )
   const rendered = [before, after].map((Spec) => {

@@ -143,7 +143,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     expect(await copy()).toMatchObject({
       code: 'input.invalid',
       message: `Nothing was copied: data-2 already contains ${name}, which would be overwritten.`,
-      hint: expect.stringContaining('Choose an empty folder for data-2.'),
+      hint: expect.stringContaining('Choose an empty folder for data-2,'),
     })
     expect(readdirSync(to)).toEqual([name])
     expect(readFileSync(join(to, name), 'utf8')).toBe('of others')

@@ -97,7 +97,7 @@ export function toCopyError(
       `Nothing was copied: ${to} already contains ${name}, which would be overwritten.`,
       {
         field: 'options',
-        hint: `Choose an empty folder for ${to}. You can also move ${name} out of the folder. If it is left over from an interrupted copy, delete it.`,
+        hint: `Choose an empty folder for ${to}, or move ${name} out of the folder. If ${name} is left over from an interrupted copy, delete it.`,
       },
     )
   }

@@ -132,7 +132,7 @@ export function CreateTokenForm({ onClose }: { readonly onClose: () => void }) {
           isPending={form.isPending}
         />
         <p className={classes.faint}>
-          The token is shown only once. You can copy it as a sign-in link or as text for scripts.
+          The token is shown only once. You can copy it as a sign-in link, or as plain text to use in scripts.
         </p>
       </form>
     </Panel>

@@ -67,7 +67,7 @@ export function DataRiskNotice({ connectionId, consent, isRule = false, consentL
   return (
     <AttentionNotice
       tone="warn"
-      title="This action can separate a service from its data"
+      title="A service may lose access to its data"
       actions={
         pinnable.length === 0
           ? undefined

@@ -63,7 +63,7 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
     <ActionForm {...common} actions={actions} confirm={`Remove ${nameOf(removal)}`} hasField={false}>
       {volumeOptions.length > 0 && (
         <fieldset className={classes.volumes}>
-          <legend>Volumes to remove with their data</legend>
+          <legend>Also remove these volumes and their data</legend>
           {volumeOptions.map(({ key, hostname, name }) => (
             <Checkbox
               key={key}

@@ -194,8 +194,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
       `The heartbeat will not be moved, because ${host} already has a heartbeat.`,
     first.heartbeat === 'local' &&
       'The heartbeat will not be moved, because its URL points to this computer.',
-    first.heartbeat === 'none' &&
-      `To be notified when ${host} itself stops, set a heartbeat in its settings.`,
+    first.heartbeat === 'none' && `To be notified if ${host} goes down, set up a heartbeat in its settings.`,
   ].filter(Boolean)
   return (
     <section className={classes.notifications} aria-label="Notifications">

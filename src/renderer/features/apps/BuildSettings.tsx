@@ -78,7 +78,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
         label="Node"
         description="Where the image is built."
         data={[
-          { value: '', label: 'Automatic (node with the build cache, or least loaded)' },
+          { value: '', label: 'Automatic (prefers the node with the build cache)' },
           ...nodes.map(({ id, hostname, state }) => ({
             value: id,
             label: state === 'ready' ? hostname : `${hostname} (${state})`,

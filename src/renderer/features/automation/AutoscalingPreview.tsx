@@ -63,7 +63,7 @@ function describePreview(preview: Preview, range: 'day' | 'week'): string {
   const span = range === 'day' ? 'the last 24 h' : 'the last 7 d'
   return min === max
     ? `In ${span}, this rule would have kept the service at ${formatPlural(min, 'replica')}.`
-    : `In ${span}, this rule would have run ${min} to ${max} replicas, with ${formatPlural(changes, 'change')}.`
+    : `In ${span}, this rule would have run ${min} to ${max} replicas and scaled ${formatPlural(changes, 'time')}.`
 }
 
 function HistoryChart({ preview: { times, needed, replicas } }: { readonly preview: Preview }) {

@@ -102,7 +102,7 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
       <div className={classes.lifetime}>
         <NumberInput
           label="Node certificate lifetime"
-          description="At least one hour. Nodes renew their certificates automatically halfway through this lifetime."
+          description="Must be at least one hour. Nodes renew their certificates automatically halfway through this lifetime."
           {...form.field('certificateLife')}
           error={errors['certificateSeconds']}
           thousandSeparator=","

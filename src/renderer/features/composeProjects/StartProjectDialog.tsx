@@ -103,7 +103,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
       />
       {values.kind === 'folder' && (
         <Switch
-          label="Send the whole folder, for builds and relative mounts"
+          label="Send the whole folder (needed for builds and relative mounts)"
           {...form.checkbox('wholeFolder')}
         />
       )}

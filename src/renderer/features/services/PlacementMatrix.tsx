@@ -58,8 +58,7 @@ export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
       />
       {hiddenCount > 0 && (
         <p className={classes.more}>
-          {formatPlural(hiddenCount, 'more node')} not shown. Only the nodes that fail the fewest rules are
-          listed.
+          {formatPlural(hiddenCount, 'more node')} not shown. Only the closest matches are listed.
         </p>
       )}
     </div>

@@ -109,7 +109,7 @@ export function BuildDialog(props: BuildDialogProps) {
       )}
       {build?.inline !== undefined && (
         <p className={classes.quiet}>
-          The inline Dockerfile from the Compose file is included. If the Dockerfile copies no files, choose
+          The build uses the Compose file’s inline Dockerfile. If the Dockerfile copies no files, choose
           “Text” as the source.
         </p>
       )}

@@ -314,7 +314,7 @@ export function StackServices({ stack, connectionId }: StackSectionProps) {
 
       href={(service) => address.service(connectionId, service.name)}
       bulk={bulkActions}
-      empty={<EmptyState title="No services">This stack has only networks left.</EmptyState>}
+      empty={<EmptyState title="No services">Only the stack’s networks remain.</EmptyState>}
     />
   )
 }

@@ -146,7 +146,7 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
                 />
               )}
               <Checkbox
-                label="Stop services that use the volume while copying"
+                label="During the copy, stop services that use the volume"
                 {...form.checkbox('stopFirst')}
               />
               <TextInput label="Helper image for the copy" {...form.text('image')} spellCheck={false} />

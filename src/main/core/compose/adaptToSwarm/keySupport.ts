@@ -193,7 +193,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   userns_mode: warned('Tasks use the Docker daemon’s user namespace setting.', daemonSettingHint),
   uts: refused(
     'Each Swarm task has its own hostname.',
-    'Set hostname instead, for example “hostname: "{{.Node.Hostname}}"”.',
+    'To use the node’s hostname, set “hostname” to "{{.Node.Hostname}}".',
   ),
   volume_driver: 'rule',
   volumes: 'rule',

@@ -11,7 +11,7 @@ export function modeOf(context: ConvertContext, service: ComposeService): Json {
     context.report(
       [...path, 'replicas'],
       `The service ${service.name} sets replicas to ${replicas}, but ${mode} mode runs one task on each node.`,
-      'Remove the replicas key, or set mode to replicated or replicated-job.',
+      'Remove “replicas”, or set “mode” to “replicated” or “replicated-job”.',
     )
   }
   switch (mode) {

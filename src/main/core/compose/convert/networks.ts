@@ -82,7 +82,7 @@ export function convertAttachments(context: ConvertContext, service: ComposeServ
       context.report(
         ['services', service.name, 'networks', key],
         `The service ${service.name} is on the network ${key}, which the file does not declare.`,
-        `Declare ${key} under networks, with “external: true” if it exists already.`,
+        `Declare ${key} under “networks”. If the network already exists, add “external: true”.`,
       )
       continue
     }

@@ -159,7 +159,7 @@ function resolveObjectName(
   context.report(
     ['services', service.name, ...path],
     `The service ${service.name} uses the ${kind} ${key}, which the file does not declare.`,
-    `Declare ${key} under ${kind}s, with either a file or “external: true”.`,
+    `Declare ${key} under “${kind}s”, and set either “file” or “external: true”.`,
   )
   return null
 }

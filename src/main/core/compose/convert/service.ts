@@ -230,21 +230,24 @@ function findMountProblem({ file }: ConvertContext, mount: ComposeMount): readon
     return [`has an unknown type: ${mount.type}.`, `Use one of: ${mountTypes.join(', ')}.`]
   }
   if (mount.type === 'tmpfs' && source !== '') {
-    return ['is a tmpfs mount and cannot have a source.', 'Remove the source, or set type to volume or bind.']
+    return [
+      'is a tmpfs mount and cannot have a source.',
+      'Remove “source”, or set “type” to “volume” or “bind”.',
+    ]
   }
   if (typesRequiringSource.includes(mount.type) && source === '') {
-    return ['has no source.', 'Set source to the path, volume or image that you want to mount.']
+    return ['has no source.', 'Set “source” to the path, volume or image that you want to mount.']
   }
   const mismatched = mountOptionKeys.find((each) => mount[each] !== undefined && each !== mount.type)
   if (mismatched !== undefined) {
-    return [`has type ${mount.type} but sets ${mismatched} options.`, `Remove ${mismatched}.`]
+    return [`has type ${mount.type} but sets ${mismatched} options.`, `Remove the “${mismatched}” key.`]
   }
   const isNamedVolume =
     mount.type === 'volume' ? source !== '' : mount.type === 'cluster' && !source.startsWith('group:')
   if (isNamedVolume && file.volumes[source] === undefined) {
     return [
       `uses the volume ${source}, which the file does not declare.`,
-      `Declare ${source} under volumes, with “external: true” if it exists already.`,
+      `Declare ${source} under “volumes”. If the volume already exists, add “external: true”.`,
     ]
   }
   return null

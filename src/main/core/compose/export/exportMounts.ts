@@ -116,7 +116,7 @@ function noteUnsupported({ notes }: ExportContext, service: LiveService, mount: 
   if (unsupported.length > 0) {
     const size = mount.TmpfsOptions?.SizeBytes ? ` (${formatComposeBytes(mount.TmpfsOptions.SizeBytes)})` : ''
     notes.push(
-      `${service.Spec.Name}’s mount at ${mount.Target}${size} has ${unsupported.join(', ')}, which stack files do not support.`,
+      `Stack files do not support these options of ${service.Spec.Name}’s mount at ${mount.Target}${size}: ${unsupported.join(', ')}.`,
     )
   }
 }

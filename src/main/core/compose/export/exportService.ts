@@ -30,9 +30,7 @@ import { formatComposeBytes, formatNanoCpus } from './formatStackFile.ts'
 export function exportService(context: ExportContext, service: LiveService, key: string): Tree | null {
   const container = service.Spec.TaskTemplate.ContainerSpec
   if (!container) {
-    context.notes.push(
-      `${service.Spec.Name} runs a plugin instead of a container, which stack files do not support.`,
-    )
+    context.notes.push(`${service.Spec.Name} runs a plugin. Stack files support only containers.`)
     return null
   }
   noteUnsupported(context, service, container)
@@ -157,7 +155,9 @@ function noteUnsupported({ notes }: ExportContext, service: LiveService, contain
   ]
   const unsupported = settings.flatMap(([isSet, label]) => (isSet ? [label] : []))
   if (unsupported.length > 0) {
-    notes.push(`${service.Spec.Name} has ${unsupported.join(', ')}, which stack files do not support.`)
+    notes.push(
+      `Stack files do not support these settings of ${service.Spec.Name}: ${unsupported.join(', ')}.`,
+    )
   }
 }
 

@@ -299,8 +299,8 @@ configs:
       exportStack(live({ services: [unsupported, job], pools: { ranges: [], size: 24 } })).notes,
     ).toEqual([
       'The job shop_job runs 2 of its 9 tasks at a time. When deployed from a file, the job will run all of its tasks at once.',
-      'shop_web has a seccomp profile, no-new-privileges, an OOM score, which stack files do not support.',
-      'shop_web’s mount at /b has NonRecursive, which stack files do not support.',
+      'Stack files do not support these settings of shop_web: a seccomp profile, no-new-privileges, an OOM score.',
+      'Stack files do not support these options of shop_web’s mount at /b: NonRecursive.',
     ])
   })
 })

@@ -94,7 +94,7 @@ function interpolateLeaf(
             'variableMissing',
             path,
             spanOf(leaf, issue.name),
-            `The required variable ${issue.name} ${issue.empty ? 'is empty' : 'has no value'}. Docker will use an empty string, because it ignores this error if the value contains another variable after this one.`,
+            `The required variable ${issue.name} ${issue.empty ? 'is empty' : 'has no value'}. Because another variable follows it, Docker will ignore the error and use an empty string.`,
             `Give ${issue.name} a value.`,
           )
           break

@@ -63,7 +63,7 @@ function warnAboutIgnoredDotEnv(source: StackSource, variables: Variables, probl
       'dotEnvUnread',
       [],
       places[0] ?? null,
-      `${name} is not read from .env. This deploy ignores .env when it substitutes variables, as docker stack deploy does.`,
+      `${name} is not read from .env. Like “docker stack deploy”, this deploy ignores that file.`,
       `Set ${name} in the stack’s variables.`,
     )
   }

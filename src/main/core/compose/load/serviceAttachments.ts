@@ -161,7 +161,7 @@ function resolveBindSource(
       path,
       tree.span,
       'The bind mount has no source.',
-      'Set source to a path on the node.',
+      'Set “source” to a path on the node.',
     )
     return mount
   }

@@ -121,8 +121,8 @@ function checkExternal(reader: ValueReader, name: string, tree: Tree, volume: Co
       'conflict',
       ['volumes', name, key],
       at(tree, key)?.span ?? tree.span,
-      `The volume ${name} is external, so it cannot set ${key}.`,
-      `Remove either ${key} or external.`,
+      `The volume ${name} is external, so it cannot set “${key}”.`,
+      `Remove either “${key}” or “external”.`,
     )
   }
 }

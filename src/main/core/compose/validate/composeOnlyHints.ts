@@ -52,7 +52,7 @@ const serviceHints: Readonly<Record<string, string>> = {
   use_api_socket: 'Mount /var/run/docker.sock and constrain the service to managers.',
   uts: notInSwarm,
   volume_driver: 'Set the driver on the volume in the top-level volumes section.',
-  volumes_from: 'Declare the volume under volumes and mount it in each service.',
+  volumes_from: 'Declare the volume under “volumes” and mount it in each service.',
 }
 
 const nestedHints: Readonly<Record<string, Readonly<Record<string, string>>>> = {

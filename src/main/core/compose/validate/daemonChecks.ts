@@ -47,7 +47,7 @@ export function warnAboutDaemonRejections(
         [
           ['driver'],
           `The network ${name} uses the single-host ${driver} driver, so Swarm will reject services that use it.`,
-          'Set driver to overlay, or remove the driver key.',
+          'Set “driver” to “overlay”, or remove the key.',
         ],
       ],
     )

@@ -19,7 +19,7 @@ export function checkReferences(
     const suggestion = findClosest(name, declaredNames)
     const hint =
       suggestion === null
-        ? `Declare ${name} under ${kind}s, with “external: true” if it exists already.`
+        ? `Declare ${name} under “${kind}s”. If the ${kind} already exists, add “external: true”.`
         : `Did you mean ${suggestion}?`
     problems.error('undefined', path, spanAt(path), `The ${kind} ${name} is not declared in this file.`, hint)
   }

@@ -32,10 +32,7 @@ describe('scheduler errors', () => {
       'no suitable node (max replicas per node limit exceed)',
       'Every eligible node has reached the “max replicas per node” limit',
     ],
-    [
-      'no suitable node (unsupported platform on 2 nodes)',
-      'Its image does not support the platform of any node',
-    ],
+    ['no suitable node (unsupported platform on 2 nodes)', 'No node has a platform that the image supports'],
     [
       'no suitable node (scheduling constraints not satisfied on 2 nodes; 1 node not available for new tasks)',
       'No node is suitable: 2 do not meet its constraints (node.labels.disk==ssd), 1 is drained, paused or down',

@@ -71,7 +71,7 @@ const descriptions: Record<
   (name: string, pressure: ResourcePressure) => Description
 > = {
   diskFull: (name, { id, amount, left, disk }) => ({
-    text: `${name} has ${formatPreciseBytes(left)} of disk space left${disk?.fullInMs ? `, full in about ${formatDuration(disk.fullInMs)}` : ''}`,
+    text: `${name} has ${formatPreciseBytes(left)} of disk space left${disk?.fullInMs ? ` and will run out in about ${formatDuration(disk.fullInMs)}` : ''}`,
     because: `${amount}% of Docker’s data disk is used${disk === undefined ? '' : describeDiskUsage(disk.parts)}`,
     remedy: 'Free up space by removing Docker data that no service needs.',
     action: {

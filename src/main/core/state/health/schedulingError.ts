@@ -79,7 +79,7 @@ function parseObstacle(
   }
   if (part.includes('unsupported platform')) {
     return obstacle(
-      'Its image does not support the platform of any node',
+      'No node has a platform that the image supports',
       'has a platform that the image does not support',
       'have a platform that the image does not support',
     )

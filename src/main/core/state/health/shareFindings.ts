@@ -18,7 +18,7 @@ export function listNames(names: readonly string[]): string {
 }
 
 export const hungShareRemedy = (server: string): string =>
-  `Check the file server ${server}, its exports, and the firewall between the server and the nodes. Tasks on a hard mount continue when the server responds again.`
+  `Check the file server ${server}, its exports, and the firewall between the server and the nodes. Tasks that use a hard mount will resume when the server responds again.`
 
 export function shareFindings({
   shares = [],

@@ -56,10 +56,7 @@ export function checkManager(rawInfo: unknown): void {
     case 'inactive':
       throw new AppError('swarm.none', `${name} is not part of a swarm.`)
     case 'locked':
-      throw new AppError(
-        'swarm.locked',
-        `The swarm on ${name} is locked. It has not been unlocked since Docker started.`,
-      )
+      throw new AppError('swarm.locked', `The swarm on ${name} is locked because Docker restarted.`)
     case 'error':
     case 'pending':
       if (isNoQuorumMessage(message) || /deadline exceeded/i.test(message)) throw createNoQuorumError(message)

@@ -36,7 +36,7 @@ export async function planDefinition(
     if (action.secretValues !== true && action.images !== true) return null
     throw new AppError(
       'input.invalid',
-      'To include secret values or images, back up a whole stack or all data to an encrypted destination.',
+      'Secret values and images can be included only in an encrypted backup of a whole stack or cluster.',
       {
         field: action.secretValues === true ? 'secretValues' : 'images',
       },

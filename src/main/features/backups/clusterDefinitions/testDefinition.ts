@@ -164,7 +164,7 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
       gaps.some(({ kind }) => kind === 'credentials')
     const summary = {
       done: () =>
-        `${name} can be rebuilt from this backup${needsInput ? ', if you provide the secrets that are not saved' : ''}`,
+        `${name} can be rebuilt from this backup${needsInput ? ', but you will need to enter the missing secrets' : ''}`,
       describeState: () => 'Services and their data were not touched',
     }
     return {

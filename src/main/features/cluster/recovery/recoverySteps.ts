@@ -268,7 +268,7 @@ function rejoinManagersStep(context: RecoveryContext): RecoveryStep {
     kind: 'rejoin',
     title: 'Rejoin the other managers',
     detail:
-      'Managers that can reach the new cluster will reconnect automatically within two minutes. Force the other managers to leave, then rejoin them with a join token from the new cluster.',
+      'Managers that can reach the new cluster will reconnect automatically within two minutes. If a manager does not reconnect, force it to leave, then add it back with the new cluster’s join token.',
     manager: null,
     commands: otherManagers(context).flatMap(({ name }) => rejoinCommands(name, context.address)),
   }

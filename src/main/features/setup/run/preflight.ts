@@ -81,7 +81,7 @@ async function checkExistingSwarm(context: RunContext): Promise<void> {
   if (context.spec.swarmId !== null && membership.swarmId !== context.spec.swarmId) {
     throw new AppError(
       'engine.conflict',
-      'The connection no longer points to the swarm in which this setup was started.',
+      'This setup was started for a different swarm than the one now connected.',
       {
         hint: 'Start a new setup for the current swarm.',
       },

@@ -104,7 +104,7 @@ export async function planMove(
         const node = await locateService(other, state, context)
         if (node.id !== source.id)
           throw conflictError(
-            `${user.name} uses another volume named ${volume}, on ${node.hostname}.`,
+            `${user.name} uses a different volume on ${node.hostname} that is also named ${volume}.`,
             'Give the two volumes different names first.',
           )
         services.set(user.id, describe(other))

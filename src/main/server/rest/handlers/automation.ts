@@ -57,7 +57,8 @@ export const add: Handler = {
     const { name, on = true, overlap = 'skip' } = body
     const connectionId = await resolveConnection(request)
     const when = await readTrigger(request, body)
-    if (when === undefined) throw invalid('schedule', 'Specify a trigger: schedule, alert, commits or load.')
+    if (when === undefined)
+      throw invalid('schedule', 'Specify a trigger: “schedule”, “alert”, “commits” or “load”.')
     const actions = readActions(body, when)
     if (actions === undefined)
       throw when.kind === 'load'
@@ -157,7 +158,7 @@ async function readTrigger(
   // For backward compatibility, a request that creates a rule may name several triggers. Only one is used, in
   // this order of precedence: `alert`, `commits`, `schedule`.
   if (second !== undefined && (current !== undefined || 'load' in body))
-    throw invalid(second, `Specify either ${first} or ${second}, not both.`)
+    throw invalid(second, `Specify either “${first}” or “${second}”, not both.`)
   if (body.alert !== undefined) return { kind: 'alert', rule: body.alert }
   if (body.commits !== undefined) return { kind: 'commit' }
   if (body.load !== undefined) {
@@ -185,7 +186,7 @@ async function changeTrigger(request: RestRequest, body: Trigger): Promise<Autom
   const when = await readTrigger(request, body, (await getRule(request)).when)
   const setting = (['timeZone', 'catchUp'] as const).find((key) => key in body)
   if (when === undefined || (when.kind !== 'schedule' && setting !== undefined))
-    throw invalid(setting ?? 'schedule', `${setting} applies only to rules with a schedule.`)
+    throw invalid(setting ?? 'schedule', `“${setting}” applies only to rules with a schedule.`)
   return when
 }
 
@@ -194,6 +195,6 @@ function readActions(
   when: AutomationRule['when'] | undefined,
 ): Action[] | undefined {
   if (load?.service === undefined || when?.kind !== 'load') return actions
-  if (actions !== undefined) throw invalid('actions', 'Specify either load.service or actions, not both.')
+  if (actions !== undefined) throw invalid('actions', 'Specify either “load.service” or “actions”, not both.')
   return [{ kind: 'service.scale', service: load.service, replicas: when.min }]
 }

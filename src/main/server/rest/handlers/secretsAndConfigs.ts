@@ -95,7 +95,9 @@ export const getConfig: Handler = {
 function readValue({ text, base64, generate }: Json): unknown {
   const given = [text, base64, generate].filter((each) => each !== undefined)
   if (given.length > 1) {
-    throw new AppError('input.invalid', 'Specify only one of text, base64 or generate.', { field: 'text' })
+    throw new AppError('input.invalid', 'Specify only one of “text”, “base64” or “generate”.', {
+      field: 'text',
+    })
   }
   if (text !== undefined) return { from: 'text', text }
   if (base64 !== undefined) return { from: 'base64', text: base64 }

@@ -106,7 +106,7 @@ function toStackSource({ compose, env, files, profiles, folder }: z.output<typeo
   if (duplicate !== undefined) {
     throw new AppError(
       'input.invalid',
-      `${duplicate.path} is reserved for the stack file. Send its content in the compose field.`,
+      `${duplicate.path} is reserved for the stack file. Send its content in the “compose” field.`,
       {
         field: 'files',
       },

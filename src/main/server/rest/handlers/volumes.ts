@@ -94,7 +94,9 @@ export const create: Handler = {
           ? shareOptions({ kind: 'cifs', ...cifs }, cifs.password)
           : (options ?? {})
     if ([nfs, cifs, options].filter((each) => each !== undefined).length > 1)
-      throw new AppError('input.invalid', 'Specify only one of nfs, cifs or options.', { field: 'options' })
+      throw new AppError('input.invalid', 'Specify only one of “nfs”, “cifs” or “options”.', {
+        field: 'options',
+      })
     const ids = await resolveNodeIds(request, nodes)
     const input = parseInput(action, { ...rest, kind: 'volume.create', options: given, nodes: ids })
     return data(await runAction(request, input, LONG_WAIT_SECONDS))

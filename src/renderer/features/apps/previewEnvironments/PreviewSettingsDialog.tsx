@@ -106,7 +106,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
       />
       <Input.Wrapper
         label="Overrides"
-        description="These values override the app’s variables. Use {name}, {domain} and {branch} as placeholders for each preview."
+        description="These values override the app’s variables. Use {name}, {domain} or {branch} to insert the preview’s name, domain or branch."
         error={errors['env'] && 'Names cannot contain spaces or =.'}
       >
         <KeyValueEditor

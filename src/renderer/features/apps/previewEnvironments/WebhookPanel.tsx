@@ -48,7 +48,7 @@ export function WebhookPanel({ app }: { readonly app: App }) {
         </>
       ) : (
         <p className={classes.faint}>
-          With a webhook, GitHub, GitLab or Gitea reports new commits immediately.
+          A webhook lets GitHub, GitLab or Gitea report new commits immediately.
           {!webhook.isServed &&
             ' The desktop app cannot receive webhooks. Set up the webhook in the web interface of an always-on host.'}
         </p>

@@ -32,9 +32,9 @@ export function LockedPage({ connection, onRefresh }: ProblemPageProps) {
         <div className={classes.form}>
           <p className={classes.description}>
             Get the key from any unlocked manager of this swarm: run “docker swarm unlock-key” or open its
-            Cluster page. If all managers are locked, the swarm state cannot be recovered. Restoring a backup
-            also requires the key that was valid when the backup was made. If you cannot find the key, leave
-            the swarm and start over.
+            Cluster page. If all managers are locked, the swarm state cannot be recovered without the key.
+            Restoring a backup also requires the key that was valid when the backup was made. If you cannot
+            find the key, leave the swarm and start over.
           </p>
           <div className={classes.row}>
             <LeaveButton force />

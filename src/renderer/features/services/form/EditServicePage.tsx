@@ -157,7 +157,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
       : changes.length === 0 && !hasErrors
         ? 'No changes to save'
         : consent.isMissing
-          ? 'Confirm that the service is allowed to run without its current data'
+          ? 'Accept the risk of data loss first'
           : null)
   const submit = form.onSubmit(
     () => {

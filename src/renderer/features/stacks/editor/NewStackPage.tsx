@@ -163,7 +163,7 @@ function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
         onDragLeave={() => setDragOver(false)}
         onDrop={drop}
       >
-        <p>Drop a Compose file, or a folder with the Compose file and the files it uses.</p>
+        <p>Drop a Compose file, or a folder that contains all of the stack’s files.</p>
         <div className={classes.dropButtons}>
           <FileButton multiple onChange={(files) => readSelection(selectionFromFiles(files))}>
             {(props) => (

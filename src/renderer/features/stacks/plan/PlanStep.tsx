@@ -83,7 +83,7 @@ export function PlanStep(props: PlanStepProps) {
   const disabledReason =
     blocked ??
     (plan?.blocked === true ? 'Fix the errors in the plan before deploying' : null) ??
-    (consent.isMissing ? 'Confirm that the services will run without their current data' : null)
+    (consent.isMissing ? 'Accept the risk of data loss first' : null)
   return (
     <Page>
       {renderHead(

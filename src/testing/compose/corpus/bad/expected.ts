@@ -43,7 +43,7 @@ export const expectedErrors: Readonly<Record<string, readonly Expected[]>> = {
       'extends is only for Docker Compose. Swarm does not support it in services.web.',
     ],
   ],
-  externalDriver: [['8:13', 'compose.conflict', 'The volume data is external, so it cannot set driver.']],
+  externalDriver: [['8:13', 'compose.conflict', 'The volume data is external, so it cannot set “driver”.']],
   externalTwoNames: [['8:22', 'compose.conflict', 'The network front has two names: a and b.']],
   flagAsText: [['5:10', 'compose.type', 'tty must be true or false, but is the string “true”.']],
   flagKey: [['6:7', 'compose.key', 'The key true is not a string.']],

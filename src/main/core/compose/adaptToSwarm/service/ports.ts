@@ -39,7 +39,7 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
         key: 'ports',
         idSuffix: `ports.${index}.${key}`,
         effect: 'dropped',
-        title: `The ${key} key of port ${textIn(item, 'target') ?? ''} is dropped`,
+        title: `The “${key}” key of port ${textIn(item, 'target') ?? ''} is dropped`,
         reason: 'Stack files do not support this key. It has no effect on how the port works.',
         switchable: false,
         at: pairOf(item, key)?.key,

@@ -25,7 +25,7 @@ test('additional addresses stay allowed until they are revoked', async () => {
   await send('POST', { revoke: ['2001:db8::7'] })
   expect(await preview()).toContain('also accept traffic from 192.0.2.0/24.')
   await send('DELETE')
-  expect(await preview()).toContain('Restrict the swarm ports to traffic from the nodes?')
+  expect(await preview()).toContain('Allow only the nodes to reach the swarm ports?')
 }, 30_000)
 
 test.each(['0.0.0.0/0', '::/0', 'node1', '10.0.0.1 -j ACCEPT', '10.0.0.1/33', ''])(

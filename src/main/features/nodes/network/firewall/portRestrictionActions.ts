@@ -64,7 +64,7 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
     return {
       title: plan.isUpdate
         ? 'Update the swarm port rules?'
-        : 'Restrict the swarm ports to traffic from the nodes?',
+        : 'Allow only the nodes to reach the swarm ports?',
       intro: `The commands will run as root on ${formatList(plan.targets.map(({ hostname }) => hostname))}.`,
       consequences: [
         consequence(

@@ -36,7 +36,7 @@ export function clockFinding(
     return passed(
       'clock',
       reference.source === 'here'
-        ? `The clock is accurate to ${formatSkew(skewMs)}`
+        ? `The clock is accurate to within ${formatSkew(skewMs)}`
         : `The clock is within ${formatSkew(skewMs)} of the other servers, but differs from this computer’s clock`,
     )
   const direction =
