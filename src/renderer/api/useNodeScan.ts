@@ -22,7 +22,7 @@ export interface NodeScanOptions<T> {
   readonly connectionId: string
   /** Must be referentially stable. */
   readonly read: (client: Client, signal: AbortSignal) => AsyncIterable<T>
-  /** The prefix of the action kinds that invalidate the data, such as `volume.`. */
+  /** A prefix such as `volume.`. Any action whose `kind` starts with it invalidates the data. */
   readonly changedBy: string
   /** Null disables polling. */
   readonly intervalMs: number | null

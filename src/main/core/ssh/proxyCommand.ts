@@ -58,9 +58,8 @@ export function openProxy(
         `The ProxyCommand for ${address} in your SSH config exited${reason === '' ? '' : `: ${reason.replace(/\.$/, '')}`}.`,
         {
           hint: `Run ssh ${target.name} in a terminal to see the command’s prompts and errors.`,
-          // sshd drops new connections when too many logins are pending (MaxStartups). A ProxyCommand that
-          // runs ssh then prints `kex_exchange_identification`. In that case, set `hungUp` so that the caller
-          // retries.
+          // sshd drops new connections when too many logins are pending (MaxStartups). ssh reports this as
+          // `kex_exchange_identification`. `hungUp` makes the caller retry.
           details: { hungUp: /kex_exchange_identification/.test(stderr) },
         },
       )

@@ -19,7 +19,7 @@ export interface ActivityDeps {
   readonly log: Log
 }
 
-/** Maximum time that a read waits for the import of Docker's past events. */
+/** How long an activity query waits for Docker's past events to be imported. */
 const CATCH_UP_TIMEOUT_MS = 5_000
 
 export class Activity {

@@ -72,7 +72,7 @@ export function withFileChange(
 
 /**
  * Call this before updating the service. It prepares the file change if the user chose to update the file.
- * @returns a function to call after the update. It saves the file, and returns a warning if that fails.
+ * @returns a callback that saves the file once the service is updated, and returns a warning if saving fails
  */
 async function prepareSave(
   context: ActionContext<StackActionTools>,

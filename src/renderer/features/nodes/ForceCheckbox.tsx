@@ -23,7 +23,7 @@ export function ForceCheckbox({ force, onChange, label, consequence }: ForceChec
 }
 
 /**
- * Returns render functions for the two positions of the force checkbox. The checkbox first appears below the
+ * Returns render functions for the two locations of the force checkbox. The checkbox first appears below the
  * error message. If the user checks it and the error disappears, the checkbox moves into the form.
  */
 export function createForceSlots(props: ForceCheckboxProps): {

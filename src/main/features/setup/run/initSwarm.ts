@@ -40,7 +40,7 @@ export const init: StepHandler = {
       await leaveSwarm(engine, { force: true }, context.signal)
     }
     context.report('Creating the swarm')
-    // An incomplete undo may have left the previous swarm's unlock key in storage.
+    // If this setup was only partly undone, the previous swarm's unlock key may still be stored.
     context.tools.unlockKeys.forget()
     const pools = poolsOf(options)
     await initSwarm(
