@@ -19,8 +19,8 @@ export const scaleService = describeAction(
     service: reference,
     replicas: replicaCount,
     /**
-     * The replica count that the user last saw. If the current count differs, the action fails with error
-     * code `engine.conflict`.
+     * The replica count that the user last saw. If the current count differs, the action throws AppError
+     * `engine.conflict`.
      */
     from: replicaCount.optional(),
     stackFile,

@@ -36,7 +36,7 @@ export const alwaysOnContract = {
    */
   wire: stream('lossless', z.object({ name: z.string() }), relayMessage, admin),
   /**
-   * Sends one RPC frame over the transport that `alwaysOn.wire` opened. Fails with error code
+   * Sends one RPC frame over the transport that `alwaysOn.wire` opened. Throws AppError
    * `rpc.disconnected` if the transport is closed.
    */
   send: command(z.object({ id: z.string(), frame: z.string() }), z.void(), admin),

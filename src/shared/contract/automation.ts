@@ -111,8 +111,8 @@ export const automationContract = {
    */
   cronjobProposals: query(onConnection.extend({ timeZone: z.string().max(100) }), cronjobProposals),
   /**
-   * Parses a cron expression or text such as `weekdays at 8`, and returns the next run times. Fails with
-   * error code `input.invalid` if the schedule cannot be parsed.
+   * Parses a cron expression or text such as `weekdays at 8`, and returns the next run times. Throws AppError
+   * `input.invalid` if the schedule cannot be parsed.
    */
   readSchedule: query(
     z.object({ schedule: z.string().max(200), timeZone: z.string().max(100) }),
@@ -120,7 +120,7 @@ export const automationContract = {
     { clusters: 'none', stacks: stackIndependent },
   ),
   /**
-   * Simulates an autoscaling rule on the metrics of the last day or week. Fails with error code
+   * Simulates an autoscaling rule on the metrics of the last day or week. Throws AppError
    * `engine.notFound` if the service does not exist.
    */
   previewLoad: query(
@@ -170,8 +170,8 @@ export const automationContract = {
   /** Throws AppError `engine.notFound` if the rule does not exist. */
   remove: command(byId, z.void(), { ...ruleAccess, stacks: scopedById('rule') }),
   /**
-   * Runs a rule now. Returns the run when it finishes or after `waitSeconds`, whichever comes first. Fails
-   * with error code `engine.conflict` if the rule is already running.
+   * Runs a rule now. Returns the run when it finishes or after `waitSeconds`, whichever comes first. Throws AppError
+   * `engine.conflict` if the rule is already running.
    */
   run: command(byId.extend({ waitSeconds: z.number().min(0).max(3600).optional() }), automationRun, {
     ...ruleAccess,

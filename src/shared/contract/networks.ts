@@ -11,7 +11,7 @@ export const networksContract = {
   /** The networks that exist only on one node, such as its bridges. */
   local: query(onConnection.extend({ nodeId: z.string().min(1).max(64) }), z.array(networkSchema)),
   /**
-   * Finds a network by ID or name, and lists its containers on every connected node. Fails with error code
+   * Finds a network by ID or name, and lists its containers on every connected node. Throws AppError
    * `engine.notFound` if the network does not exist.
    */
   get: query(onConnection.extend({ network: z.string().min(1) }), networkDetails, {

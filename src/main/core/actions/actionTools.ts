@@ -141,8 +141,8 @@ export interface Pin {
 }
 
 /**
- * Saves temporary placement constraints, so that they can be removed after a crash. Methods throw an error
- * with the code `store.failed` on a database error.
+ * Saves temporary placement constraints, so that they can be removed after a crash. Methods throw AppError
+ * `store.failed` on a database error.
  */
 export interface PinJournal {
   get(serviceId: string): Pin | null
@@ -158,8 +158,8 @@ export interface PinJournal {
 }
 
 /**
- * Records temporary changes to replica counts, so that they can be reverted after a crash. Methods throw an
- * error with the code `store.failed` on a database error.
+ * Records temporary changes to replica counts, so that they can be reverted after a crash. Methods throw AppError
+ * `store.failed` on a database error.
  */
 export interface ReplicaJournal {
   note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void

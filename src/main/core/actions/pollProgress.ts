@@ -37,7 +37,7 @@ export async function* pollProgress(
 }
 
 /**
- * Like `pollProgress`, but with a custom poller. Throws an error with the code `timeout` if the change makes
+ * Like `pollProgress`, but with a custom poller. Throws AppError `timeout` if the change makes
  * no progress or the cluster stays unreachable.
  */
 export async function* runPoller(

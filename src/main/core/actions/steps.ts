@@ -402,7 +402,7 @@ const SERVER_ERROR_TIMEOUT_MS = 5 * 60_000
 
 /**
  * Sends a request to Docker, and retries while the connection or the swarm is down. Server errors are retried
- * for up to five minutes. Throws an error with the code `timeout` if the cluster stays unreachable for
+ * for up to five minutes. Throws AppError `timeout` if the cluster stays unreachable for
  * `timeoutMs`.
  *
  * A request that was already sent runs to completion even if `signal` aborts. Canceling the request would

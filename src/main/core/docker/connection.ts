@@ -105,7 +105,7 @@ export class EngineConnection {
   /**
    * Waits up to 10 s for the connection, and starts connecting if the state is `idle` or `failed`. If the
    * connection was lost more than 5 s ago, rejects immediately so that callers do not hang.
-   * @throws the failed attempt's error, or an error with the code `link.lost`, `timeout`,
+   * @throws the failed attempt's error, or AppError `link.lost`, `timeout`,
    * `connection.notConnected` or `cancelled`
    */
   ready(signal: AbortSignal): Promise<Engine> {

@@ -16,7 +16,7 @@ export interface AttemptOptions {
 
 /**
  * Times out after 9 s, not counting the time the user spends answering prompts.
- * Throws an error with the code `timeout`, the error from `work`, or the signal's reason if the caller
+ * Throws AppError `timeout`, the error from `work`, or the signal's reason if the caller
  * aborted.
  * @param firstStep The initial progress text, such as `Connecting to db1`.
  */

@@ -74,7 +74,7 @@ export const stackOf = (labels: Readonly<Record<string, string>>): string | null
 const anyList = list(z.unknown())
 
 /**
- * Docker may return null for an empty list, so null becomes `[]`. Throws an error with the code
+ * Docker may return null for an empty list, so null becomes `[]`. Throws AppError
  * `engine.failed` for any other non-array.
  */
 export const parseList = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)

@@ -26,8 +26,8 @@ export interface LogRequest {
  * number of lines read. Docker splits long lines into pieces. Each piece counts as one line, as it does for
  * Docker's `tail` option.
  *
- * Opening throws request errors such as `engine.notFound` or `link.lost`. Reading `batches` can also throw an
- * error with the code `timeout` if no data arrives, or `engine.failed` if Docker reports an error in the
+ * Opening throws request errors such as `engine.notFound` or `link.lost`. Reading `batches` can also throw AppError
+ * `timeout` if no data arrives, or `engine.failed` if Docker reports an error in the
  * stream.
  */
 export async function openLog(

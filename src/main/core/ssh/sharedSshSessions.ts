@@ -106,7 +106,7 @@ export class SharedLogin {
 
   /**
    * Returns another connection's session, or null if there is none. Waits if that connection is still
-   * prompting the user. Throws an error with the code `cancelled` if the user dismisses the prompt, or the
+   * prompting the user. Throws AppError `cancelled` if the user dismisses the prompt, or the
    * abort reason if this connection attempt is aborted.
    * @param claim pass true if this connection is about to prompt the user. Other connections then wait for
    * it.

@@ -122,7 +122,8 @@ export class Clusters {
 
   /**
    * Connects if needed, and waits up to 10 s.
-   * @throws AppError `connection.notConnected` if the user disconnected the cluster, or the connection error
+   * @throws AppError `connection.notConnected` if the user disconnected the cluster
+   * @throws the connection error if connecting fails
    */
   async engine(id: string, signal: AbortSignal): Promise<Engine> {
     const { link } = this.#getOrOpen(id)

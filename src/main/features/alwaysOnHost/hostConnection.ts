@@ -48,7 +48,7 @@ export class HostConnection {
     })
   }
 
-  /** Returns the configured always-on host. Throws AppError `engine.notFound` if there is none. */
+  /** Throws AppError `engine.notFound` if no always-on host is configured. */
   require(): ConfiguredHost {
     const configured = this.chosen()
     if (configured !== null) return configured

@@ -282,7 +282,7 @@ export async function splitTraffic(
   }
 }
 
-/** Promotes or removes the canary. Throws AppError `engine.notFound` if there is none. */
+/** Promotes or removes the canary. Throws AppError `engine.notFound` if the app has no canary. */
 export async function finishCanary(
   engine: Engine,
   action: ActionOf<'app.settle'>,

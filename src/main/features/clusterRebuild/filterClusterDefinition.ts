@@ -17,7 +17,7 @@ export function isTemporary({ spec }: SavedObject): boolean {
 
 /**
  * Returns a definition with only the stack's objects and the external objects that its services use. Throws
- * an error with the code `input.invalid` if the backup does not contain the stack.
+ * AppError `input.invalid` if the backup does not contain the stack.
  */
 export function selectStack(definition: ClusterDefinition, stack: string): ClusterDefinition {
   if (definition.stack === stack) return definition

@@ -173,7 +173,7 @@ export async function readContextFile({ entries }: BuildContext, path: string): 
 }
 
 /**
- * Reads all files into memory, so that their folder can be deleted. Throws an error with the code
+ * Reads all files into memory, so that their folder can be deleted. Throws AppError
  * `input.invalid` above 512 MiB.
  */
 export async function loadIntoMemory(context: BuildContext): Promise<BuildContext> {

@@ -25,7 +25,7 @@ const isRestartError = (error: unknown): boolean =>
 
 /**
  * Calls `check` every second and yields its status as progress. Polling continues if the connection is lost.
- * Throws an error with the code `timeout` after `timeoutMs`, or the signal's reason if it aborts.
+ * Throws AppError `timeout` after `timeoutMs`, or the signal's reason if it aborts.
  * @param check returns a status message to keep waiting, or null to finish
  */
 export async function* poll(

@@ -180,7 +180,7 @@ export const nodeActions = {
 }
 
 /**
- * Checks that a new manager would be able to reach the existing managers. Throws an error with the code
+ * Checks that a new manager would be able to reach the existing managers. Throws AppError
  * `swarm.oldAddress` if the swarm still has an outdated address for one of them, unless `force` is set.
  */
 async function checkPromotion(

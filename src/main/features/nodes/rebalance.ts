@@ -21,8 +21,8 @@ import { rebalanceCommands, getSkipReason, type RebalanceAction } from './rebala
 import { readRebalanceContext } from './rebalanceContext.ts'
 
 /**
- * Prepares one restart step per service. Nothing changes until the caller runs the steps. Throws an error
- * with the code `engine.notFound` if none of the services exists.
+ * Prepares one restart step per service. Nothing changes until the caller runs the steps. Throws AppError
+ * `engine.notFound` if none of the services exists.
  */
 export async function rebalance(
   engine: Engine,

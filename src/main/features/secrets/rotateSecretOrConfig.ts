@@ -34,8 +34,8 @@ import {
 } from './rotationPlan.ts'
 
 /**
- * Creates the new version immediately, and returns the steps that update the services. Throws an error with
- * the code `object.name` if the new name is taken. Errors from `planRotation` and `toObjectBytes` are passed
+ * Creates the new version immediately, and returns the steps that update the services. Throws AppError
+ * `object.name` if the new name is taken. Errors from `planRotation` and `toObjectBytes` are passed
  * on.
  */
 export async function rotateSecretOrConfig(

@@ -7,8 +7,8 @@ import { listNetworks } from '../../core/state/read/networks.ts'
 import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 
 /**
- * Lists networks, secrets and configs, but only the kinds that the changes refer to. Throws an error with the
- * code `input.invalid` if a referenced object does not exist.
+ * Lists networks, secrets and configs, but only the kinds that the changes refer to. Throws AppError
+ * `input.invalid` if a referenced object does not exist.
  */
 export async function loadSpecNames(
   engine: Engine,

@@ -16,8 +16,8 @@ import { parseLiveObject } from './readLiveSwarm.ts'
 const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 
 /**
- * Returns true if the network was created, and false if this stack already has it. Throws an error with the
- * code `engine.conflict` if a network outside the stack has the same name. Docker errors are passed on.
+ * Returns true if the network was created, and false if this stack already has it. Throws AppError
+ * `engine.conflict` if a network outside the stack has the same name. Docker errors are passed on.
  */
 export async function createNetwork(
   engine: Engine,

@@ -33,8 +33,8 @@ const MAX_MISSING_LEVELS = 4
 const PORTMAPPER_PORT = 111
 
 /**
- * Checks that the node can mount the share, and leaves nothing behind on the node. A failed mount throws an
- * error with the code `volume.mountFailed`, and with a `ShareFix` in `details.fix` if a fix is known.
+ * Checks that the node can mount the share, and leaves nothing behind on the node. A failed mount throws AppError
+ * `volume.mountFailed`, and with a `ShareFix` in `details.fix` if a fix is known.
  * @returns `created: true` if the check created a missing folder on the share
  */
 export async function checkShareMount(

@@ -55,7 +55,7 @@ export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: Volum
 
 /**
  * Creates the volume, or returns false if an identical volume exists. If the volume exists with different
- * options, Docker would report success, so this function checks first and throws an error with the code
+ * options, Docker would report success, so this function checks first and throws AppError
  * `object.name`.
  */
 export async function createVolume(engine: Engine, spec: VolumeSpec, signal: AbortSignal): Promise<boolean> {

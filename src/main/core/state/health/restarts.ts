@@ -283,7 +283,7 @@ export function detectCrashLoop(slots: ReturnType<typeof getCurrentExits>, now: 
 
 /**
  * @param exits newest first
- * @param since the time of the first exit
+ * @param since the time of the earliest exit
  */
 function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const last = exits[0]

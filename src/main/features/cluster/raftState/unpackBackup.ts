@@ -35,7 +35,7 @@ export async function measureUnpackedBytes(
 }
 
 /**
- * Unpacks the file `archive` into the folder `new` in the working directory. Throws an error with the code
+ * Unpacks the file `archive` into the folder `new` in the working directory. Throws AppError
  * `backup.damaged` if the archive does not contain a manager's swarm state.
  */
 export async function unpack(workDir: WorkDir, signal: AbortSignal): Promise<void> {

@@ -32,8 +32,8 @@ export async function leave(context: RunContext, machine: MachineSpec): Promise<
 }
 
 /**
- * Returns true if the server is in the setup's swarm and can be forced to leave. Throws an error with the
- * code `swarm.locked` if Docker is locked and the swarm ID cannot be read from disk.
+ * Returns true if the server is in the setup's swarm and can be forced to leave. Throws AppError
+ * `swarm.locked` if Docker is locked and the swarm ID cannot be read from disk.
  */
 async function mayLeave(
   context: RunContext,

@@ -16,7 +16,7 @@ export const listNodesWithRetry = (engine: Engine, signal: AbortSignal): Promise
   retryDuringElection(() => listNodes(engine, signal), signal, RETRY_TIMEOUT_MS)
 
 /**
- * Polls the node list until `select` returns a non-null value. Throws an error with the code `timeout` if
+ * Polls the node list until `select` returns a non-null value. Throws AppError `timeout` if
  * that takes too long.
  */
 export async function waitForNodes<T>(

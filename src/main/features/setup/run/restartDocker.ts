@@ -102,7 +102,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
 }
 
 /**
- * Collects the information needed to restart Docker on the server. Throws an error with the code
+ * Collects the information needed to restart Docker on the server. Throws AppError
  * `engine.conflict` if containers are running. Swarm tasks are exempt if `mayStopTasks` is set.
  */
 async function inspectForRestart(

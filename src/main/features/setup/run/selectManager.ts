@@ -62,7 +62,7 @@ export function joinedManagers(spec: RunSpec): readonly MachineSpec[] {
 }
 
 /**
- * Throws an error with the code `timeout` if `work` takes too long. Without a time limit, a request on a dead
+ * Throws AppError `timeout` if `work` takes too long. Without a time limit, a request on a dead
  * connection would hang.
  */
 export async function runWithTimeout<T>(

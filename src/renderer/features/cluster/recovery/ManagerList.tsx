@@ -42,7 +42,7 @@ export function ManagerList({ connection, managers }: ManagerListProps) {
 }
 
 /**
- * Opens the saved connection to a manager. If there is none, offers to change the current connection to the
+ * Opens the saved connection to a manager. If none is saved, offers to change the current connection to the
  * manager's address. Adding a second connection instead would list the swarm twice.
  */
 export function ConnectToManagerButton({

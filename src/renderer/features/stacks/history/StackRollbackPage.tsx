@@ -40,8 +40,8 @@ export function StackRollbackPage() {
       ? `The editor has undeployed changes to ${stack}. Discard those changes first`
       : null
   const edit = () => {
-    // These files may differ from the latest revision, so the draft must count as edited. An empty `begun`
-    // (the hash of the original files) has that effect.
+    // `begun` is the hash of the unedited files. Leave it empty to mark the draft as edited, because these
+    // files may differ from the latest revision.
     saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }
