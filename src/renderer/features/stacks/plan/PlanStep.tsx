@@ -83,7 +83,7 @@ export function PlanStep(props: PlanStepProps) {
   const disabledReason =
     blocked ??
     (plan?.blocked === true ? 'Fix the errors in the plan before deploying' : null) ??
-    (consent.isMissing ? 'Accept the risk of data loss first' : null)
+    (consent.isMissing ? 'Confirm that you want to continue without the current data' : null)
   return (
     <Page>
       {renderHead(
