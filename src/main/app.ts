@@ -366,7 +366,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     await demoRules.close()
     const unfinished = operations.stop()
     for (const problem of unfinished)
-      deps.log('error', 'Swarmdeck did not revert a change before quitting', { problem })
+      deps.log('error', 'Swarmdeck is quitting without reverting a temporary change', { problem })
     finished.abort()
     const timeout = new AbortController()
     const closing = features.close().then(() => Promise.all([metrics.stop(), core.close()]))

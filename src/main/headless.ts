@@ -124,7 +124,7 @@ function loadToken({ tokenFile }: HeadlessOptions): { token: string; tokenFile: 
   if (stored === null) return { token: generateToken(), tokenFile: null }
   if (!tokenPattern.test(stored.text))
     throw new Error(
-      `${stored.path} does not contain a valid token. Use up to 256 letters, digits and . _ ~ - characters.`,
+      `${stored.path} does not contain a valid token. Use up to 256 characters: letters, digits, periods, underscores, tildes or hyphens.`,
     )
   return { token: stored.text, tokenFile: stored.path }
 }

@@ -191,7 +191,7 @@ test('the editor suggests names from the swarm and compares the files with the r
   await docker('node1', 'service', 'scale', '--detach', 'wiki_web=3')
   await screen.goTo('stacks/wiki')
   await expect(screen.main.getByRole('status', { name: 'Changed manually' })).toContainText(
-    /web.*replicas.*1.*3/,
+    /replicas.*web.*3.*1/,
   )
   await screen.goTo('stacks/wiki/edit')
   await screen.button('Compare').click()

@@ -185,7 +185,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'health_reasons',
-      'Reasons why the cluster is not healthy.',
+      'Number of cluster health problems, by severity.',
       health(({ reasons }) =>
         ['degraded', 'critical'].map((severity): Sample => [
           { severity },
@@ -276,7 +276,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'node_state',
-      'Node state: 1 for the state the node is in, 0 for the other states.',
+      'Node state: 1 for the current state, 0 for the other states.',
       nodeEnum('state', nodeState.options, ({ state }) => state),
     ),
     gauge(
@@ -286,7 +286,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'node_role',
-      'Node role: 1 for the role the node has, 0 for the other role.',
+      'Node role: 1 for the current role, 0 for the other role.',
       nodeEnum('role', ['manager', 'worker'], ({ role }) => role),
     ),
     gauge(
@@ -372,7 +372,7 @@ export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<s
     ),
     gauge(
       'service_cpu_percent',
-      'Total CPU usage of the service’s tasks; 100 is one core.',
+      'Total CPU usage of the service’s tasks, as a percentage of one core.',
       services((service) => service.cpuPercent),
     ),
     gauge(

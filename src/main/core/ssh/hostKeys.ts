@@ -174,7 +174,7 @@ export function getHostKeyError(
         ...(gate === null
           ? {}
           : {
-              hint: `Find out why the key changed before you remove the old line from known_hosts. The line may belong to another server that has the same private address behind a different jump host. In that case, keep the line and change its host name to ${name},${toJumpScopedName(name, 'ITS-JUMP-HOST')}, where ITS-JUMP-HOST is the other server’s jump host.`,
+              hint: `Before you remove the saved key from known_hosts, find out why it differs. Servers behind different jump hosts can share an address, so the key may belong to another server. If so, keep that line and change its host name to “${name},${toJumpScopedName(name, 'JUMP-HOST')}”. Replace JUMP-HOST with the other server’s jump host.`,
             }),
       },
     )

@@ -433,7 +433,7 @@ const noCredentialsHint = 'Start an SSH agent and add a key (ssh-add), or choose
 /** Returns a hint if the server accepts interactive login but the user could not be prompted. */
 const hintFor = (hop: SshHop, wasNotPrompted: boolean): string | null =>
   hop.auth.kind === 'auto' && wasNotPrompted
-    ? 'Choose Password under “Log in with”, or add the cluster and answer the server’s prompts when Swarmdeck connects.'
+    ? 'Choose “Password” under “Log in with”. Or add the cluster now, and Swarmdeck will show the login prompts when it connects.'
     : null
 
 const joinWithAnd = (items: readonly string[]): string =>

@@ -137,7 +137,7 @@ function addUnsupportedOptionsHint(error: unknown, route: readonly RouteHop[]): 
   const settings = route.find(({ index }) => index === details?.['hop'])?.settings
   const options = settings?.unsupportedOptions.filter((option) => wouldHelp[option]) ?? []
   if (options.length === 0) return error
-  const unsupportedHint = `Swarmdeck does not support ${options.join(' and ')}, which your SSH config uses.`
+  const unsupportedHint = `Your SSH config uses ${options.join(' and ')}, which Swarmdeck does not support.`
   return new AppError(code, message, { hint: `${hint} ${unsupportedHint}`, details, cause })
 }
 

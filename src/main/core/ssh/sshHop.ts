@@ -209,7 +209,7 @@ function toSshError(
   if (authenticating)
     return new AppError(
       'ssh.authFailed',
-      `${address} closed the connection before it accepted or rejected the login for ${hop.user}.`,
+      `${address} closed the connection while Swarmdeck was logging in as ${hop.user}.`,
       {
         cause: error,
         details: { hop: hop.index, undecided: true },

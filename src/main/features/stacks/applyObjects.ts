@@ -105,7 +105,7 @@ export async function applyObject(
         'engine.conflict',
         `The value of ${about} differs from the deployed value, and Swarm ${kind}s cannot be modified.`,
         {
-          hint: `Rotate the ${kind}, or rename it with the “name” key in the file, for example by adding a version suffix.`,
+          hint: `Rotate the ${kind}, or give it a new “name” in the Compose file (for example, add “_v2”).`,
           ...(newName === undefined ? {} : { details: { newName } }),
           cause: error,
         },

@@ -14,7 +14,7 @@ type BlockReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBa
 
 const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
 const LOOKUP_HINT =
-  'If the registry is private, save its credentials in Settings ▸ Registries. If only the nodes can pull the image, deploy once manually with “Do not resolve images”. Automatic deploys will then reuse that setting.'
+  'If the registry is private, save its credentials in Settings ▸ Registries. If only the nodes can pull the image, deploy manually and select “Do not resolve images”. Later automatic deploys will reuse that setting.'
 
 /** Creates a `stack.blocked` error with the reason in `details.reason`. */
 export const deployBlockedError = (
@@ -75,7 +75,7 @@ export function checkUnattendedPlan(
     if (service.changes && isJobRunning && hasSameSettings)
       throw new AppError(
         'stack.jobRunning',
-        `The newest commit of ${plan.stack} will not be deployed until the job ${name} has finished, because deploying would stop the job.`,
+        `The newest commit of ${plan.stack} cannot be deployed until the job ${name} finishes. Deploying now would stop the job.`,
       )
     if (
       repeatsRollback(service, pending.digests[name], lastRevision, state) ||

@@ -382,7 +382,7 @@ export function findOlderObjects(
           {
             severity: 'warning',
             code: 'plan.olderObject',
-            message: `${service} will revert from ${kind} ${newer.object} to the older ${object}.`,
+            message: `${service} will switch back to an older ${kind}: ${object} instead of ${newer.object}.`,
             hint: `To keep ${newer.object}, set ${belongsToStack ? '' : '“external: true” and '}“name: ${newer.object}” for this ${kind} in the file.`,
             item: service,
             place: null,

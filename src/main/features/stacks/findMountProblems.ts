@@ -56,7 +56,7 @@ export function checkSharePasswords(
         ...finding,
         severity: 'warning',
         message: `The password for the volume ${volume} may contain a comma, which would make the mount fail.`,
-        hint: 'Escape each comma in the password by doubling it (,,). If the password has no comma, make the password the last option.',
+        hint: 'If the password contains commas, type each comma twice (,,). Otherwise, move the password to the end of the mount options.',
       })
       return mount
     }

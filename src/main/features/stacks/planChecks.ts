@@ -178,7 +178,7 @@ export function findIgnoredStartIntervals(
         'warning',
         'plan.startInterval',
         name,
-        `${nodeLabel} ${outdatedNodes.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores start_interval. On that version, tasks of ${name} will stay in the starting state for ${formatDuration(interval)}, until their first health check.`,
+        `${nodeLabel} ${outdatedNodes.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores healthcheck.start_interval. Tasks of ${name} will wait ${formatDuration(interval)} for their first health check and show as “starting” until then.`,
         'Set a shorter healthcheck.interval, or update Docker to 25 or later.',
       ),
     ]

@@ -181,7 +181,7 @@ function findOutdatedFiles(source: StackSource, history: readonly StoredRevision
     {
       severity: 'warning',
       code: 'plan.olderFile',
-      message: `These files match revision ${matchingRevision.revision.number}, but revision ${newest.revision.number} has been deployed since.`,
+      message: `These files match an older revision (${matchingRevision.revision.number}). The latest revision is ${newest.revision.number}.`,
       hint: 'Deploy these files only if you want to roll back.',
       item: null,
       place: null,

@@ -95,7 +95,7 @@ const networkDiffers = (name: string, differences: readonly string[]): PlanFindi
   severity: 'warning',
   code: 'plan.networkDiffers',
   message: `Network ${name} already exists with different settings (${differences.join(', ')}). Swarm cannot update a network, so the existing settings will be kept.`,
-  hint: 'Remove the stack first, or rename the network.',
+  hint: 'To apply the new settings, rename the network, or remove the stack and deploy it again.',
   item: name,
   place: null,
 })
@@ -157,7 +157,7 @@ function findNameConflict(
     {
       ...baseFinding,
       message: `A local network named ${name} already exists on ${manager}, possibly from Docker Compose.`,
-      hint: `Take down the Compose project on that node, remove the network (docker network rm ${name}), or rename the stack or the network.`,
+      hint: `Remove the network from that node with “docker compose down” or “docker network rm ${name}”. Or give your stack or network a different name.`,
     },
   ]
 }

@@ -112,7 +112,7 @@ describe('a rotated secret', () => {
     expect(plan('shop_pw_v2', 'shop_pw')).toMatchObject([
       {
         severity: 'warning',
-        message: 'shop_web will revert from secret shop_pw_v2 to the older shop_pw.',
+        message: 'shop_web will switch back to an older secret: shop_pw instead of shop_pw_v2.',
         hint: expect.stringContaining('set “external: true” and “name: shop_pw_v2”'),
       },
     ])
@@ -483,7 +483,7 @@ describe('a planned service', () => {
     const service = wanted('web', { ContainerSpec: { Healthcheck: check } })
     const [old, current] = ['20.10.24', '28.5.1'].map((engineVersion) => sampleNode({ engineVersion }))
     expect(findIgnoredStartIntervals([service], [old ?? expect.fail()])[0]?.message).toMatch(
-      /runs Docker 20\.10\.24, .* starting state for 5m/,
+      /runs Docker 20\.10\.24, .* will wait 5m/,
     )
     expect(findIgnoredStartIntervals([service], [current ?? expect.fail()])).toEqual([])
   })

@@ -154,7 +154,7 @@ function planExistingObject(
   const note = hasDataChanged
     ? sizeProblem === null
       ? 'The content changed, so a new name is required'
-      : 'Swarm does not allow content of this size'
+      : 'The content is empty or exceeds Swarm’s size limit'
     : changes
       ? 'Only the labels will change'
       : !isChecked

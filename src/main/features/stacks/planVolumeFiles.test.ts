@@ -66,7 +66,7 @@ test('warns if a volume will start without its files', () => {
       ({ message }) => message,
     )
   expect(messages([], seen)).toEqual([
-    'The volume shop_site will start empty: site is not among the stack’s files.',
+    'The volume shop_site will start empty: the stack’s files do not include the folder site.',
   ])
   expect(messages(files, new Map())).toEqual([
     'The volume shop_site will start empty: node2 cannot be reached.',

@@ -44,7 +44,7 @@ export function planVolumeFiles(
     const fills = folderFiles.length === 0 ? [] : eligibleNodes.filter(({ id }) => nodeVolumes.has(id))
     const reason =
       folderFiles.length === 0
-        ? `${folder} is not among the stack’s files`
+        ? `the stack’s files do not include the folder ${folder}`
         : unreachable.length > 0
           ? `${formatList(unreachable)} cannot be reached`
           : null

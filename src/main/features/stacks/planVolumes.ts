@@ -254,7 +254,7 @@ function shareNote(locations: readonly VolumeLocation[]): string {
     formatList(subset.map(({ hostname }) => hostname))
   const absent = locations.filter(({ state }) => state === 'absent')
   const rest = absent.length === 0 ? '' : `; a task on ${names(absent)} will get an empty local volume`
-  return `A share on ${names(locations.filter(isShare))}${rest}`
+  return `Set up as a network share on ${names(locations.filter(isShare))}${rest}`
 }
 
 /**
@@ -290,8 +290,8 @@ function findMissingShare(
       code: 'plan.shareMissing',
       message:
         nodesWithoutShare.length === 0
-          ? `On ${share.hostname}, the external volume ${name} is a network share. Swarmdeck could not check whether the volume also exists on ${names(uncheckedNodes)}. On a node without it, ${formatList(services)} will get an empty local volume.`
-          : `On ${share.hostname}, the external volume ${name} is a network share, but ${formatList(services)} will get ${local.length === 0 ? 'an empty' : 'a'} local volume on ${names(nodesWithoutShare)}.`,
+          ? `Swarmdeck could not check whether the external volume ${name} exists on ${names(uncheckedNodes)}. If the volume is missing, ${formatList(services)} will get an empty local volume instead of the network share that ${share.hostname} uses.`
+          : `The external volume ${name} is set up as a network share on ${share.hostname}, but not on ${names(nodesWithoutShare)}. There, ${formatList(services)} will get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
       hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Go to Storage and create the volume on those nodes, or declare the volume with driver_opts in the Compose file.`,
       item: name,
       kind: 'volume',

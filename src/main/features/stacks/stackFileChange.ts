@@ -71,7 +71,7 @@ export async function prepareStackFileChange(
   } catch (error) {
     if (error instanceof AppError && error.code === 'stack.fileUnchanged') return error
     if (error instanceof RangeError)
-      return fileUnchangedError('The file’s YAML aliases expand to too much data.')
+      return fileUnchangedError('The file is too large when its YAML aliases are expanded.')
     throw error
   }
 }
@@ -121,7 +121,9 @@ function getSharePasswordVariables(
         o: stringOf(getPath(mount, 'VolumeOptions', 'DriverConfig', 'Options', 'o')),
       })
       if (password === undefined || countReferences(after) > 1)
-        throw fileUnchangedError(`The password for ${volume} cannot be stored as the variable ${variable}.`)
+        throw fileUnchangedError(
+          `The password for the volume ${volume} cannot be stored in the variable ${variable}.`,
+        )
       return [[variable, password.slice(password.indexOf('=') + 1)]]
     }),
   )

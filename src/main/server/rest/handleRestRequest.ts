@@ -115,7 +115,7 @@ function paginate(response: RestResponse, query: URLSearchParams): RestResponse 
     throw new AppError('input.invalid', 'Enter a whole number of 1 or more.', { field: 'limit' })
   const from = after === null ? 0 : all.findIndex((item, index) => cursorOf(item, index) === after) + 1
   if (after !== null && from === 0)
-    throw new AppError('input.invalid', `${after} is no longer in this list.`, {
+    throw new AppError('input.invalid', `The item “${after}” is no longer in this list.`, {
       field: 'after',
       hint: 'Start again from the first page, without the "after" parameter.',
     })

@@ -97,9 +97,9 @@ export const routes: readonly Route[] = [
   route('GET', '/api/swarm/node-updates', 'List the pending updates of all nodes', call('nodeUpdates', 'list')),
   route('POST', '/api/swarm/node-updates/check', 'Refresh the package lists of all nodes', call('nodeUpdates', 'check')),
   route('POST', '/api/swarm/node-updates', 'Update nodes one at a time', act('node.update')),
-  route('GET', '/api/swarm/network-test', 'Get the latest network test', nodes.networkTest('network')),
+  route('GET', '/api/swarm/network-test', 'Get the results of the latest network test', nodes.networkTest('network')),
   route('POST', '/api/swarm/network-test', 'Test the network between nodes', nodes.networkTest('testNetwork')),
-  route('POST', '/api/swarm/firewall', 'Restrict the swarm ports to the nodes', act('cluster.restrictPorts')),
+  route('POST', '/api/swarm/firewall', 'Allow only nodes to reach the swarm ports', act('cluster.restrictPorts')),
   route('DELETE', '/api/swarm/firewall', 'Remove the swarm port restriction', act('cluster.unrestrictPorts')),
 
   route('GET', '/api/swarm/services', 'List services', call('services', 'list')),

@@ -33,7 +33,7 @@ export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const fields = (data?.services ?? []).flatMap(({ service, fields: changed }) =>
     changed.map(
       ({ name, now, after }) =>
-        `${nameInFile(stack, service)} ${name} ${after === null ? '' : `was ${after}, `}is now ${now ?? 'not set'}`,
+        `“${name}” of ${nameInFile(stack, service)} is now ${now ?? 'unset'}${after === null ? '' : ` (was ${after})`}`,
     ),
   )
   if (data === undefined || fields.length === 0) return null

@@ -61,7 +61,8 @@ function ExportDialog({
           </pre>
           {files.length > 1 && (
             <p className={typography.note}>
-              Also includes {files.flatMap((file) => (file === composeFile ? [] : file.path)).join(', ')}.
+              The export also includes{' '}
+              {files.flatMap((file) => (file === composeFile ? [] : file.path)).join(', ')}.
             </p>
           )}
         </>

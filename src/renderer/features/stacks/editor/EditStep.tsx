@@ -243,7 +243,7 @@ export function EditStep(props: EditStepProps) {
 
 function validateName(name: string, allowedStacks: readonly string[] | null): string | null {
   if (allowedStacks?.includes(name.trim()) === false)
-    return `Your token is limited to ${allowedStacks.join(', ')}.`
+    return `Your token is limited to these stacks: ${allowedStacks.join(', ')}.`
   const parsed = stackName.safeParse(name)
   return parsed.success ? null : (parsed.error.issues[0]?.message ?? 'Enter a name.')
 }

@@ -81,7 +81,7 @@ export function FilesPanel({ source, open, problems, missing, onOpen, onChange }
           <li key={`kept ${path}`} className={classes.missing}>
             <StatusGlyph status="idle" size={13} label="Unchanged" />
             <span>
-              {path} <small>secret, keeps its deployed value</small>
+              {path} <small>this secret keeps its current value</small>
             </span>
             <Button variant="default" size="xs" aria-label={`Replace ${path}`} onClick={() => create(path)}>
               Replace

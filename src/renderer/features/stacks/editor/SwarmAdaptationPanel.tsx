@@ -199,7 +199,7 @@ function TestShareLink({ typed }: { readonly typed: string }) {
   return (
     <p className={classes.quiet}>
       <Link to={`${page}?share=${encodeURIComponent(typed)}`}>Test the share on the nodes</Link> before a
-      service relies on it. If you save the share after the test, you can select it here by name.
+      service relies on it. You can then save the share and select it here.
     </p>
   )
 }

@@ -105,6 +105,6 @@ export function sourceWithVolume(
     if (mounted.trimEnd() !== text.trimEnd()) return withText(withEntry, path, mounted)
   }
   throw new AppError('stack.fileUnchanged', `The mount cannot be added to ${mount.service} automatically.`, {
-    hint: 'The service is missing from the Compose files, uses inline YAML syntax, or inherits its mounts. Clear “Mounted by”, then add the mount in the editor.',
+    hint: 'Clear the “Mounted by” field, then add the mount in the editor. This is necessary if the service uses inline YAML, inherits its mounts or is not in the Compose files.',
   })
 }

@@ -50,7 +50,7 @@ describe('cluster completions', () => {
   it('offer images, external names and share profiles', () => {
     expect(at('services web', 'image')).toContain('registry.lab:5000/web:1.0 (runs in the cluster)')
     expect(at('volumes data', 'name')).toContain('media (in the cluster)')
-    expect(at('volumes data')).toContain('driver_opts of uploads (nfs share 10.0.0.5)')
+    expect(at('volumes data')).toContain('driver_opts of uploads (nfs share on 10.0.0.5)')
   })
 
   it('do not offer objects that the files already declare', () => {

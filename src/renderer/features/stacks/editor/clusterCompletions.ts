@@ -117,7 +117,7 @@ const externalCompletion = (kind: Kind, name: string): Completion => ({
 const toShareCompletion = ({ name, share }: ClusterNames['shares'][number]): Completion => ({
   label: `driver_opts of ${name}`,
   type: 'text',
-  detail: `${share.kind} share ${share.server}`,
+  detail: `${share.kind} share on ${share.server}`,
   apply: snippet(
     [
       'driver: local',

@@ -83,7 +83,7 @@ function ItemChange({
   readonly item: PlanItem | undefined
 }) {
   if (plan === null) return <span className={typography.note}>plan not saved</span>
-  if (item === undefined) return <span className={typography.note}>not included</span>
+  if (item === undefined) return <span className={typography.note}>not in this deploy</span>
   const fields = item.verb === 'update' ? changedFields(item).map((field) => field.name) : []
   return (
     <span className={classes.outcome}>

@@ -62,7 +62,9 @@ it('compares two revisions by configuration, files and changes made', async () =
   )
   await userEvent.click(comparison.getByRole('radio', { name: 'Changes made' }))
   const changes = within(await comparison.findByRole('table', { name: 'Changes made' }))
-  expect(changes.getByRole('row', { name: /^of_r2/ })).toHaveTextContent('of_r2 not included Updateimage')
+  expect(changes.getByRole('row', { name: /^of_r2/ })).toHaveTextContent(
+    'of_r2 not in this deploy Updateimage',
+  )
   expect(changes.getByRole('columnheader', { name: /^Revision 2/ })).toHaveTextContent('Rolled back')
 })
 

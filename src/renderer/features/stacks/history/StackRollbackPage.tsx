@@ -59,8 +59,7 @@ export function StackRollbackPage() {
           note={
             <>
               revision {revision.number} {note}
-              {(source.kept ?? []).length > 0 &&
-                ' · secrets named in the files will keep their current values'}
+              {(source.kept ?? []).length > 0 && ' · the stack’s secrets will keep their current values'}
             </>
           }
           actions={
