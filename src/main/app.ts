@@ -112,8 +112,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const { store, clusters, nodeLinks } = core
   const run: RunAction = (...args) => lateBindings.operations.get().operations.run(...args)
   const tools: GetTools = (...args) => lateBindings.all.get().tools(...args)
-  // Previews refresh every few seconds. Do not let them retry credentials that a node has rejected, because
-  // every refresh would be another failed login.
+  // Action previews do not retry credentials that a node has rejected. They refresh every few seconds, and
+  // each refresh would be another failed login.
   const previewTools: GetTools = (connection, caller) => ({
     ...tools(connection, caller),
     nodeHost: (nodeId, signal) => nodeLinks.hostUnlessRefused(connection.id, nodeId, signal),
@@ -322,8 +322,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
     const connected = saved.filter((id) => !disconnected.has(id))
     const sum = (ids: readonly string[], count: (id: string) => number): number =>
       ids.reduce((total, id) => total + count(id), 0)
-    // If several Swarmdeck processes share a database, only the process that holds the background lock runs
-    // automation rules. The other processes report no enabled rules.
+    // Several Swarmdeck processes can share a database. The one that holds the background lock runs the
+    // automation rules, and the others report zero enabled rules.
     const runsElsewhere = background !== null && !background.held && background.holder() !== null
     return {
       enabledRules: runsElsewhere

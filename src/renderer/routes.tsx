@@ -202,8 +202,8 @@ const routes: RouteObject[] = [
 ]
 
 /**
- * How long to wait before preloading starts. Waiting for the browser to be idle is not enough, because it is
- * also idle while the first page is still fetching its data.
+ * How long to wait before preloading. An idle callback alone would start too early, because the browser is
+ * idle while the first page waits for its data.
  */
 const PRELOAD_DELAY_MS = 1500
 const PRELOADED_PATHS = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']

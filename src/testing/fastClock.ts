@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks'
 import { onTestFinished, vi } from 'vitest'
 
 const IDLE_STEP_MS = 25
-/** Types of pending I/O that keep the clock from skipping ahead, even though the event loop looks idle. */
+/** The clock does not skip ahead while I/O of these types is pending, even if the event loop looks idle. */
 const EXTERNAL_WORK = /^(?:Process|FSReq|FileHandle|CloseReq|GetAddrInfo|Connect)/
 
 let isRunning = false

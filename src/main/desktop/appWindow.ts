@@ -34,7 +34,7 @@ export class AppWindow {
       if (command === 'browser-forward') this.send({ kind: 'menu', command: 'forward' })
     })
     native.webContents.on('will-prevent-unload', (event) => {
-      // For this event, `preventDefault` allows the unload, because it makes Electron ignore the page's
+      // Despite its name, `preventDefault` lets the page unload here. It tells Electron to ignore the page's
       // `beforeunload` handler.
       if (this.#discardsChanges) event.preventDefault()
       else void this.#confirmDiscard()
@@ -86,9 +86,9 @@ export class AppWindow {
   }
 
   /**
-   * Asks whether to discard unsaved changes, then closes or reloads the window. The page's unload has already
-   * been blocked, because Electron needs an immediate answer and a synchronous dialog would freeze the main
-   * process.
+   * Asks whether to discard unsaved changes. If the user agrees, retries the close or reload. The first
+   * attempt was blocked because Electron cannot wait for an asynchronous dialog, and a synchronous one would
+   * freeze the main process.
    */
   async #confirmDiscard(): Promise<void> {
     const choice = await showMessage(this.native, {

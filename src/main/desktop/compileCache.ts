@@ -8,8 +8,8 @@ interface CompileCacheOptions {
   /** Must contain nothing but this cache, because the folder is deleted when the build changes. */
   readonly folder: string
   /**
-   * The entry bundle, which is used to identify the build. It imports the other bundles by content hash, so it
-   * changes whenever they do.
+   * The entry bundle, which identifies the build. Its imports contain the content hashes of the other
+   * bundles, so a change to any bundle also changes this file.
    */
   readonly entryFile: string
   readonly platform: NodeJS.Platform

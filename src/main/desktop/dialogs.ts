@@ -1,6 +1,6 @@
-// Shows native message boxes. Every box gets a parent window, because a box without a parent can be hidden
-// behind the app. On macOS, such a box also blocks the main process, which stalls automation rules, backups
-// and SSH connections.
+// Shows native message boxes, always with a parent window. Without a parent, a message box can end up behind
+// the app. On macOS, it also blocks the main process, which stalls automation rules, backups and SSH
+// connections.
 import { dialog, shell, type BrowserWindow, type MessageBoxOptions } from 'electron'
 
 export interface Message<Choice extends string> {

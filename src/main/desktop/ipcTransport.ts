@@ -11,10 +11,7 @@ const CLOSED_CHANNEL = 'swarmdeck:closed'
 interface Session {
   readonly id: string
   readonly listeners: TransportListeners
-  /**
-   * Resolves once the backend is ready for requests. If the page sends a message before then, the message is
-   * held until this promise resolves.
-   */
+  /** Resolves once the backend is ready. Messages from the page are held until then. */
   readonly served: Promise<void>
 }
 

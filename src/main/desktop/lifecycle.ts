@@ -41,8 +41,8 @@ export class Lifecycle {
       event.preventDefault()
       this.#runConfirmation(() => this.#confirmQuit())
     })
-    // Exit without confirmation on a signal or system shutdown. Electron's own handlers would kill the
-    // process on a second signal, and can be replaced only after the app is ready.
+    // Exit without confirmation on a signal or system shutdown. These handlers replace Electron's, which kill
+    // the process on a second signal. Replacing them works only after the app is ready.
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => this.#exitNow())
     powerMonitor.on('shutdown', (event?: Electron.Event) => {
       event?.preventDefault()
@@ -65,8 +65,8 @@ export class Lifecycle {
   }
 
   requestClose(window: AppWindow): void {
-    // Ignore windows that are already closing. The taskbar's "Close all windows" closes every window at once,
-    // and one of them must still count as the last.
+    // Treat a window that is closing as already closed. Otherwise, no window would count as the last one when
+    // the user chooses "Close all windows" in the taskbar.
     const isLast = this.#deps.windows.all.every((other) => other === window || other.isClosing)
     // On macOS, closing the last window does not quit the app, so no confirmation is needed.
     if (!isLast || process.platform === 'darwin') void window.close()

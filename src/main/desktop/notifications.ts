@@ -27,8 +27,8 @@ export function createNotifier(windows: Windows, log: Log): (notice: Notice, onC
   }
 
   return (notice, onClick) => {
-    // No notification is needed while the user can see a focused window. On Linux, even a minimized window
-    // can have focus.
+    // Skip the notification if a Swarmdeck window is focused and visible. Focus alone is not enough, because
+    // on Linux a minimized window can have focus.
     if (BrowserWindow.getFocusedWindow()?.isMinimized() === false) return
     if (!Notification.isSupported()) return reportFailure(notice, '')
     const notification = new Notification({ title: notice.title, body: notice.body })

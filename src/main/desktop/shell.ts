@@ -42,7 +42,8 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
     const buttons = { cancel: 'Cancel', yes }
     return (await showMessage(windows.show().native, { type: 'warning', message, detail, buttons })) === 'yes'
   }
-  // macOS cannot pass --hidden to a login item, so check whether the app was opened at login.
+  // macOS does not pass --hidden or any other argument to an app that starts at login. Ask the system how the
+  // app was started instead.
   const isHidden =
     options.hidden || (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin)
   const application = (async () => {

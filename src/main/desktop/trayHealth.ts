@@ -3,7 +3,10 @@ import type { ConnectionSummary } from '../../shared/model/cluster.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import { getClusterStatus, isOffline, type ConnectionStatus } from '../../shared/model/connectionStatus.ts'
 
-/** Worst first. `unknown` ranks above `healthy`, so the icon shows healthy only if every cluster's state is known. */
+/**
+ * Worst first. `unknown` counts as worse than `healthy`, so one cluster in an unknown state keeps the icon
+ * from showing healthy.
+ */
 const HEALTH_ORDER = ['critical', 'degraded', 'unknown', 'healthy'] as const
 export type Health = (typeof HEALTH_ORDER)[number]
 

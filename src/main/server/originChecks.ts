@@ -7,8 +7,8 @@ const loopback = new Set(['127.0.0.1', 'localhost', '::1'])
 export const isLoopback = (listen: string): boolean => loopback.has(listen) || listen.startsWith('127.')
 
 /**
- * Allows loopback hostnames and the hostnames in `names`. If `listen` is not a loopback address, any IP
- * address is allowed too. The port is ignored, because a tunnel may use a different port.
+ * Allows loopback hostnames and those in `names`. A server that listens on a network address also allows any
+ * IP address. The port is ignored, because a tunnel may change it.
  */
 export function isHostAllowed(
   header: string | undefined,

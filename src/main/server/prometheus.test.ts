@@ -92,7 +92,7 @@ const network: NetworkTest = {
   })),
   ways: { data: '-xoo-xoo-' },
   latencies: [],
-  // The second path (n2 to n3) failed in only one test, so its failure is not confirmed yet.
+  // A failure must repeat to be confirmed. The path from n2 to n3 has failed only once.
   broken: [
     { ...brokenPath, remedies: [] },
     { ...brokenPath, remedies: [], from: 'n2', to: 'n3', tests: 1 },

@@ -74,8 +74,8 @@ export async function scrape(
       }
     }),
   )
-  // Reading resource usage takes a connection to every node. To limit open connections, read it for only some
-  // clusters.
+  // Limit the number of clusters whose resource usage is read, because reading it opens a connection to each
+  // node.
   const sizes = new Map(
     summaries.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
   )

@@ -261,7 +261,8 @@ describe('a token for one cluster', () => {
       ['setup.create', {}],
       ['stacks.readFolder', { path: '/' }],
       ['alerts.removeRule', { id: 'x' }],
-      // Removing a backup needs access to all clusters, because they share the backup destinations.
+      // Backup destinations are shared between clusters, so only a token for all clusters may remove a
+      // backup.
       ['actions.run', { connectionId: other, action: { kind: 'backup.remove', copies: [copy] } }],
     ] as const
     for (const [name, input] of shared)

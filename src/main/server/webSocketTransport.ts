@@ -29,8 +29,8 @@ export function acceptWebSocketTransports<Session extends { readonly leave: () =
   const server = new WebSocketServer({
     noServer: true,
     maxPayload: MAX_CLIENT_FRAME_LENGTH,
-    // The client offers two subprotocols. Select the subprotocol that does not contain the client's token, so
-    // that the token never appears in the response.
+    // The client sends its token as a second subprotocol. Never select that one, or the response would echo
+    // the token.
     handleProtocols: (offered) => (offered.has(protocol) ? protocol : false),
   })
   return {

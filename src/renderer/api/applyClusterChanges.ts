@@ -109,9 +109,8 @@ function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState
     link: change.link ?? state.link,
     problem: change.problem === undefined ? state.problem : change.problem,
   }
-  // While a new snapshot is loading, keep showing the data that is already on screen. That is usually the
-  // previous snapshot. On the first load of a large swarm, it is the service list, which the backend sends
-  // early.
+  // Keep the current data on screen while a new snapshot loads. There can be data even on the first load,
+  // because the backend sends the service list of a large swarm early.
   const hasPreviousData =
     state.synced || (change.reset ? state.shown.services.length > 0 : state.next !== state.shown)
   if (isLoading && hasPreviousData) return { ...state, ...connectionStatus, next: objects }

@@ -70,8 +70,8 @@ export function useClusterSelect<T>(
 }
 
 /**
- * Creates a function that keeps a value's identity stable. Given a value equal to the previous one, the
- * function returns the previous object, so that React skips a render.
+ * Creates a function that returns its previous result if the new value is equal to it. React then sees the
+ * same object and skips a render.
  */
 function createStabilizer<T>(isEqual: (a: T, b: T) => boolean): (value: T) => T {
   let previous: { readonly value: T } | null = null

@@ -33,8 +33,8 @@ export const appInfoQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.app,
     queryFn: ({ signal }) => client.app.info(undefined, { signal }),
-    // Secrets cannot be saved without the keyring, which may become available after startup. Cache the result
-    // only briefly until it does.
+    // Do not cache "no keyring" for long. The keyring may become available after startup, and secrets cannot
+    // be saved without it.
     staleTime: ({ state }) => (state.data?.secrets.persistent === false ? 5_000 : Infinity),
   })
 
@@ -89,8 +89,8 @@ export const nodeUpdatesQuery = (client: Client, connectionId: string, id: strin
   })
 
 /**
- * Predicts what happens if this node fails. The query is polled, because changes to other nodes do not
- * invalidate it.
+ * Predicts what happens if this node fails. The result also depends on the other nodes. Their changes do not
+ * invalidate this query, so it is polled.
  */
 export const nodeFailureQuery = (client: Client, connectionId: string, id: string) =>
   queryOptions({
@@ -126,8 +126,8 @@ export const nodeTasksQuery = (client: Client, connectionId: string, id: string)
   })
 
 /**
- * Details of the server that runs the node. The available details depend on how Swarmdeck connects to the
- * node, so the connection method (`route`) is part of the query key.
+ * Details of the server that runs the node. `route` is how Swarmdeck connects to the node. It is in the query
+ * key because it determines which details are available.
  */
 export const nodeMachineQuery = (client: Client, connectionId: string, id: string, route: string) =>
   queryOptions({

@@ -7,8 +7,8 @@ import { errorData } from './keepStreamOpen.ts'
 import type { TransportOpener } from './transport.ts'
 
 /**
- * Returns true if a retry may succeed. This includes `port.closed` and `host.otherVersion`, which occur while
- * the always-on host restarts or updates.
+ * `port.closed` and `host.otherVersion` are worth retrying, because they occur while the always-on host
+ * restarts or updates.
  */
 const isTransient = ({ code, retryable }: AppError): boolean =>
   retryable || code === 'port.closed' || code === 'host.otherVersion'
@@ -54,8 +54,8 @@ export const createRelayedTransport =
           const data = errorData(error)
           const failure = AppError.fromData(data)
           onError(data)
-          // Report a permanent error as `rpc.forbidden`, which stops the retries. Repeated failed SSH logins
-          // could get this computer banned from the remote server.
+          // After a permanent error, stop retrying by reporting `rpc.forbidden`. Otherwise, the server could
+          // ban this computer for repeated failed SSH logins.
           reject(isTransient(failure) ? failure : new AppError('rpc.forbidden', data.message))
         })
         .finally(close)

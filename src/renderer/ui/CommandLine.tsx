@@ -8,7 +8,10 @@ export interface CommandLineProps {
   readonly label?: string
   /** Wraps long lines instead of scrolling them. */
   readonly wrap?: boolean
-  /** If true, three or more lines are collapsed to the first command. The copy button still copies all lines. */
+  /**
+   * If true and there are three or more lines, only the first command is shown. The copy button still copies
+   * all lines.
+   */
   readonly folded?: boolean
 }
 

@@ -57,8 +57,8 @@ export interface ConfirmFormProps {
   /** Shown below the error, for example an option to continue anyway. */
   readonly afterError?: ReactNode
   /**
-   * Input fields that affect the text of `intro` and `consequences`. They are placed above that text, so that
-   * they stay in place when the text grows or shrinks.
+   * Inputs shown above `intro` and `consequences`. Use this for inputs that change that text, so that they do
+   * not move when its length changes.
    */
   readonly fields?: ReactNode
   /** Additional fields, shown between the consequences and the command. */

@@ -17,8 +17,8 @@ export function Dash({ label }: DashProps) {
 /** A dash for a value that could not be read. A tooltip shows the reason on hover and focus. */
 export function UnknownValue({ reason }: { readonly reason: string }) {
   return (
-    // This is a button so that keyboard users can focus it to open the tooltip. Table rows manage the tab
-    // order only for links, buttons and inputs.
+    // Use a button, so that keyboard users can focus the dash and see its tooltip. A focusable span would not
+    // do, because table rows manage the tab order of only links, buttons and inputs.
     <button type="button" className={classes.unknown} data-tip={reason} aria-label={`Unknown: ${reason}`}>
       –
     </button>

@@ -68,8 +68,8 @@ export function PathInput({ kind, onChange, suggestions, error, ...props }: Path
 }
 
 /**
- * Returns the path at which the file picker opens. Hidden folders such as `~/.ssh` are hard to find in the
- * picker, so a placeholder that starts with `~/` serves as the fallback.
+ * The file picker opens at the path in the field. It falls back to a placeholder such as `~/.ssh`, because
+ * hidden folders are hard to reach by browsing.
  */
 function startPath(value: string, placeholder = ''): string | undefined {
   if (ABSOLUTE_PATH.test(value)) return value

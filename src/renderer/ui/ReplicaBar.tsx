@@ -1,5 +1,5 @@
-// A small bar that shows how many of the desired replicas are running. The bar's contrast is deliberately low
-// (below 3:1), so the numbers are always shown as text too.
+// Shows running and desired replicas as a small bar and as text. The text is needed for accessibility,
+// because the bar deliberately has low contrast (below 3:1).
 import classes from './ReplicaBar.module.css'
 
 export interface ReplicaBarProps {

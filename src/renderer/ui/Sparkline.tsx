@@ -11,7 +11,10 @@ export interface SparklinePoint {
 
 export interface SparklineProps {
   readonly points: readonly SparklinePoint[]
-  /** No line is drawn between points that are further apart than this, so that missing data appears as a gap. */
+  /**
+   * The largest horizontal distance across which two points are connected. Longer stretches without data
+   * appear as gaps.
+   */
   readonly maxStep: number
   /** The chart color: always 1 for CPU and 2 for memory. */
   readonly color: 1 | 2

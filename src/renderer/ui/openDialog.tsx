@@ -43,8 +43,8 @@ export function openDialog(title: string, content: (control: DialogControl) => R
 }
 
 /**
- * When a dialog closes, it returns focus to the previously focused element. A menu item would be gone by
- * then, so focus the menu's button before opening the dialog.
+ * Moves focus from a menu item to the menu's button before a dialog opens. The dialog restores focus when it
+ * closes, and the menu item no longer exists by then.
  */
 function focusMenuButton(): void {
   const button = document.activeElement?.closest('[role="menu"]')?.getAttribute('aria-labelledby')

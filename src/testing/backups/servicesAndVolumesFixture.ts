@@ -59,7 +59,7 @@ export const volume = (
 })
 
 interface Conditions {
-  /** Tasks to add to those that are generated for the running containers in `volumes`. */
+  /** Extra tasks. A task is already generated for each running container in `volumes`. */
   readonly tasks?: readonly Task[]
   readonly down?: string
   /** A node that is ready, but whose volumes cannot be read. */

@@ -145,9 +145,11 @@ export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] 
       shell(`${processFunctions}\n! is_running "$(cat "$FAKE/change")" || echo running`) !== '',
     workerId: (): string => readFileSync(at('swarmdeck.lock', 'who'), 'utf8').split(' ')[0] ?? '',
     close: (): void => {
-      // Kill the job's process group, which could otherwise wait several minutes for a commit.
+      // Kill the job's process group. Otherwise the job could wait several minutes for Swarmdeck to confirm
+      // its change.
       if (guard?.pid !== undefined) shell(`kill -KILL -${guard.pid} 2>/dev/null || :`)
-      // The process that restarts containers has its own session, and may still be writing here.
+      // Retry the removal, because the process that restarts containers may still be writing files. It runs
+      // in its own session, so it survives the kill above.
       rmSync(baseDir, { recursive: true, force: true, maxRetries: 5 })
     },
   }

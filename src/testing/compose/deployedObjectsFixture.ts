@@ -26,7 +26,8 @@ export function liveFromRequests(requests: readonly RecordedRequest[], stack: st
     ],
     secrets: bodies('secrets').map((Spec) => liveFileObject.parse({ ID: `secret-id-of-${Spec.Name}`, Spec })),
     configs: bodies('configs').map((Spec) => liveFileObject.parse({ ID: `config-id-of-${Spec.Name}`, Spec })),
-    // Leave the address pools empty. A subnet inside a pool could be mistaken for one that Docker assigned.
+    // Define no address pools. Otherwise, a subnet from the stack file could fall inside a pool and look as
+    // if Docker had assigned it.
     pools: { ranges: [], size: 24 },
   }
 }

@@ -8,8 +8,8 @@ import { openHost } from '../../main/core/hosts/openHost.ts'
 export const localDeps = (folder: string): TransportDeps => ({
   homeDir: folder,
   env: { PATH: process.env['PATH'] },
-  // Pretend that macOS is Linux. Tests use this computer as a swarm node, and Swarmdeck runs commands on the
-  // local computer only if its platform is Linux.
+  // Report macOS as Linux, so that tests can use a Mac as a swarm node. Swarmdeck runs local node commands
+  // only on Linux.
   platform: process.platform === 'darwin' ? 'linux' : process.platform,
   dataDir: folder,
   log: () => {},

@@ -14,8 +14,7 @@ export class FakeMachines {
   /** Called before each request is handled, with a description such as `m1 GET /info`. */
   onRequest: (request: string) => void = () => {}
   /**
-   * Simulated clients, keyed by their `x-sender` header. Each function returns whether that client is still
-   * running.
+   * Maps a simulated client's `x-sender` header to a function that returns false once the client has crashed.
    */
   readonly #senders = new Map<string, () => boolean>()
   readonly #engines = new Map<string, FakeEngine>()

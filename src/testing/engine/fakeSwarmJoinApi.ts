@@ -40,8 +40,7 @@ export interface FakeMachine {
   /** Simulates a power loss, so that neither SSH nor Docker responds. */
   dead: boolean
   /**
-   * Replaces the response to the next matching request. If `after` is true, the fake first applies the
-   * request, and then sends the replacement response.
+   * Overrides the response to the next matching request. If `after` is true, the request still takes effect.
    */
   fault: { readonly path: RegExp; readonly response: FakeResponse; readonly after?: boolean } | null
   /** The number of upcoming overlay network tests from this server that should fail. */
@@ -423,7 +422,6 @@ export class MachinesApi {
       }))
   }
 
-  /** A probe succeeds unless its source or target machine is configured to fail. */
   #simulateOverlayProbe(machine: FakeMachine, script: string): string {
     const fails = machine.isolated || machine.overlayFailures > 0
     machine.overlayFailures = Math.max(0, machine.overlayFailures - 1)

@@ -85,7 +85,9 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
   return lab
 }
 
-/** `addExport` creates its exports here. The folder is outside the NFSv4 root, so clients must use NFSv3. */
+/**
+ * The folder for NFS exports created by `addExport`. It is outside the NFSv4 root, so clients must use NFSv3.
+ */
 const EXTRA_EXPORTS = '/srv/extra'
 
 /** Creates an empty 32 MiB NFS export and returns its path. `cleanVm` removes the export. */
@@ -112,8 +114,8 @@ export function resetServers(): void {
 }
 
 /**
- * Removes a node's containers and volumes, and prints any that remain. The Docker CLI takes seconds to start
- * in the VM, so the script runs it only if Docker's folders contain something to remove.
+ * Removes a node's containers and volumes, and prints any that remain. It skips the Docker CLI if Docker's
+ * folders are already empty, because the CLI takes seconds to start in the VM.
  */
 const CLEAN_NODE_SCRIPT = [
   'cd /var/lib/docker',

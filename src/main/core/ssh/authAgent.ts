@@ -58,8 +58,8 @@ function parseListedKey(key: ListedKey): ParsedKey[] {
 }
 
 /**
- * Checks which key files are also loaded in the SSH agent. In the result, `held` lists the keys that the
- * agent has, in the order of `files`. `others` lists the files whose key the agent does not have.
+ * Splits `files` by whether the SSH agent holds the key. `held` has the matching agent keys in file order,
+ * and `others` has the remaining files.
  */
 export async function matchAgentKeys(
   files: readonly string[],
@@ -76,8 +76,8 @@ export async function matchAgentKeys(
 }
 
 /**
- * Wraps one SSH agent key and records whether it was used for signing. ssh2 signs only with a key that the
- * server has accepted, so `hasSigned` reveals whether the server accepted this key.
+ * Wraps one SSH agent key to detect whether the server accepted it. ssh2 asks for a signature only after
+ * acceptance, so check `hasSigned`.
  */
 export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
   readonly #agent: BaseAgent

@@ -32,8 +32,8 @@ export interface HostKeyRecord {
   /** Algorithms of known keys come first, so that the server presents a key that can be verified. */
   readonly algorithms: readonly ServerHostKeyAlgorithm[]
   /**
-   * Whether another saved connection has pinned a fingerprint for this host. A key that differs from that pin
-   * may still be genuine, because a server has one host key per key type and the pin may be for another type.
+   * Whether another saved connection has pinned a fingerprint for this host. A mismatch may be harmless: for
+   * example, the pin may be for the server's RSA key instead of its Ed25519 key.
    */
   readonly isPinnedElsewhere: boolean
 }
@@ -97,8 +97,8 @@ export function buildHostKeyRecord(
   const matching = entries.filter(
     (entry) => entry.matches(name) || (jumpScopedName !== null && entry.matches(jumpScopedName)),
   )
-  // For a port other than 22, OpenSSH also trusts known_hosts entries that have no port, so do the same. A
-  // different key in such an entry does not cause a "host key changed" error.
+  // Like OpenSSH, also trust entries for plain `host` when connecting to `[host]:2222`. If such an entry has
+  // a different key, ignore it instead of reporting a changed key.
   const portlessEntries =
     port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
   const types = [...matching, ...portlessEntries]
@@ -113,8 +113,8 @@ export function buildHostKeyRecord(
       if (revoked.length > 0) return { kind: 'revoked', places: revoked.map((entry) => entry.location) }
       const activeEntries = matching.filter((entry) => !entry.revoked)
       if (activeEntries.some(hasSameKey)) return { kind: 'known' }
-      // Different networks can use the same private address for different servers. A key that was recorded
-      // for this address behind another jump host is therefore not a conflict.
+      // Ignore keys that were saved for this address behind another jump host. On that network, the same
+      // private address may belong to a different server.
       const conflicting = activeEntries.filter(
         (entry) => jumpScopedName === null || !entry.isJumpScoped || entry.matches(jumpScopedName),
       )
@@ -227,9 +227,8 @@ export async function trustHostKey(
   if (error) throw error
   const name = toKnownHostsName(trust.host, trust.port)
   const gate = trust.gate ?? null
-  // known_hosts may already list a different server with the same private address. In that case, save the new
-  // key only for connections through this jump host. If both keys were saved for the plain address, each
-  // server could impersonate the other.
+  // If known_hosts lists another server at this address, trust the new key only behind this jump host.
+  // Trusting both keys everywhere would let the two servers impersonate each other.
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
   const isAddressTaken = direct?.verdict(key).kind === 'changed'
   const names = [...(isAddressTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]

@@ -83,9 +83,8 @@ export class SharedLogin {
     } catch (error) {
       if (this.#attempt.signal.aborted) this.#joinedSession?.release()
       else if (this.#joinedSession) return this.#joinedSession
-      // This login failed, for example because it cannot prompt the user or because the server timed out.
-      // Another connection is currently prompting the user for the same login, so wait for that connection
-      // and use its session.
+      // This login failed (it timed out or could not prompt, for example), but another connection is
+      // prompting for the same credentials. Wait and reuse that connection's session.
       else if (this.#settlePrompt === null && pendingPrompts.has(this.#key)) {
         const sharedSession = await this.#join(false)
         if (sharedSession) return sharedSession

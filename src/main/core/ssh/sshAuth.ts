@@ -46,9 +46,8 @@ export interface SystemSshFallback {
   readonly settings: SshSettings
   readonly ask: PromptUser | null
   /**
-   * Whether the ssh command may show login prompts. They are allowed only for a second factor, so this is
-   * true only if the server requires a key first. Any other server might prompt for a password in place of
-   * the key.
+   * Whether ssh may prompt for a second factor. True only if the server requires a key first. Otherwise ssh
+   * could ask for a password and log in without the key.
    */
   readonly asksNext: boolean
 }
@@ -352,9 +351,9 @@ function createLogin(
       // Try the `none` method first. The server rejects it with a list of the supported methods, and does not
       // count it as a failed login.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // ssh2 does not report when the server accepts an agent key but requires a second factor. The agent
-      // signs only with an accepted key, so assume that a second factor is needed if it has signed, and try
-      // keyboard-interactive. A server that needs another method replies with the methods it supports.
+      // If the agent has signed, the server accepted its key. The login is still incomplete, so a second
+      // factor must be needed, although ssh2 does not report this. Try keyboard-interactive: if that is the
+      // wrong method, the server replies with the methods it supports.
       const wasAgentKeyAccepted = offered?.agentKey?.hasSigned === true
       offered = null
       needsSecondFactor ||= partial || wasAgentKeyAccepted

@@ -59,8 +59,7 @@ export async function openChain(
       // Logins to jump hosts are throttled, because connections to many servers may use one jump host at once.
       const isJumpHost = at < remaining.length - 1 || hop.proxyCommand !== null
       session = await shared.open(() => (isJumpHost ? throttleLogin(hop, open, attempt) : open()))
-      // A reused session already has its own tunnel, so release the session that we opened to the previous
-      // hop.
+      // If an existing session was reused, it has its own tunnel, so `previous` is no longer needed.
       if (session !== newSession) previous?.release()
     }
   } catch (error) {

@@ -47,9 +47,8 @@ export const configuredOptions = async (host: string, deps: SshConfigDeps): Prom
   optionsOf(await readConfig(deps), host)
 
 /**
- * Returns the user that the SSH config sets for each host. Hosts without a user are omitted. Hosts that
- * match only `Host *` are omitted too, because that default must not override the username entered in
- * Swarmdeck.
+ * Returns the usernames that the SSH config sets for these hosts. Skips hosts that match only `Host *`,
+ * because a catch-all default must not override the username entered in Swarmdeck.
  */
 export async function configuredUsers(
   hosts: readonly string[],

@@ -202,8 +202,8 @@ function toSshError(
 ): AppError {
   const text = error.message
   if (error.level === 'client-authentication') return hop.login.getError()
-  // A server disconnects without a message if it has rejected too many keys. A booting server does the same
-  // after accepting a key. Use the number of rejected keys to tell the two cases apart.
+  // A silent disconnect has two possible causes: the server rejected too many keys, or it accepted a key but
+  // is still booting. The number of rejected keys shows which.
   if (/too many authentication failures/i.test(text) || (authenticating && hop.login.countRejectedKeys() > 2))
     return hop.login.getError(true)
   if (authenticating)

@@ -10,8 +10,8 @@ export type SshTransport = net.Socket | PipeChannel
 interface SessionOptions {
   readonly client: HopClient
   /**
-   * The session of the previous hop, or null for the first hop. The caller hands over its reference to that
-   * session, and the new session releases the reference when it closes.
+   * The previous hop's session, or null for the first hop. The new session takes ownership of this reference
+   * and releases it on close.
    */
   readonly before: SshSession | null
   readonly carrier: SshTransport

@@ -68,9 +68,9 @@ export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: 
   identityFiles.filter((file) => !defaultKeyNames.some((name) => file === join(homeDir, '.ssh', name)))
 
 /**
- * Returns the SSH config settings for `hop`. A port other than 22 in `hop` overrides the config.
- * Earlier releases saved a host's address instead of its SSH alias, so an address with no Host line uses the
- * settings of the matching alias.
+ * Returns the SSH config settings for `hop`. A port other than 22 overrides the config. If no Host line
+ * matches, looks for an alias with this address, because earlier Swarmdeck releases saved the address instead
+ * of the alias.
  */
 export async function resolveSshSettings(hop: HopTarget, deps: SshSettingsDeps): Promise<SshSettings> {
   const host = bareHost(hop.host)
@@ -171,7 +171,7 @@ export function toSshSettings(
       .replace(/\$\{(\w+)\}/g, (_, name: string) => deps.env[name] ?? '')
     const path = expandPath(expand(substituted), deps.homeDir)
     if (!isAbsolute(path)) return join(deps.homeDir, '.ssh', path)
-    // ssh ignores HOME and expands ~ to the OS account's home directory, so map such paths to `homeDir`.
+    // Make `~` mean `homeDir`. ssh has already expanded it to the OS account's home directory, ignoring HOME.
     const home = accountHome()
     return path.startsWith(`${home}/`) ? join(deps.homeDir, path.slice(home.length)) : path
   }

@@ -221,8 +221,8 @@ const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHost
     'GlobalKnownHostsFile=none',
     'PermitLocalCommand=yes',
     'LocalCommand=echo ready',
-    // Swarmdeck treats the connection as dead if keepalive replies stop arriving, so ssh must send keepalives
-    // often. The high ServerAliveCountMax stops ssh itself from disconnecting during a short outage.
+    // Send keepalives often, because Swarmdeck uses the replies to detect a dead connection. The high
+    // ServerAliveCountMax keeps ssh itself from disconnecting during a short outage.
     'ServerAliveInterval=2',
     'ServerAliveCountMax=450',
     `IdentitiesOnly=${settings.identitiesOnly ? 'yes' : 'no'}`,

@@ -25,8 +25,8 @@ export interface ApplyServiceOptions {
   readonly wanted: DesiredService
   readonly ids: ObjectIds
   /**
-   * The value of the X-Registry-Auth header. If it is undefined, the service keeps its stored credentials,
-   * unless the new image comes from a different registry.
+   * The X-Registry-Auth header. If it is undefined and the image's registry is unchanged, the service keeps
+   * its credentials.
    */
   readonly registryAuth: string | undefined
   /** Fetches the current networks, because the deploy may have just created some. */

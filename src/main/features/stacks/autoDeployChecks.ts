@@ -49,8 +49,8 @@ export function checkUnattendedPlan(
   for (const service of services) {
     const { name, live, spec, lookupError } = service
     const image = imageOf(spec)
-    // Ignore a failed registry lookup if the service already runs this image without a digest. Such an image
-    // may exist only on the nodes.
+    // If the service already runs this image without a digest, the image may exist only on the nodes. A
+    // failed registry lookup is expected in that case.
     const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
     if (lookupError !== undefined && !isLocalImage)
       // Unlike `stack.blocked`, this error code makes the automation rule retry the deploy.
@@ -122,8 +122,8 @@ function repeatsEarlierRollback(
     (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
   )
   if (history[index]?.revision.outcome !== 'rolledBack') return false
-  // A revision is marked as rolled back if any of its services was rolled back. If this service still runs
-  // that revision's image and settings, the rollback must have been for a different service.
+  // The whole revision is marked as rolled back even if only one service failed. If this service still runs
+  // the revision's image and settings, it was not the one that failed.
   if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
   const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
   return baseline === undefined || !matches(baseline)

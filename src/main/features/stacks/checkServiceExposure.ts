@@ -66,8 +66,8 @@ function removePorts(file: YamlFile, { service, targets }: ServicePorts): string
   })
   if (remainingPorts.length === ports.items.length) return null
   ports.items = remainingPorts
-  // Remove the `ports` key if its list is now empty. With a merge key (`<<`) or a tag such as `!override`,
-  // keep the empty list, because it may override inherited ports.
+  // Remove an empty `ports` list only if it cannot be overriding inherited ports. A merge key (`<<`) or a tag
+  // such as `!override` is a sign that it might be.
   if (remainingPorts.length === 0 && !hasKey(definition, '<<') && ports.tag === undefined)
     dropKey(definition, 'ports')
   return file.text()

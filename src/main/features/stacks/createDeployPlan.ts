@@ -317,8 +317,8 @@ const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string 
 const taskRecord = z.looseObject({ ServiceID: z.string() })
 
 /**
- * Counts starting tasks as running. GET /services does not count them, so a starting service would look the
- * same as a service whose tasks have exited.
+ * Adds tasks that are still starting to the running count from GET /services. Otherwise, a service that is
+ * starting would look as if its tasks had exited.
  */
 async function withStartingTasks(
   engine: Engine,

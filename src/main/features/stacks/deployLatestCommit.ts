@@ -50,9 +50,8 @@ export async function deployNewest(
     signal,
   )
   try {
-    // If the plan would create every service, someone has removed the stack, and this deploy must not
-    // recreate it. This check uses the plan because the plan is more up to date than the cached cluster
-    // state.
+    // Do not recreate a stack that someone has removed. In that case, the plan lists every service as new.
+    // Check the plan, because the cached cluster state may be out of date.
     if (pendingPlan.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
       throw stackRemovedError(stack)
     if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== lastRevision.revision.id)

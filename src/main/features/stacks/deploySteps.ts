@@ -109,7 +109,7 @@ export function runDeploySteps(
         })
         if (sent === null) return stoppedBeforeResponse
         const { id, warnings } = sent.value
-        // If no credentials are sent, the service keeps its stored credentials unless the registry changed.
+        // Without new credentials, the service keeps its current ones as long as the registry is the same.
         const keepsCurrentCredentials = live !== null && getCredentialSource(live, imageOf(spec)) === 'spec'
         if (credentials !== null || !keepsCurrentCredentials)
           callbacks.onCredentialsChange?.(id, credentials ?? '')

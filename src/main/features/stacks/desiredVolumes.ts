@@ -48,8 +48,8 @@ export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolum
 }
 
 /**
- * Reads a volume's driver options from its mount. A mount with neither a driver config nor a stack label
- * refers to an external volume. In that case, the result's `asked` field is null.
+ * Reads a volume's driver options from its mount. `asked` is null for an external volume, whose mount has no
+ * driver config and no stack label.
  */
 function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwordMark'> {
   const config = getPath(mount, 'VolumeOptions', 'DriverConfig')

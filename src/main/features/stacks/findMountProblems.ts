@@ -9,9 +9,8 @@ const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
 const OPTIONS = ['VolumeOptions', 'DriverConfig', 'Options']
 
 /**
- * Finds databases whose volume is mounted on a parent of the data folder. The image declares the data folder
- * itself as a volume, so Docker mounts an anonymous volume there. The data therefore never reaches the
- * intended volume.
+ * Finds databases that mount their volume too high up, such as at /var/lib instead of /var/lib/mysql. The
+ * image declares the data folder as a VOLUME, so the data ends up in an anonymous volume instead.
  */
 export function findHiddenDatabaseMounts(
   services: ReadonlyArray<{ readonly name: string; readonly spec: Json; readonly live: unknown }>,

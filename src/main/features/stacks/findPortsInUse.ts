@@ -49,8 +49,8 @@ export function findPortsInUse({
 }
 
 /**
- * Does not report an ingress port that another service already uses. Swarm rejects such a deploy, and a
- * separate check reports the conflict as an error.
+ * Ignores conflicts between an ingress port and another service. Swarm rejects those, so a separate check
+ * reports them as errors.
  */
 const isConflict = (
   { service }: PortBinding,

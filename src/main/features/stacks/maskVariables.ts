@@ -24,8 +24,8 @@ export function findSecretValues(sources: readonly StackSource[]): string[] {
 }
 
 /**
- * Returns the lines of the stored `.env` file. A secret variable is stored as `NAME` instead of `NAME=value`,
- * so `has('NAME')` on the result tells whether that variable is secret.
+ * Returns a set for checking whether a variable in the stored `.env` file is secret. The set holds the file's
+ * lines, and a secret's line is just `NAME`, without `=value`.
  */
 function bareNames(source: StackSource): ReadonlySet<string> {
   const lines = new Files(source, null).dotEnv?.text.split('\n') ?? []
@@ -58,8 +58,8 @@ export function maskFields(values: readonly string[], fields: readonly PlanField
       text === null ? null : maskText(values, text),
     )
     if (before === undefined || after === undefined) return field
-    // The old value may contain a secret that Swarmdeck does not know, such as one deployed with the Docker
-    // CLI. So if the old value has fewer masked parts than the new value, hide all of it.
+    // Hide the whole old value if fewer secrets were masked in it than in the new value. It may contain a
+    // secret that Swarmdeck has never seen, such as one deployed with the Docker CLI.
     const now =
       before !== null && countNewMasks(field.now, before) < countNewMasks(field.after, after)
         ? MASKED_VALUE
@@ -84,8 +84,8 @@ export function maskText(values: readonly string[], text: string): string {
 }
 
 /**
- * Returns the pattern used to find a secret value. If the value is a plain word such as `postgres`, the
- * pattern does not match inside paths or longer names, such as `/var/lib/postgresql` or `postgres-data`.
+ * Returns the search pattern for a secret. A plain word matches only on its own, so the password `postgres`
+ * is not masked in `/var/lib/postgresql` or `postgres-data`.
  */
 const toSearchPattern = (value: string): string | RegExp =>
   /^[a-z]{1,12}$/i.test(value) ? new RegExp(`(?<!/)${value}(?![\\w-])`, 'g') : value

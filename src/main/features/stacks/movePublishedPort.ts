@@ -34,8 +34,8 @@ export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]
     const unblocked = remaining.filter(
       (each) => !remaining.some(({ name }) => owners.get(each.name)?.has(name) === true),
     )
-    // If every remaining service is waiting for another's port, none can go first. Put them all in one batch,
-    // so that this `while` loop ends. `findPortCycles` reports this case as an error.
+    // If the remaining services are all waiting for each other's ports, put them in one batch to avoid an
+    // endless loop. `findPortCycles` reports the deadlock as an error.
     const group = unblocked.length === 0 ? remaining : unblocked
     groups.push(group)
     remaining = remaining.filter((each) => !group.includes(each))

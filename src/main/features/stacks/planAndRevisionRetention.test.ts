@@ -154,7 +154,7 @@ describe('revisions', () => {
       profiles: [],
     }
     expect(JSON.stringify(withoutSecrets(source, ['key.txt']))).not.toContain('hush')
-    // A revision already has a list of its secret files, so the duplicate list in `kept` is not stored.
+    // `kept` is dropped because it duplicates the revision's list of secret files.
     expect(withoutSecrets({ ...source, kept: ['key.txt'] }, ['key.txt'])).not.toHaveProperty('kept')
   })
 })

@@ -260,8 +260,8 @@ export function findOrphanedServices(orphans: readonly string[], prune: boolean)
 }
 
 /**
- * Adds a note if services have `swarm.cronjob` labels, but the swarm-cronjob scheduler is neither running nor
- * part of this stack. Without the scheduler, the labels have no effect.
+ * Adds a note if `swarm.cronjob` labels will have no effect. They need the swarm-cronjob scheduler, either
+ * already running or in this stack.
  */
 export function findCronjobLabels(
   desired: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,

@@ -112,8 +112,8 @@ export async function renameChangedObjects(
 }
 
 /**
- * Plans a deploy of the newest files. The plan prunes services only if the last deploy had a service that the
- * new files no longer define. A service that was added to the stack manually does not trigger pruning.
+ * Plans a deploy of the newest files. Pruning is turned on if a service was deleted from the files since the
+ * last deploy. A manually added service does not turn it on.
  */
 export async function planNewest(
   context: PlanContext,

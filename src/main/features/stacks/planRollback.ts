@@ -13,8 +13,8 @@ export interface PlanRevisionOptions {
   /** The revision's ID. */
   readonly revision: string
   /**
-   * Whether to remove services that are not in the revision's files. Defaults to true only if all of those
-   * services were added by later revisions.
+   * Whether to remove services that are not in the revision's files. By default, they are removed only if
+   * later revisions added them all.
    */
   readonly prune?: boolean | undefined
   /** Defaults to the setting that the target revision was deployed with. */
@@ -80,8 +80,8 @@ export async function planRevision(
   )
   if (prune !== undefined || pendingPlan.removed.every(({ name }) => added.has(name)))
     return { targetRevision, pendingPlan }
-  // Pruning would also remove a service that did not come from a later revision, such as a manually created
-  // service. To keep that service, plan again without pruning.
+  // Plan again without pruning. At least one of the extra services was not added by a later revision (it may
+  // have been created manually), so the rollback must keep it.
   context.stacks.plans.drop(pendingPlan.plan.id)
   return { targetRevision, pendingPlan: await createPlan(false) }
 }

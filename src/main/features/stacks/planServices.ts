@@ -52,8 +52,8 @@ export function planServices(
     const existing = live.services.find((each) => each.name === name) ?? null
     const image = imageOf(requested)
     const resolveImage = resolveModeFor(name)
-    // Services with the same image share one registry lookup. Use its result only if this service needs its
-    // image resolved to a digest.
+    // Ignore the lookup result if this service does not need a digest. The lookup may have been made for
+    // another service with the same image.
     const imageLookup = shouldResolveImage(toDockerService(existing), requested, resolveImage)
       ? (imageLookups.get(image) ?? null)
       : null
@@ -83,8 +83,8 @@ export function planServices(
       live: existing,
       changes,
       image,
-      // Use the image from the final spec, because it can differ from the image in the stack file. If the
-      // registry lookup is skipped, the spec may keep an image that a user set manually.
+      // Check the image in `spec`, not the one in the stack file. Without a registry lookup, `spec` may keep
+      // an image that a user set manually.
       keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
       ...(imageLookup?.failure !== undefined && { lookupError: imageLookup.failure.reason }),
     }
@@ -98,8 +98,8 @@ export function planServices(
 }
 
 /**
- * Automatic deploys skip unchanged services, except for failed jobs. Otherwise, a deploy could report success
- * even though a job, such as a database migration, never completed.
+ * An automatic deploy reruns a failed job even if it is unchanged. Otherwise, the deploy could report success
+ * although a database migration, for example, never completed.
  */
 function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterState): boolean {
   if (status.runs === null || status.running > 0 || services.get(id)?.health === 'complete') return false

@@ -84,7 +84,7 @@ const emptyVolumeWarning = (volume: string, folder: string, reason: string): Pla
   place: null,
 })
 
-/** Returns null unless the service mounts this volume as a replacement for a bind-mounted folder. */
+/** Finds the mount in which this volume replaces a bind-mounted folder, or returns null. */
 function findFolderMount({ name: service, spec }: DesiredService, volume: string) {
   const container = getPath(spec, 'TaskTemplate', 'ContainerSpec')
   const mount = listOf(getPath(container, 'Mounts')).find((each) => getPath(each, 'Source') === volume)

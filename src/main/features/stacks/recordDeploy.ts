@@ -124,8 +124,8 @@ export async function recordDeploy(
 }
 
 /**
- * Whether `source` matches the files of the last deploy. Fetching the same commit again normally does not
- * count as a change. After a rollback it does count.
+ * Whether `source` matches the files of the last deploy. The time of the Git fetch is ignored, except after a
+ * rollback.
  */
 function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
   const sources = history.map(({ document }) => document.source)

@@ -26,9 +26,8 @@ export function keepsCredentials(
 }
 
 /**
- * If an update sends no registry credentials, Docker can reuse those of the service's current or previous
- * spec. This function picks whichever of the two specs uses the same registry as the new image. Returns null
- * if neither does.
+ * Chooses which spec Docker takes registry credentials from if an update sends none: the current or the
+ * previous spec. Returns null if neither uses the new image's registry.
  */
 export const getCredentialSource = (
   { spec, imageBefore = '' }: LiveService,
@@ -36,9 +35,8 @@ export const getCredentialSource = (
 ): RegistryAuthSource => getRegistryAuthSource(image, imageOf(spec), imageBefore)
 
 /**
- * Returns true if the saved registry credentials are known to differ from the credentials that Swarmdeck last
- * sent with the service. The service then needs an update, so that nodes can still pull its image after a
- * password change.
+ * True if Swarmdeck's saved registry credentials are known to have changed since it deployed the service. The
+ * service then needs an update, so that nodes can pull its image with the new password.
  */
 export function hasNewerCredentials(
   live: LiveService | null,

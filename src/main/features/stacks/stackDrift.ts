@@ -37,9 +37,9 @@ export function findStackDrift(
     const fields = serviceRevision.drift.map((name) => ({
       name,
       now: liveFields.get(name)?.shown ?? null,
-      // A revision stores only a hash of each deployed value. The value itself is rebuilt from the revision's
-      // files. If the rebuilt value does not match the stored hash, the deployed value is unknown. This
-      // happens, for example, if the deploy added a digest to the image.
+      // Revisions store only a hash of each value, so the value is rebuilt from the files and checked against
+      // that hash. On a mismatch, report it as unknown. For example, the deploy may have added a digest to
+      // the image.
       after: digests[name] === deployed[name] ? (deployedFields.get(name)?.shown ?? null) : null,
       drift: true,
     }))

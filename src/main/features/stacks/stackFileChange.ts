@@ -89,8 +89,8 @@ async function prepareChange(
       `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
     )
   const { number, outcome } = from.revision
-  // The files of a failed stack deploy do not describe the running stack, so do not edit them. `plan` is null
-  // if the revision records a single service update instead of a stack deploy.
+  // After a failed stack deploy, the files do not match the running stack, so do not edit them. This check
+  // skips revisions from a single service update, which have no `plan`.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
   const source = getRevisionSource(from, tools.stacks)

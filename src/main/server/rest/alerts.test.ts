@@ -25,7 +25,7 @@ it('shows a failed rule in the alerts and metrics of its own stack, and of no ot
     name: 'Scale up',
     on: true,
     when: { kind: 'schedule', words: 'yearly', cron: '0 0 1 1 *', timeZone: 'UTC' },
-    // This action fails, because `from` expects 99 current replicas and the service has fewer.
+    // This action fails on purpose: `from` must match the current replica count, which is not 99.
     actions: [{ kind: 'service.scale', service: 'shop_web', replicas: 100, from: 99 }],
   })
   await admin.services.list({ connectionId })

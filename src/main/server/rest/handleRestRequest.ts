@@ -124,7 +124,6 @@ function paginate(response: RestResponse, query: URLSearchParams): RestResponse 
   return { ...response, data, extra: { ...response.extra, next: cursorOf(data.at(-1), from + pageSize - 1) } }
 }
 
-/** Returns an item's pagination cursor: its ID, or else its name, or else its 1-based position. */
 function cursorOf(item: unknown, index: number): string {
   const { id, name } = recordOf(item)
   return textOf(id) || textOf(name) || String(index + 1)

@@ -55,7 +55,8 @@ export class SchemaCollector {
     for (const [id, schema] of Object.entries(components)) metadata.add(schema, { id })
     for (const schema of action.options) metadata.add(schema, { id: `Action.${schema.shape.kind.value}` })
     const all = z.object(Object.fromEntries(this.#pending.map(({ schema }, index) => [index, schema])))
-    // With `io: 'input'`, objects allow additional properties, so a new response field does not break clients.
+    // `io: 'input'` makes the schemas allow unknown properties, so that adding a response field later does
+    // not break clients.
     const text = JSON.stringify(
       z.toJSONSchema(all, { io: 'input', unrepresentable: 'any', metadata, override }),
     )
@@ -81,8 +82,8 @@ function override({
   zodSchema: unknown
   jsonSchema: z.core.JSONSchema.BaseSchema
 }): void {
-  // Drop regex patterns that use flags. JSON Schema does not support flags, and without its flags a pattern
-  // would reject valid values.
+  // Omit patterns that use regex flags such as `i`. JSON Schema has no flags, so such a pattern would reject
+  // valid values.
   if (zodSchema instanceof z.ZodString && zodSchema.def.checks?.some(hasRegexFlags)) {
     delete jsonSchema.pattern
     delete jsonSchema.allOf

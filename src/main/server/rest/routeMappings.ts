@@ -21,8 +21,8 @@ interface CallOptions<M> extends Pick<Handler, 'status'> {
   /** If set, the response contains only this field of the method's result. */
   readonly pick?: ResultField<M>
   /**
-   * If set, a method that makes changes is canceled when the caller disconnects. Read-only methods are
-   * always canceled on disconnect.
+   * Cancels the call if the client disconnects. Only methods that make changes need this option, because
+   * reads are always canceled.
    */
   readonly cancelable?: true
 }

@@ -58,8 +58,8 @@ export function waitFromQuery(request: RestRequest, defaultSeconds = 0): Wait {
 }
 
 /**
- * Converts the `wait` field of a request body to a `Wait`. A timeout counts as an error only if the client
- * explicitly asked to wait for more than 0 seconds.
+ * If the body specifies a positive `wait`, exceeding that time is an error. Exceeding the default time is
+ * not.
  */
 export const waitFromBody = (wait: number | undefined, defaultSeconds: number): Wait => ({
   seconds: wait ?? defaultSeconds,

@@ -48,7 +48,7 @@ export function findGaps(times: readonly number[], lines: readonly Values[]): re
     const isEnd = index === times.length - 1
     if (start === null || (isEmpty && !isEnd)) continue
     const missing = index - start + (isEmpty ? 1 : 0)
-    // A gap extends from the last value before it to the first value after it.
+    // Draw the gap between the known samples on either side.
     if (missing > 1) gaps.push({ from: times[Math.max(0, start - 1)] ?? time, to: time })
     start = null
   }
@@ -95,8 +95,8 @@ export function spreadOut(positions: readonly number[], minGap: number, height: 
 }
 
 /**
- * Whether the upper half of the chart is the emptier half near sample `index`. The tooltip goes in the
- * emptier half, so that it covers less data.
+ * True if the values near sample `index` are mostly in the lower half of the chart. The tooltip then goes in
+ * the upper half, where it covers less data.
  */
 export function isUpperHalfFree(
   lines: readonly { readonly values: Values }[],

@@ -135,8 +135,8 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const listWidth = isBeside ? (width ?? 0) * LIST_WIDTH_RATIO : (width ?? 0)
   const checkboxWidth = isSelectable ? CHECKBOX_WIDTH_PX : null
   const edgeWidth = OUTER_PADDING_PX + (checkboxWidth ?? OUTER_PADDING_PX)
-  // Join the widths into a string, so that the layout is recomputed only when a width changes.
-  // Recomputing the layout re-renders every row.
+  // Use a string instead of an array, so that the next `useMemo` compares the widths by value. A new array
+  // would recompute the layout and re-render every row.
   const preferredWidthsKey = useMemo(
     () => getPreferredWidths(enabledColumns, rows).join(' '),
     [enabledColumns, rows],

@@ -181,8 +181,8 @@ function getReducedColumns<Row>(columns: readonly Column<Row>[], sortedBy: strin
   const isEssential = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
     index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)
   const last = columns.findLastIndex(isEssential)
-  // The last cell of a row gets extra padding, which would shift a right-aligned value. So if the last
-  // essential column is right-aligned, keep one empty cell after it.
+  // If the row would end with a right-aligned column, keep one empty cell after it. Otherwise its value would
+  // shift, because the last cell gets extra padding.
   return columns
     .slice(0, last + (columns[last]?.align === 'right' ? 2 : 1))
     .map((column, index) => (isEssential(column, index) ? column : { ...column, cell: () => null }))

@@ -16,7 +16,7 @@ export interface TableRowProps<Row> {
   readonly index: number
   readonly columns: readonly Column<Row>[]
   readonly reason: ((row: Row) => RowReason | null) | undefined
-  /** A row can have a second line that explains a problem. This is the ID of the column where that line starts. */
+  /** The ID of the column under which the row's problem description starts. */
   readonly reasonColumn: string
   readonly quiet: boolean
   readonly selectable: boolean
@@ -103,8 +103,8 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
 }
 
 /**
- * Whether this is a plain click on the row, outside its controls. React also bubbles clicks from menus and
- * dialogs in portals, and those do not count.
+ * Whether this is a plain click on the row, outside its controls. Ignores clicks in menus and dialogs, which
+ * React bubbles up to the row through portals.
  */
 const isOnRowItself = ({ target, currentTarget, ctrlKey, metaKey, shiftKey }: MouseEvent): boolean =>
   target instanceof Element &&

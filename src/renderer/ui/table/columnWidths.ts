@@ -36,8 +36,8 @@ export interface ColumnWidths {
 }
 
 /**
- * Gives each column its minimum width, and then widens it toward its preferred width. Any remaining space
- * goes to `grow` columns that are not sized by their text (`characters`).
+ * Starts each column at its minimum width and widens it toward its preferred width. The remaining space is
+ * split among columns that set `grow` but not `characters`.
  */
 export function columnWidths<Row>(
   columns: readonly Sized<Row>[],
@@ -81,8 +81,7 @@ export function tableLayout<Row>(
   available: number,
 ): TableLayout<Row> {
   const requested = new Map(columns.map(({ id }, index) => [id, preferred[index] ?? 0]))
-  // Widen the name columns to fit their text before deciding which columns fit. As a result, optional columns
-  // such as sparklines may be hidden.
+  // Widen the name columns first, so that full names take priority over optional columns such as sparklines.
   const adjustedColumns = columns.map((column) =>
     column.hideable === false && column.characters !== undefined
       ? {

@@ -40,7 +40,8 @@ export function useStableOrder(
   const retained = isInUse && last?.queryKey === queryKey ? last.order : null
   const order = stableOrder(retained, sorted, existing)
   const isUnchanged = last?.queryKey === queryKey && isSame(last.order, order)
-  // Save the order for the next render. This does not cause a render loop, because `isUnchanged` will be true.
+  // Save the order. Setting state while rendering does not loop here, because `isUnchanged` is true on the
+  // next render.
   if (!isUnchanged) setLast({ queryKey, order })
   return isUnchanged ? last.order : order
 }

@@ -17,8 +17,8 @@ export interface RowKeysInput {
   /** Receives letter keys that the table does not handle itself. */
   readonly onLetter: (key: string, id: string) => void
   /**
-   * Called when Escape is pressed. It closes the details pane if the pane is open below the table. Otherwise
-   * it clears the selection or, if nothing is selected, the filter.
+   * Called on Escape. Does the first of these that applies: closes the pane below the table, clears the
+   * selection, or clears the filter.
    */
   readonly onEscape: () => void
 }

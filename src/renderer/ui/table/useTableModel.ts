@@ -94,7 +94,7 @@ function nestChildRows<Row>(
 
 interface FilterResult<Row> {
   readonly rows: readonly Row[]
-  /** Maps each facet ID to the rows that are hidden only by that facet. These rows pass all other filters. */
+  /** For each facet ID, the hidden rows that would appear if that facet were cleared. */
   readonly withoutFacet: ReadonlyMap<string, readonly Row[]>
 }
 

@@ -1,5 +1,5 @@
-// Docker CLI releases differ in a few request fields that have no effect. Swarmdeck imitates the CLI release
-// that matches the daemon, so tests ignore these fields in recordings made with a newer CLI.
+// Lets tests ignore harmless differences between the requests of Docker CLI releases. Swarmdeck imitates the
+// CLI from the daemon's release, but some recordings were made with a newer CLI.
 import type { RecordedRequest } from './recordingEngine.ts'
 
 export const cliByApiVersion = { '1.41': '20.10', '1.45': '26.1', '1.51': '28.5' } as const

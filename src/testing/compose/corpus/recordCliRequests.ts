@@ -54,8 +54,8 @@ export async function record(cli: DockerCli, options: DeployOptions): Promise<Re
     return {
       cli: cli.version,
       refused,
-      // Discard any requests that the CLI sent before it rejected the file, because Swarmdeck sends no
-      // requests for a rejected file.
+      // The CLI may send some requests before it rejects a file, but Swarmdeck sends none. Discard them, so
+      // that the results are comparable.
       requests: refused === null ? sortRequests(replaceLocalPaths(engine.requests, options.folder)) : [],
     }
   } finally {

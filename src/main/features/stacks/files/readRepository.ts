@@ -74,8 +74,8 @@ export async function readEarlierCommit(
       return await readRepository({ url, path, ref: commit }, deps, signal)
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error
-      // Error messages vary between Git servers, so they cannot distinguish a missing commit from an
-      // unreachable repository. `listRefs` throws if the repository is unreachable.
+      // Check that the repository is reachable: `listRefs` throws if it is not. The original error cannot
+      // show whether only the commit is missing, because its wording varies between Git servers.
       await listRefs(url, deps, signal)
     }
   return null

@@ -87,7 +87,7 @@ export async function readStackFolder(
     }
   }
   const source = { files: reader.files(), compose, env: {}, profiles: [] }
-  // `root` is set only for a temporary Git clone, which must not be recorded as the origin.
+  // Do not record a temporary Git clone as the files' origin. `root` is set only for such clones.
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
 

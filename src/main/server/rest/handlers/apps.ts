@@ -151,7 +151,7 @@ async function buildAndDeploy(
     subject: found.subject.slice(0, 500),
     type: found.plan.type,
     dockerfile: editedDockerfile ?? found.plan.dockerfile,
-    // Store the Dockerfile only if it was customized. Otherwise it is regenerated for each version.
+    // A customized Dockerfile is stored. A default Dockerfile is generated again for each version.
     keepsDockerfile: [editedDockerfile, version, build, start].some((each) => each !== undefined),
     port: found.plan.port,
     ...camelCaseKeys(rest),
@@ -181,8 +181,8 @@ export const redeploy: Handler = {
   result: deployResult,
   async run(request) {
     const { name, source, type, port, dockerfile } = await findApp(request)
-    // Before deploying a specific commit, fetch the branch to mark its latest commit as seen. Otherwise,
-    // auto-deploy would treat that commit as new and deploy it over the requested commit.
+    // Fetch the branch first, so that its head is marked as seen. Otherwise, auto-deploy would mistake the
+    // head for a new commit and replace the version that the caller requested.
     if (request.body['commit'] !== undefined) {
       const connectionId = await resolveConnection(request)
       await request.client.apps.lookUp({ connectionId, app: name }, { signal: request.signal })

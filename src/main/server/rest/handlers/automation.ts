@@ -171,7 +171,8 @@ async function readTrigger(
     timeZone = currentSchedule?.timeZone ?? localTimeZone,
     catchUp = currentSchedule?.catchUp ?? true,
   } = body
-  // An interval schedule has a start date in local time, so it must be parsed again if the time zone changes.
+  // Parse an interval schedule again if the time zone changes, because its start date depends on the time
+  // zone.
   const mustReparseInterval = currentSchedule?.interval !== undefined && timeZone !== currentSchedule.timeZone
   const text = body.schedule ?? (mustReparseInterval ? currentSchedule.words : undefined)
   if (text === undefined) return currentSchedule && { ...currentSchedule, timeZone, catchUp }

@@ -35,9 +35,9 @@ const expandEndpoint = (body: Json): Json =>
   'endpoint' in body ? { ...body, endpoint: splitAddresses(body['endpoint']) } : body
 
 /**
- * Checks the host key before the connection is saved, because a REST client cannot be prompted to confirm the
- * fingerprint later. If the host is unreachable, the check is skipped. This is safe because the key is
- * checked again on every connection attempt.
+ * Checks the host key before saving the connection, because a REST client cannot answer a fingerprint prompt
+ * later. An unreachable host is saved unchecked, which is safe because every connection attempt also checks
+ * the key.
  */
 async function verifyHostKey(request: RestRequest, draft: ConnectionDraft): Promise<void> {
   if (draft.endpoint.kind !== 'ssh') return

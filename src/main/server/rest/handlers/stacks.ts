@@ -45,8 +45,8 @@ const deployBody = z.object({
   /** The files that the stack file refers to, as a map from path to text or a list of {path, text, encoding}. */
   files: z.union([z.record(z.string(), z.string()), z.array(stackFile)]).default({}),
   /**
-   * The Compose profiles to enable. If this field is omitted, the stack file must not use `profiles:`, as
-   * with `docker stack deploy`.
+   * The Compose profiles to enable. This field is required if the stack file uses `profiles:`, a key that
+   * `docker stack deploy` rejects.
    */
   profiles: z.array(z.string()).optional(),
   /** Relative bind mount paths are resolved against this folder. Defaults to Swarmdeck's working directory. */

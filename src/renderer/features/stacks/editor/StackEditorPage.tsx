@@ -71,8 +71,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const { data } = sourceQuery
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
-  // Once the draft is deployed, replace it with the new revision. Unlike a draft restored from session
-  // storage, the revision includes the secret variables.
+  // After a deploy, drop the draft and load the new revision, which has all secret variables. The draft lacks
+  // them if it was restored from session storage.
   const isDraftDeployed = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
   useEffect(() => {
     if (!isDraftDeployed) return

@@ -91,8 +91,8 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
             const key = draftKey(connectionId, stack)
-            // A draft with an operation ID is deleted when that deploy succeeds. If the user has edited the
-            // files since submitting them, omit the ID so that the edits are kept.
+            // Link the draft to the deploy, so that the draft is deleted on success. Skip this if the user
+            // has made more edits in the meantime, which would be lost.
             if ((readDraft(key) ?? draft).source === draft.source)
               onDraft({ ...draft, operation: accepted.id })
             moveDraft(key, draftKey(connectionId, name))

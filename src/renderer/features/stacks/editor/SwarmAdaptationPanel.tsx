@@ -221,7 +221,7 @@ function BuildButton({ adaptation, image: typed, onImage }: BuildButtonProps) {
   const nodes = useBuildNodes()
   const { build } = adaptation
   if (build === undefined) return null
-  // `build.image` is the image name with variables resolved. Use it unless the user has typed a different name.
+  // Prefer a name that the user typed. The default is `build.image`, in which variables are already resolved.
   const image = typed === adaptation.text ? build.image : typed
   const open = () =>
     openDialog(

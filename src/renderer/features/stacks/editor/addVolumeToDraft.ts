@@ -30,8 +30,8 @@ const withPassword = (
   password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
 const defaultPasswordVariable = 'SHARE_PASSWORD'
 /**
- * Returns the name of the variable for a network share's password. This is `SHARE_PASSWORD`, unless the files
- * already use that variable. In that case the name is derived from the volume name.
+ * Names the variable for a network share's password. If the default, `SHARE_PASSWORD`, is taken, derives a
+ * name from the volume.
  */
 const choosePasswordVariable = ({ files }: StackSource, { name }: VolumeForFile): string =>
   files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`))

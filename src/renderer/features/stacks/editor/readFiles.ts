@@ -66,9 +66,8 @@ const standardComposeNames = [
 ]
 
 /**
- * Picks the main Compose file and its override file. The main file is the least deeply nested file with a
- * standard Compose name. If no file has such a name, the first YAML file is used.
- * Returns null if there is no YAML file.
+ * Picks the main Compose file and its override file. Prefers a standard name such as compose.yml, closest to
+ * the root, and falls back to the first YAML file. Returns null if there is no YAML file.
  */
 export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
   const depth = (path: string): number => path.split('/').length

@@ -81,8 +81,8 @@ export function deleteDraft(key: string): void {
 }
 
 /**
- * Moves a draft to another storage key. The draft of a new stack starts under a key with no stack name. When
- * the first deploy starts, the draft moves to the key that includes the stack's name.
+ * Moves a draft to another storage key. For a new stack, this adds the stack's name to the key when the first
+ * deploy starts.
  */
 export function moveDraft(from: string, to: string): void {
   const draft = readDraft(from)

@@ -40,8 +40,7 @@ export function useDraft(key: string): DraftState {
       notifications.hide(id)
       const other = readDraft(key)
       restoreDraft(key, discarded)
-      // Undo restores the old draft, which overwrites any draft that the user has started since. Offer
-      // another Undo to restore the overwritten draft.
+      // If the user has started another draft in the meantime, Undo overwrites it. Offer to undo that too.
       if (other !== null) notifyDiscarded(other, path)
       void navigate(path)
     }

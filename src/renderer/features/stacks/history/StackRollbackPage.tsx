@@ -40,8 +40,8 @@ export function StackRollbackPage() {
       ? `The editor has undeployed changes to ${stack}. Discard those changes first`
       : null
   const edit = () => {
-    // `begun` is the hash of the unedited files. Leave it empty to mark the draft as edited, because these
-    // files may differ from the latest revision.
+    // These files may differ from the latest revision, so mark the draft as edited. An empty `begun` does
+    // that, because it never matches the hash of the files.
     saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }
