@@ -66,11 +66,7 @@ const mountKeys = map(
       'volume',
       map(
         [
-          key(
-            'nocopy',
-            flag,
-            'Prevents Docker from copying the image’s files at the target path into a new volume.',
-          ),
+          key('nocopy', flag, 'Leaves a new volume empty instead of filling it with files from the image.'),
           key('subpath', text, 'A subfolder to mount instead of the whole volume.'),
         ],
         { allowsUnknownSince: 0 },
@@ -99,7 +95,7 @@ export const objectReferences = (noun: string, folder: string): ListShape =>
           key(
             'target',
             text,
-            `The file path in the container. A name without a path is placed in ${folder}.`,
+            `The file path in the container. If you give only a file name, the file is placed in ${folder}.`,
           ),
           key('uid', text, 'The numeric ID of the user that owns the file, in quotes.'),
           key('gid', text, 'The numeric ID of the group that owns the file, in quotes.'),

@@ -102,12 +102,12 @@ const clusterSpec = map(
       'accessibility_requirements',
       map(
         [
-          key('requisite', segments, 'Topologies that the volume must be accessible from.'),
-          key('preferred', segments, 'Topologies to prefer for the volume.'),
+          key('requisite', segments, 'Locations, such as zones, that must have access to the volume.'),
+          key('preferred', segments, 'Preferred locations for the volume, such as zones.'),
         ],
         { allowsUnknownSince: 0 },
       ),
-      'The topologies, such as zones, from which the volume must be reachable.',
+      'Where the volume must be accessible, such as in specific zones.',
     ),
     key(
       'capacity_range',

@@ -205,7 +205,7 @@ describe('referenced files', () => {
       source({ 'stack.yml': web('    env_file: a.env\n'), 'a.env': 'A=1\nB C=2\n' }),
     )
     expect(problems.map((each) => [each.place?.file, each.place?.line, each.message])).toEqual([
-      ['a.env', 2, 'The name B C has whitespace inside it or after it.'],
+      ['a.env', 2, 'There is whitespace in or after the variable name “B C”.'],
     ])
   })
 
@@ -280,7 +280,7 @@ describe('a single-host Compose file', () => {
     )
     expect(check.fitsSwarm).toBe(true)
     expect(check.problems.map((each) => each.message)).toEqual([
-      'The restart setting for web will be converted to a restart policy.',
+      'The “restart” setting for web will be converted to a restart policy.',
     ])
   })
 
@@ -309,7 +309,7 @@ describe('several files', () => {
       return [file?.services[0]?.ports?.map((each) => each.target), problems.map((each) => each.message)]
     }
     const lost = (port: string): string =>
-      `Port ${port} will be dropped from web. When files are merged, only the last entry for each published port is kept. Entries without a published port also overwrite each other.`
+      `Port ${port} will be dropped from web. When files are merged, only the last entry for each published port is kept. If several entries have no published port, only the last one is kept.`
     expect(merged('ports: ["53:53", "53:53/udp"]', 'hostname: h')).toEqual([[53], [lost('53:53/tcp')]])
     expect(merged('ports: ["80:80"]', 'ports: ["80:81"]')).toEqual([[81], [lost('80:80/tcp')]])
     expect(merged('ports: ["80", "81"]', 'hostname: h')).toEqual([[81], [lost('80/tcp')]])
@@ -418,6 +418,6 @@ it('warns about a no-break space in a command but not in a label', () => {
     profiles: [],
   }
   expect(loadStack(source).problems.map(({ message }) => message)).toEqual([
-    'There is a no-break space in the command of web. It looks like a space but does not separate arguments.',
+    'The service web has a no-break space in “command”. It looks like a space but does not separate arguments.',
   ])
 })

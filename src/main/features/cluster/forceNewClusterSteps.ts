@@ -99,7 +99,10 @@ export function forceNewClusterSteps(
       }
       yield* startNewCluster({ name, engine, ...addresses, autolock: key !== null, outside }, signal)
       isLeader = true
-      return { state: 'done', detail: `The node is the leader and advertises ${addresses.advertise}` }
+      return {
+        state: 'done',
+        detail: `The node is the leader and advertises the address ${addresses.advertise}`,
+      }
     },
   }
   const list: Step = {

@@ -86,7 +86,7 @@ function evaluateJoin(
   if (state !== 'pending') {
     return {
       kind: 'out',
-      error: toJoinError(error || 'Docker abandoned the join without giving a reason', managers),
+      error: toJoinError(error || 'Docker stopped trying to join and did not report why', managers),
     }
   }
   if (!isTimedOut)

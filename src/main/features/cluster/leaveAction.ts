@@ -114,7 +114,7 @@ async function leaveWithTimeout(
   } catch (error) {
     if (!timeout.signal.aborted || signal.aborted) throw error
     throw new AppError('timeout', `${name} is not responding because it is waiting for a swarm leader.`, {
-      hint: 'Bring the other managers back online. Alternatively, restart Docker on this node, then leave the swarm without unlocking the node.',
+      hint: 'Bring the other managers back online. Or restart Docker on this node and leave the swarm while the node is still locked.',
       cause: error,
     })
   } finally {

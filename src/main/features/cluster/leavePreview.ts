@@ -101,7 +101,7 @@ async function impactConsequences(
               consequence(
                 'warn',
                 `${pluralize(impact.workers, 'worker')} will be left without a manager.`,
-                'Run docker swarm leave on each worker.',
+                'Run “docker swarm leave” on each worker.',
               ),
             ]),
       ]

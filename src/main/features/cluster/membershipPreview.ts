@@ -33,7 +33,7 @@ export async function initPreview(
       consequence(
         'ok',
         `${name} will become the first manager of a new swarm.`,
-        `Other nodes will connect to it at ${withPort(action.advertiseAddr)}. This address cannot be changed later.`,
+        `Other nodes will connect to this manager at ${withPort(action.advertiseAddr)}. This address cannot be changed later.`,
       ),
       ...(pools.length === 0
         ? []
@@ -124,8 +124,8 @@ async function checkCanJoin(
   if (LiveRestoreEnabled) {
     throw new AppError(
       'engine.invalid',
-      `Docker on ${membership.name} has live-restore turned on, which is incompatible with swarm mode.`,
-      { hint: 'Remove live-restore from /etc/docker/daemon.json and restart Docker.' },
+      `Docker on ${membership.name} has “live-restore” turned on, which is incompatible with swarm mode.`,
+      { hint: 'Remove “live-restore” from /etc/docker/daemon.json and restart Docker.' },
     )
   }
   return {

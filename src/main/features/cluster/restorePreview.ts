@@ -82,7 +82,7 @@ const dataLossConsequence = consequence(
 const testRestoreConsequences = (name: string, reportedBy: string): Consequence[] => [
   consequence(
     'bad',
-    `The original swarm is still running: ${reportedBy} reports that the swarm has a leader. ${name} will get a test copy of that swarm.`,
+    `The original swarm is still running, according to ${reportedBy}. The restore will create a separate test copy on ${name}.`,
     `The copied services will start on ${name} and use the same shares, databases and registries as the originals. Isolate ${name} from those systems first.`,
   ),
   consequence(
@@ -135,7 +135,7 @@ function otherNodeConsequences(advertise: string, backup: Backup): Consequence[]
     ),
     consequence(
       'bad',
-      `Docker will still direct other managers to the old address${backup.nodeAddress === '' ? '' : `, ${oldAddress}`}.`,
+      `Docker will still tell other managers to connect to the old address${backup.nodeAddress === '' ? '' : `, ${oldAddress}`}.`,
       `A new manager would try to connect to that address, and the swarm would lose quorum. Add nodes as workers first, then update the address on the Cluster page. Alternatively, restore the backup on a server that has the old address.`,
     ),
   ]
@@ -181,7 +181,7 @@ function versionConsequences({ engineVersion }: Engine, backup: Backup, name: st
     consequence(
       'warn',
       `${name} runs an older Docker version than the one that made the backup.`,
-      `Docker ${engineVersion} may not be able to read state written by ${backup.engineVersion}.`,
+      `Docker ${engineVersion} may not be able to read state written by Docker ${backup.engineVersion}.`,
     ),
   ]
 }

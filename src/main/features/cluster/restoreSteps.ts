@@ -94,7 +94,7 @@ export function restoreSteps(
       if (advertise === null) {
         throw new AppError('input.invalid', `No address was found for ${name}.`, {
           field: 'advertiseAddr',
-          hint: 'Enter the address at which the other nodes will reach this node.',
+          hint: 'Enter the address that other nodes will use to connect to this node.',
         })
       }
       yield { detail: 'Checking whether the original swarm is still running' }

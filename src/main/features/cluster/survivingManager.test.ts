@@ -86,7 +86,7 @@ it.each([
     survivor({ disk: 'member\n', typed: unlockKey, other: 'node2', engine }),
   ).rejects.toMatchObject({
     code: 'engine.conflict',
-    message: 'node2 reports that the swarm has a leader, although node1 cannot reach the leader.',
+    message: 'node2 reports that the swarm has a leader, but node1 cannot reach that leader.',
   })
 })
 

@@ -64,7 +64,7 @@ export async function readSurvivor(
   if (managerWithLeader !== null) {
     throw new AppError(
       'engine.conflict',
-      `${managerWithLeader} reports that the swarm has a leader, although ${name} cannot reach the leader.`,
+      `${managerWithLeader} reports that the swarm has a leader, but ${name} cannot reach that leader.`,
       {
         hint: `Forcing a new cluster on ${name} would split the swarm in two. Instead, unlock ${name}, fix its connection to the other managers, or have it leave and rejoin.`,
       },
@@ -127,7 +127,7 @@ async function inspectDisk(
     if (!(error instanceof AppError) || !/^(?:host|ssh|nodeLink)\./.test(error.code)) throw error
     throw new AppError(
       error.code,
-      `${error.message} Swarmdeck therefore cannot check whether autolock is on. If it is, forcing a new cluster could destroy this manager’s swarm state.`,
+      `${error.message} Swarmdeck therefore cannot check whether autolock is on. With autolock on, forcing a new cluster could destroy this manager’s swarm state.`,
       {
         hint: `${error.hint} If you are certain that autolock is off, run docker swarm init --force-new-cluster on the node.`,
         cause: error,

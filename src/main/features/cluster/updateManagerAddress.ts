@@ -95,7 +95,7 @@ export async function renewPreview(
             consequence(
               'idle',
               'Swarmdeck will be unable to read the cluster state for a few seconds.',
-              `Swarmdeck is connected through ${name}, which cannot report the cluster state while it is temporarily a worker.`,
+              `Swarmdeck is connected through ${name}, which will briefly be a worker. Only managers can report the cluster state.`,
             ),
           ]
         : []),
@@ -227,7 +227,10 @@ function createRenewSteps(
       const raftAddress = nodeResult?.value.manager?.address ?? ''
       if (!progress.isWorker) return { state: 'done', detail: 'The node stays a manager, at its old address' }
       if (hostOf(raftAddress) !== hostOf(old.now)) {
-        throw new AppError('engine.failed', `${name} still advertises ${raftAddress} to other managers.`)
+        throw new AppError(
+          'engine.failed',
+          `${name} still advertises the address ${raftAddress} to other managers.`,
+        )
       }
       progress.renewed = true
       return { state: 'done', detail: `Other managers now reach this node at ${raftAddress}` }

@@ -79,7 +79,7 @@ export async function readRenewContext(
       })
     : new AppError(
         'swarm.oldAddress',
-        `No other node can be used to update the address of ${node.hostname}. ${summarizeFailures(failures)}`,
+        `Updating the address of ${node.hostname} requires a second node, but none is usable. ${summarizeFailures(failures)}`,
         {
           hint: 'Open another node’s page and fix the connection to that node. If that node is a worker, Swarmdeck also needs root access.',
         },

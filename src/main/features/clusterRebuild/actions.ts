@@ -80,7 +80,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
       throw new AppError(
         'engine.conflict',
         'Nothing was restored, because everything in this backup still exists.',
-        { hint: 'To replace a service’s data, restore its backup in place on the Backups page.' },
+        { hint: 'To overwrite a service’s data with a backup, use the Backups page.' },
       )
     // A request that was copied from an earlier operation contains masked secret values. Treat them as
     // missing, so that the mask is never stored as a secret.

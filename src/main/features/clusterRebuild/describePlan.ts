@@ -44,7 +44,7 @@ export function describePlan(
         'warn',
         'Existing services and their data will not change',
         existing.map(({ Name }) => Name),
-        'To replace a service’s data, restore its backup in place on the Backups page.',
+        'To overwrite a service’s data with a backup, use the Backups page.',
       ),
       ...describeList(
         'warn',

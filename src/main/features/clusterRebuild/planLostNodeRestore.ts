@@ -150,7 +150,7 @@ function findLostNode(
   }
   throw new AppError('input.invalid', `${matches[0]?.hostname ?? reference} is still running.`, {
     field: 'scope.node',
-    hint: 'Move the node’s services and their data instead. A backup would not include the latest changes.',
+    hint: 'Move the services and their data to another node instead. A backup would not include the latest changes.',
   })
 }
 
@@ -199,8 +199,8 @@ async function planReplacement(
   const moved = new Set<string>()
   const read = createBatchReader()
   return {
-    title: `Restore everything from ${lost.hostname}?`,
-    intro: `Restores ${lost.hostname}’s newest backups to ${node.hostname}, then starts the services on ${node.hostname}.`,
+    title: `Restore the services and data of ${lost.hostname}?`,
+    intro: `The newest backups of ${lost.hostname} will be restored to ${node.hostname}, and the services will start there.`,
     result: `Restored ${pluralize(moves.length, 'service')} and ${pluralize(restores.length, 'volume')} on ${node.hostname}`,
     risks: [
       ...impact.services.flatMap((service) => findRisks(service, impact, node)),
@@ -286,7 +286,7 @@ function findRisks(
       service: name,
       volumes: data.localVolumes,
       text: `${name} may have written data on another node since the backup.`,
-      detail: 'That data will stay in its current volumes, but the service will no longer use those volumes.',
+      detail: 'That data will stay on the other node, but the service will no longer use it.',
     })
   return risks
 }

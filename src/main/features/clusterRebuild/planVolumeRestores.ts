@@ -89,7 +89,7 @@ export async function planData(
         shareRestores.push({ backup, node, volume: savedVolume.name, services, labels, share })
         if (referencedBackup === undefined)
           addRisk(
-            `The cluster definition refers to a missing or damaged backup of ${name}.`,
+            `The expected backup of ${name} is missing or damaged.`,
             `If the share is empty, the backup from ${formatTime(backup.createdAt)} will be restored instead.`,
           )
         else if (series.some(({ createdAt }) => createdAt > backup.createdAt)) outdated.push(name)
@@ -125,14 +125,14 @@ export async function planData(
       )
     else if (restores.some((each) => each.node.id === node.id && each.volume === volume))
       addRisk(
-        `${volume} from ${from.hostname} will not be restored, because another volume with that name will be restored on ${node.hostname}.`,
+        `The volume ${volume} from ${from.hostname} will not be restored, because ${node.hostname} will receive another volume with the same name.`,
         'This volume existed on several nodes. Choose a different replacement for each of those nodes.',
       )
     else {
       if (existingVolumeUser !== undefined && state === 'absent')
         addRisk(
           `${existingVolumeUser.name} will keep its own copy of ${volume} and will not share the restored data.`,
-          `To share the data, choose ${existingVolumeUser.name}’s node as the replacement for ${from.hostname}.`,
+          `To share the data, replace ${from.hostname} with the node that runs ${existingVolumeUser.name}.`,
         )
       restores.push({
         backup,
@@ -143,7 +143,7 @@ export async function planData(
       })
       if (referencedBackup === undefined && state === 'absent')
         addRisk(
-          `The cluster definition refers to a missing or damaged backup of ${name}.`,
+          `The expected backup of ${name} is missing or damaged.`,
           `The backup from ${formatTime(backup.createdAt)} will be restored instead.`,
         )
       else if (series.some(({ createdAt }) => createdAt > backup.createdAt)) outdated.push(name)
@@ -168,7 +168,7 @@ export async function planData(
         service,
         volumes: unsaved,
         text: `The backup does not include ${service}’s data in ${formatList(unsaved)}.`,
-        detail: 'The service will start without that data, unless the data is already on its node.',
+        detail: 'The service will have that data only if a copy is already on the node.',
       })
     const writtenShares = written.filter((name) => shares.includes(name) || declaredShares.includes(name))
     if (writtenShares.length > 0 && info?.swarmId !== definition.swarmId)
@@ -212,13 +212,13 @@ export async function planData(
         'warn',
         'Volumes that are excluded from backups',
         [...emptyVolumes],
-        'These volumes will start empty unless they already exist on the node.',
+        'Volumes that are missing from the node will be created empty.',
       ),
       ...describeList(
         'warn',
-        'Volumes and databases with a backup newer than the cluster definition',
+        'These volumes and databases have newer backups',
         outdated,
-        'The newer backups will not be used. The restore uses the backups that were made at the same time as the cluster definition.',
+        'The newer backups will not be used. Data will be restored from the time of the selected cluster backup.',
       ),
     ],
   }

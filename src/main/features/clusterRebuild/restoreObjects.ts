@@ -150,7 +150,11 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
       reusedNames,
       'If you are asked for the value of one of these secrets, enter its current value.',
     ),
-    ...describeList('warn', 'Unused secrets without a saved value will be skipped', namesOf(skippedSecrets)),
+    ...describeList(
+      'warn',
+      'Secrets that will be skipped (unused, with no saved value)',
+      namesOf(skippedSecrets),
+    ),
   ]
   const count = labels.size + networks.length + configs.length + restorableSecrets.length
   return { step, volumes, nodes, notes, count }

@@ -125,7 +125,7 @@ function describeRemoteState({ kept, removed, unset }: RemoteProjectState): Cons
       tone: 'ok' as const,
       names: kept,
       text: `${formatFileList(kept)} will stay on the host`,
-      detail: 'Kept from an earlier upload.',
+      detail: 'These files are from an earlier upload.',
     },
   ].flatMap(({ names, ...consequence }) => (names.length === 0 ? [] : [consequence]))
 }

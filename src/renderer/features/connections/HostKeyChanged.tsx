@@ -38,7 +38,7 @@ export function HostKeyChanged({ connection, error, hostKey, onRetry }: HostKeyC
               { label: 'Host', value: <code>{`${host}:${port}`}</code> },
               { label: `New key (${formatKeyType(keyType)})`, value: <code>{fingerprint}</code> },
               {
-                label: 'Old key stored in',
+                label: 'Location of old key',
                 value:
                   places.length === 0 ? 'the settings of this connection' : <code>{places.join(', ')}</code>,
               },

@@ -83,7 +83,7 @@ export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: Verif
           <b>
             {host}:{port}
           </b>{' '}
-          {gate === undefined ? '' : `behind ${gate} `}before. Compare the host key with a source that you
+          {gate === undefined ? '' : `(through ${gate}) `}before. Compare the host key with a source that you
           trust. Once you trust this key, Swarmdeck will reject any other key from this server.
         </p>
         <div className={classes.key}>
@@ -113,7 +113,7 @@ export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: Verif
           {(comparison.outcome === 'empty' ||
             comparison.outcome === 'unreadable' ||
             comparison.outcome === 'otherKind') && (
-            <Checkbox label="I compared it" {...form.checkbox('isCompared')} />
+            <Checkbox label="I compared the fingerprints" {...form.checkbox('isCompared')} />
           )}
         </div>
       </DialogForm>

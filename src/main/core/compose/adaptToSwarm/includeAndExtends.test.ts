@@ -94,7 +94,7 @@ describe('extends and include', () => {
       'services:\n  a: {extends: b, image: x}\n  b: {extends: a}\n  c: {extends: {service: gone}, image: y}\n',
     )
     expect(dataOf(adapted).services.a.image).toBe('x')
-    expect(titles(adapted)).toContain('c: The extends key is removed, because gone was not found')
+    expect(titles(adapted)).toContain('c: The “extends” key is removed, because gone was not found')
   })
 
   it('adapts and merges included files', () => {
@@ -260,6 +260,6 @@ it('a file that is included twice is merged once', () => {
   const adapted = adapt(sourceOf({ 'compose.yml': 'include: [m.yml, ./m.yml]\n', ...otherFiles }))
   expect(adapted.source.compose).toEqual(['compose.yml', 'm.yml'])
   expect(titles(adapted)).toContain(
-    'The include section is removed, and its file is merged into the stack: m.yml',
+    'The “include” section is removed, and its file is merged into the stack: m.yml',
   )
 })

@@ -16,7 +16,7 @@ describe('builds', () => {
     expect(dataOf(adapted).services.a.image).toBe('registry.lab:5000/a:1')
     expect(dataOf(adapted).services.b.image).toBe('shop_b:latest')
     const adaptation = adapted.adaptations.find(({ id }) => id === 'services.a.build')
-    expect(adaptation?.title).toBe('The build section is replaced with the image registry.lab:5000/a:1')
+    expect(adaptation?.title).toBe('The “build” section is replaced with the image registry.lab:5000/a:1')
     expect(adaptation?.build).toEqual({
       image: 'registry.lab:5000/a:1',
       context: '.',

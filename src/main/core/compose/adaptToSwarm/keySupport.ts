@@ -171,7 +171,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   restart: 'rule',
   runtime: refused(
     'Stack files cannot select a runtime.',
-    'Set this runtime as the default in daemon.json on the nodes that should run the service, then constrain the service to those nodes.',
+    'On one or more nodes, make this runtime the default in daemon.json. Then constrain the service to those nodes.',
   ),
   scale: 'rule',
   secrets: 'kept',

@@ -116,7 +116,7 @@ describe('a build in one of several files', () => {
     ['second', image, build],
   ])('keeps the image from the other file unless a name is entered: %s', (_, base, override) => {
     const kept = adapt(merged(base, override))
-    expect(titles(kept)).toContain('web: The build section is replaced with the image nginx:1')
+    expect(titles(kept)).toContain('web: The “build” section is replaced with the image nginx:1')
     expect(stackOf(kept).services[0]?.image).toBe('nginx:1')
     const named = adapt(merged(base, override), { 'services.web.build': { text: 'reg.lab/web:2' } })
     expect(stackOf(named).services[0]?.image).toBe('reg.lab/web:2')

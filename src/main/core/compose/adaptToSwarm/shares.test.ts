@@ -39,8 +39,8 @@ it('offers saved shares by name and needs no address for them', () => {
     hint: '',
     ways: [
       { id: 'local' },
-      { id: 'share:id of Site', label: 'The saved share Site (nas:/srv/$x)' },
-      { id: 'share:id of Team files', label: 'The saved share Team files (//files/team)' },
+      { id: 'share:id of Site', label: 'The network share “Site” (nas:/srv/$x)' },
+      { id: 'share:id of Team files', label: 'The network share “Team files” (//files/team)' },
       { id: 'nfs' },
       { id: 'cifs' },
     ],

@@ -23,7 +23,7 @@ const idOf = ({ id }: ShareProfile): string => `share:${id}`
 export const shareChoices = ({ stack }: RuleContext): Adaptation['ways'] => [
   ...stack.shares.map((each) => ({
     id: idOf(each),
-    label: `The saved share ${each.name} (${shareAddress(shareOptions(each.share))})`,
+    label: `The network share “${each.name}” (${shareAddress(shareOptions(each.share))})`,
   })),
   { id: 'nfs', label: 'An NFS share used by all nodes' },
   { id: 'cifs', label: 'A CIFS share used by all nodes' },

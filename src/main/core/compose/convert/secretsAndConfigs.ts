@@ -116,7 +116,7 @@ function credentialConfig(context: ConvertContext, service: ComposeService): str
   if (name !== null && name !== key && name !== scopedName(context.stack, key)) {
     context.report(
       ['services', service.name, 'credential_spec', 'config'],
-      `The credential spec of ${service.name} refers to the config key “${key}”, but that config is named “${name}”. For credential specs, Docker looks up the key and ignores the name.`,
+      `The credential spec of ${service.name} needs a config whose key and name match. The key is “${key}”, but the name is “${name}”.`,
       `Use ${name} as the key in both credential_spec and configs.`,
     )
   }

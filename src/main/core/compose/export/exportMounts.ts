@@ -116,7 +116,7 @@ function noteUnsupported({ notes }: ExportContext, service: LiveService, mount: 
   if (unsupported.length > 0) {
     const size = mount.TmpfsOptions?.SizeBytes ? ` (${formatComposeBytes(mount.TmpfsOptions.SizeBytes)})` : ''
     notes.push(
-      `Stack files do not support these options of ${service.Spec.Name}’s mount at ${mount.Target}${size}: ${unsupported.join(', ')}.`,
+      `${service.Spec.Name} mounts ${mount.Target}${size} with options that stack files do not support: ${unsupported.join(', ')}.`,
     )
   }
 }

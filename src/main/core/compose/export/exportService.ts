@@ -335,7 +335,7 @@ function exportIpam({ live, notes }: ExportContext, network: LiveNetwork): Tree 
   const explicitSubnets = subnets.filter((subnet) => !isFromPool(subnet, live.pools))
   for (const subnet of subnets.filter((each) => !explicitSubnets.includes(each))) {
     notes.push(
-      `${network.Name}’s subnet ${subnet} may have been assigned automatically, so the exported file omits it and lets Swarm assign a subnet.`,
+      `The subnet ${subnet} of the network ${network.Name} is not exported, because it may have been assigned automatically. Swarm will choose a subnet when you deploy.`,
     )
   }
   return omitIfUnset({

@@ -80,7 +80,7 @@ describe('exporting a deployed stack', () => {
     ])
     expect(source.compose).toEqual(['docker-compose.yml'])
     expect(notes).toEqual([
-      'shop_default’s subnet 10.0.1.0/24 may have been assigned automatically, so the exported file omits it and lets Swarm assign a subnet.',
+      'The subnet 10.0.1.0/24 of the network shop_default is not exported, because it may have been assigned automatically. Swarm will choose a subnet when you deploy.',
     ])
   })
 
@@ -300,7 +300,7 @@ configs:
     ).toEqual([
       'The job shop_job runs 2 of its 9 tasks at a time. When deployed from a file, the job will run all of its tasks at once.',
       'Stack files do not support these settings of shop_web: a seccomp profile, no-new-privileges, an OOM score.',
-      'Stack files do not support these options of shop_web’s mount at /b: NonRecursive.',
+      'shop_web mounts /b with options that stack files do not support: NonRecursive.',
     ])
   })
 })

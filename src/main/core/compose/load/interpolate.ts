@@ -94,7 +94,7 @@ function interpolateLeaf(
             'variableMissing',
             path,
             spanOf(leaf, issue.name),
-            `The required variable ${issue.name} ${issue.empty ? 'is empty' : 'has no value'}. Because another variable follows it, Docker will ignore the error and use an empty string.`,
+            `The required variable ${issue.name} ${issue.empty ? 'is empty' : 'has no value'}. Docker will use an empty string instead of failing, because another variable follows in the same value.`,
             `Give ${issue.name} a value.`,
           )
           break
@@ -121,7 +121,7 @@ function interpolateLeaf(
           'variableNested',
           path,
           spanOf(leaf, issue.written),
-          'A variable inside another variable’s default is not substituted. The default is used exactly as written.',
+          'Variables inside a default value are not substituted. The default is used exactly as written.',
           'Set the outer variable, or use a default without $.',
         )
         break

@@ -63,7 +63,7 @@ function warnAboutIgnoredDotEnv(source: StackSource, variables: Variables, probl
       'dotEnvUnread',
       [],
       places[0] ?? null,
-      `${name} is not read from .env. Like “docker stack deploy”, this deploy ignores that file.`,
+      `The variable ${name} is not read from .env. This deploy ignores that file, as “docker stack deploy” does.`,
       `Set ${name} in the stack’s variables.`,
     )
   }

@@ -130,7 +130,7 @@ function readLines(
         'envLine',
         [],
         place,
-        `The name ${name.trim()} has whitespace inside it or after it.`,
+        `There is whitespace in or after the variable name “${name.trim()}”.`,
         'Use NAME=value without spaces around the =.',
       )
     } else if (equalsIndex !== -1) {
@@ -150,7 +150,7 @@ function readLines(
           [],
           place,
           `The whitespace at the end of this line will become part of ${name}’s value.`,
-          'Remove the whitespace unless the value needs it.',
+          'Remove the whitespace if it is unintended.',
         )
       }
     } else {

@@ -36,7 +36,7 @@ function readNameAndExternal(
         path,
         span,
         `The ${kind} ${name} has two names: ${explicitName} and ${externalName}.`,
-        'Remove external.name, keep the name key, and set “external: true”.',
+        'Remove “external.name”, keep “name”, and set “external: true”.',
       )
     } else {
       reader.problems.note(
@@ -159,7 +159,7 @@ export const fileObjectsOf = (
           [...path, 'file'],
           fileTree?.span ?? tree.span,
           `The ${kind} ${name} cannot have both a driver and a file.`,
-          'Remove either the driver key or the file key.',
+          'Remove either “driver” or “file”.',
         )
       }
       return object

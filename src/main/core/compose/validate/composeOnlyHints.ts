@@ -37,7 +37,7 @@ const serviceHints: Readonly<Record<string, string>> = {
   mem_swappiness: notInSwarm,
   memswap_limit: 'Swarm cannot limit swap. Use deploy.resources.limits.memory.',
   models: notInSwarm,
-  net: 'Use networks instead.',
+  net: 'Use “networks” instead.',
   oom_kill_disable: notInSwarm,
   pids_limit: 'Use deploy.resources.limits.pids instead.',
   platform: 'Use a constraint such as “node.platform.arch == x86_64” under deploy.placement.',
@@ -95,7 +95,7 @@ export function composeOnlySyntaxHint(
 ): string | null {
   if (path[0] !== 'services' || kind !== 'map') return null
   if (path[2] === 'depends_on' && path.length === 3)
-    return 'Use a list of names. Swarm does not wait for dependencies, regardless of the condition.'
+    return 'List only the service names. Swarm does not wait for dependencies or check their conditions.'
   if (path[2] === 'env_file') return 'List only the file paths.'
   if (path[2] === 'devices') return 'Remove this key. Swarm cannot pass devices to tasks.'
   return null

@@ -35,7 +35,7 @@ describe('a service that the daemon rejects', () => {
     ['hostname: "{{.Name}}"', '{{.Name}} is not a valid placeholder.'],
     [
       'deploy: {endpoint_mode: dnsrr}\n    ports: ["80:80"]',
-      'with dnsrr, ports can be published only in host mode.',
+      'with “endpoint_mode: dnsrr”, ports can be published only in host mode.',
     ],
   ])('gets a warning at the right position: %s', (keys, clause) => {
     expect(warningsFor(keys)).toEqual([`warning 5: Swarm will reject web: ${clause}`])

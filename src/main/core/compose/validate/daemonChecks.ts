@@ -101,7 +101,7 @@ function* checkDeploy({ name, deploy = {}, ports = [] }: ComposeService): Genera
   if (deploy.endpoint_mode === 'dnsrr' && ports.some(({ mode }) => mode !== 'host')) {
     yield [
       ['deploy', 'endpoint_mode'],
-      `Swarm will reject ${name}: with dnsrr, ports can be published only in host mode.`,
+      `Swarm will reject ${name}: with “endpoint_mode: dnsrr”, ports can be published only in host mode.`,
       'Use the long port syntax with “mode: host”, or remove endpoint_mode.',
     ]
   }

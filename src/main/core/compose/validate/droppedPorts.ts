@@ -21,7 +21,7 @@ export function warnAboutDroppedPorts(
         'portLost',
         path,
         spanAt(path),
-        `Port ${port} will be dropped from ${name}. When files are merged, only the last entry for each published port is kept. Entries without a published port also overwrite each other.`,
+        `Port ${port} will be dropped from ${name}. When files are merged, only the last entry for each published port is kept. If several entries have no published port, only the last one is kept.`,
         'docker stack deploy also drops this port. Define the service in a single file to keep all its ports.',
       )
     }

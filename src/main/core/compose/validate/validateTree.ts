@@ -105,7 +105,7 @@ class Checker {
         'date',
         path,
         tree.span,
-        `${nameOf(path)} is read as a date and expanded to a full timestamp, as in Docker CLI 28 and later.`,
+        `${nameOf(path)} is read as a date and expanded to a full timestamp. Docker CLI 28 and later do the same.`,
         'Put the value in quotes.',
       )
     }
@@ -160,7 +160,7 @@ class Checker {
           'missing',
           path,
           tree.span,
-          `${nameOf(path)} is missing the required key ${name}.`,
+          `${nameOf(path)} is missing the required key “${name}”.`,
           `Add ${name}.`,
         )
       }

@@ -20,7 +20,7 @@ export function warnAboutNoBreakSpaces(tree: MapTree, problems: Problems): void 
           'noBreakSpace',
           ['services', name, ...path],
           leaf.span,
-          `There is a no-break space in the ${path.join('.')} of ${name}. It looks like a space but does not separate arguments.`,
+          `The service ${name} has a no-break space in “${path.join('.')}”. It looks like a space but does not separate arguments.`,
           'Replace it with a regular space.',
         )
       }
@@ -37,7 +37,7 @@ export function warnAboutIgnoredKeys(tree: MapTree, problems: Problems): void {
         'ignored',
         ['services', name, entry.key],
         entry.keySpan,
-        `The ${entry.key} setting for ${name} will be ignored.`,
+        `The “${entry.key}” setting for ${name} will be ignored.`,
         keySchema.ignored,
       )
     }
@@ -49,8 +49,8 @@ export function warnAboutIgnoredKeys(tree: MapTree, problems: Problems): void {
         ['services', name, 'restart'],
         restart.keySpan,
         hasRestartPolicy
-          ? `The restart setting for ${name} will be ignored.`
-          : `The restart setting for ${name} will be converted to a restart policy.`,
+          ? `The “restart” setting for ${name} will be ignored.`
+          : `The “restart” setting for ${name} will be converted to a restart policy.`,
         hasRestartPolicy
           ? 'deploy.restart_policy takes precedence.'
           : 'Use deploy.restart_policy instead, which has more options.',

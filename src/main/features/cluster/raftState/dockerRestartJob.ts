@@ -120,7 +120,7 @@ export class DockerRestartJob {
         throw new AppError(
           'timeout',
           `The job that restarts Docker on ${this.machine} made no progress for ${formatTimeout(PHASE_TIMEOUT_MS)}. Last status: ${phaseLabels[result.phase] ?? result.phase}.`,
-          { hint: 'Log in to the node, check its disk and run systemctl status docker.' },
+          { hint: 'Log in to the node, check its disk and run “systemctl status docker”.' },
         )
       }
       this.#awaitingCommit = result.kind === 'reached' && result.status.phase === 'trying'
@@ -273,7 +273,7 @@ async function* watchJobRun(
         }
       case 'down':
         throw new AppError('docker.notRunning', `Docker failed to start on ${nodeName} (${status.reason}).`, {
-          hint: 'Log in to the node and run systemctl start docker. For details, run journalctl -u docker.',
+          hint: 'Log in to the node and run “systemctl start docker”. For details, run “journalctl -u docker”.',
           details: { said: status.output.slice(-2000) },
         })
       case 'gone':

@@ -106,7 +106,7 @@ export async function adaptState(
 export const keyRequiredError = (): AppError =>
   new AppError(
     'input.invalid',
-    'Autolock was on when this backup was made. The backup requires the unlock key that the swarm used at that time.',
+    'This backup requires the unlock key, because autolock was on when the backup was made.',
     {
       field: 'key',
       hint: 'Enter the key that “docker swarm unlock-key” printed at the time of the backup.',

@@ -278,7 +278,7 @@ describe('managers whose certificates have expired', () => {
     const unknownManager = { ...expired(1), nodeId: '' }
     const [step] = recoverySteps(context([unknownManager], { connected: 'broken' }))
     expect(step?.detail).toContain(
-      'only if the swarm has no leader. If the swarm has a leader, force node1 to leave the swarm and rejoin',
+      'only if the swarm has no leader. Otherwise, force node1 to leave the swarm and rejoin',
     )
     expect(step?.detail).not.toContain('Too few managers')
   })

@@ -116,7 +116,7 @@ function managerStep(
       return {
         kind: 'reach',
         title: `Check ${name}`,
-        detail: joinSentences(detail, 'Check whether the node is running by logging in to it.', quorumNote),
+        detail: joinSentences(detail, 'Log in to the node to check whether it is running.', quorumNote),
         manager: index,
         commands: [shellLine(['ssh', host])],
       }
@@ -204,7 +204,7 @@ function lastResortSteps(context: RecoveryContext): RecoveryStep[] {
   // the other managers. Warn the user, because those managers may still have quorum.
   const condition =
     expired && connectedManager.nodeId === ''
-      ? `Swarmdeck cannot identify the other managers. Force a new cluster only if the swarm has no leader. If the swarm has a leader, force ${name} to leave the swarm and rejoin.`
+      ? `Swarmdeck cannot identify the other managers. Check them yourself, and force a new cluster only if the swarm has no leader. Otherwise, force ${name} to leave the swarm and rejoin.`
       : defaultCondition
   if (connected === 'manager' || connected === 'locked' || expired) {
     const autolockNote =

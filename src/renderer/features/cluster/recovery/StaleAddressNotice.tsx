@@ -6,14 +6,11 @@ import { CommandLine } from '../../../ui/CommandLine.tsx'
 
 export function StaleAddressNotice({ stale: { name, old, now, commands } }: { readonly stale: LostAddress }) {
   return (
-    <AttentionNotice
-      tone="warn"
-      title={`${name} still advertises the old address ${old}, which it no longer has`}
-    >
+    <AttentionNotice tone="warn" title={`${name} still advertises its old address, ${old}`}>
       <p>
-        Other nodes still use that address, so they appear down. New nodes cannot join. Give {name} the
-        address {old} again, or update the swarm to use {now}. If you update the swarm, the other nodes must
-        leave and rejoin.
+        Other nodes appear down because they still try to connect to that address. New nodes cannot join. Give{' '}
+        {name} the address {old} again, or update the swarm to use {now}. If you update the swarm, the other
+        nodes must leave and rejoin.
       </p>
       <CommandLine commands={commands} label="Commands to update the address" />
     </AttentionNotice>

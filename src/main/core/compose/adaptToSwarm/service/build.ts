@@ -47,7 +47,7 @@ export function adaptBuild(context: RuleContext): void {
   const { on, text } = context.propose({
     key: 'build',
     effect: 'changed',
-    title: (choice) => `The build section is replaced with the image ${choice.text ?? proposed}`,
+    title: (choice) => `The “build” section is replaced with the image ${choice.text ?? proposed}`,
     reason: 'Swarm does not build images. Each node pulls the image from a registry.',
     hint: `Start the image name with a registry that all nodes can reach, as in registry.example.com/shop/web:1.0. Then build and push the image.${describeIgnoredKeys(config)}`,
     switchable: image !== null && typeof config === 'string',

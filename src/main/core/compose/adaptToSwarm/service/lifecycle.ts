@@ -140,7 +140,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
         : 'The service is restarted whenever it exits',
     reason: isOneOff
       ? 'Other services wait for this service to complete. By default, Swarm would restart it indefinitely.'
-      : 'The service has no restart setting. If the service exits, Compose leaves it stopped, but Swarm restarts it by default.',
+      : 'The service has no “restart” setting. If the service exits, Compose leaves it stopped, but Swarm restarts it by default.',
     switchable: false,
     ways: [
       { id: 'keep', label: 'Keep it running' },

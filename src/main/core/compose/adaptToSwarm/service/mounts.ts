@@ -222,7 +222,7 @@ function adaptTmpfs(context: RuleContext): void {
     title:
       mounts.length === 0
         ? 'tmpfs is dropped because it has no path'
-        : `The tmpfs key becomes a tmpfs mount at ${mounts.map(({ target }) => target).join(', ')}`,
+        : `The “tmpfs” key becomes a tmpfs mount at ${mounts.map(({ target }) => target).join(', ')}`,
     reason: `Swarm ignores this key but supports tmpfs mounts under “volumes”.${unsupported.length > 0 ? ` Only the size can be set. Unsupported options are removed: ${unsupported.join(', ')}.` : ''}`,
   })
   if (!on) return

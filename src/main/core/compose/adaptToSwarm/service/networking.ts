@@ -121,10 +121,10 @@ function adaptNetworkMode(context: RuleContext): void {
           ? `“network_mode: ${mode}” is removed, so the service joins the stack’s network`
           : `“network_mode: ${mode}” becomes the node’s ${mode} network`,
       reason:
-        'Stacks use networks instead of network_mode. To use a node’s built-in network, a stack declares it as an external network.',
+        'Stacks do not support “network_mode”. The node’s built-in network must be declared as external under “networks” instead.',
       hint:
         mode === 'host'
-          ? 'On the host network, other services cannot find this service by name, and its ports are open on the node without being published.'
+          ? 'On the host network, this service’s ports are open directly on the node. Other services cannot find it by name.'
           : '',
       ways: [
         { id: 'host', label: `The node’s ${mode} network` },
@@ -144,7 +144,7 @@ function adaptNetworkMode(context: RuleContext): void {
       const ports = context.propose({
         key: 'ports',
         effect: 'dropped',
-        title: 'The ports key is removed because all ports are already open on the host network',
+        title: 'The “ports” key is removed because all ports are already open on the host network',
         reason: 'A service on the host network does not publish ports.',
         switchable: false,
       })
@@ -252,7 +252,7 @@ function adaptLinks(context: RuleContext): void {
       hint:
         key === 'links'
           ? ''
-          : 'Connect the service and the container to an external, attachable network and use the container’s name.',
+          : 'Connect the service and the container to an external, attachable network. The service can then reach the container by name.',
     })
     if (!on) continue
     dropKey(node, key)

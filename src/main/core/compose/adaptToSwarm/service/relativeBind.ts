@@ -219,7 +219,7 @@ function bindHint(option: string | null, objectsLabel: string): string {
     return 'Choose another option if the application writes to this path, or if the Dockerfile does not copy these files into the image.'
   if (option === 'configs')
     return objectsLabel.includes('secret')
-      ? 'Configs and secrets are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. To let another user read the secret, set uid to that user’s ID in the service’s secrets section.'
+      ? 'Configs and secrets are read-only copies of the current files. Only root and the service’s “user” (if it is a numeric ID) can read a secret. For a different user, set “uid” in the service’s “secrets” section.'
       : 'Configs are read-only copies of the current files.'
   if (option === 'bind')
     return 'Enter an absolute path, and create that path on every node that can run the service.'

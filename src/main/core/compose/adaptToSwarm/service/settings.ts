@@ -232,7 +232,7 @@ function adaptTraefikProvider(context: RuleContext): void {
     effect: 'changed',
     title: isBeforeV3
       ? '--providers.docker.swarmMode=true is added to the proxy’s command'
-      : 'The proxy’s provider changes from docker to swarm',
+      : 'The proxy’s provider changes from “docker” to “swarm”',
     reason: 'The single-host Docker provider cannot discover Swarm services.',
     at: isScalar(command) || isSeq(command) ? command : undefined,
   })

@@ -145,8 +145,8 @@ export function adaptInclude(context: RuleContext): void {
     effect: missing.length === 0 ? 'changed' : 'refused',
     title:
       missing.length === 0
-        ? `The include section is removed, and ${paths.length === 1 ? 'its file is' : `its ${paths.length} files are`} merged into the stack: ${paths.join(', ')}`
-        : `The include section is removed because ${missing.join(', ')} ${missing.length === 1 ? 'was' : 'were'} not found`,
+        ? `The “include” section is removed, and ${paths.length === 1 ? 'its file is' : `its ${paths.length} files are`} merged into the stack: ${paths.join(', ')}`
+        : `The “include” section is removed because ${missing.join(', ')} ${missing.length === 1 ? 'was' : 'were'} not found`,
     reason: 'Stack files do not support “include”, but several files can be merged.',
     hint: missing.length > 0 ? 'Add the missing files, then adapt the stack again.' : '',
     switchable: false,

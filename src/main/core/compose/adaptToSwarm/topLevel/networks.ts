@@ -24,8 +24,8 @@ export function adaptNetwork(context: RuleContext, name: string): void {
       title: `The network ${name} becomes an overlay network instead of ${driver}`,
       reason: `A ${driver} network is limited to one host.`,
       hint: driver.endsWith('vlan')
-        ? 'Create a config-only network on each node, create a swarm-scoped network from it, and declare that network as external.'
-        : `Declare the network as an external network named ${driver}.`,
+        ? 'Create a network with --config-only on each node. Then create a swarm network with --config-from, and declare it as external.'
+        : `Set “external: true” and “name: ${driver}” on the network.`,
     })
     if (on) {
       setKey(node, 'driver', plainScalar('overlay'))

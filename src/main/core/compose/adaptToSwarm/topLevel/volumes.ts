@@ -34,7 +34,7 @@ export function adaptVolume(context: RuleContext, name: string): void {
     },
     reason:
       folder === null
-        ? 'In a swarm, each node creates its own empty volume, unless the volume is on a network share.'
+        ? 'In a swarm, each node creates its own empty volume. To use the same data on all nodes, choose a network share.'
         : `${folder} is relative to the Compose file and exists on only one host, but tasks can run on any node.`,
     hint: (choice) => {
       const saved = findSavedShare(context, choice.way)
@@ -44,7 +44,7 @@ export function adaptVolume(context: RuleContext, name: string): void {
       return choice.way === 'nfs'
         ? 'Enter the server and path, such as nas.example.com:/export/data.'
         : choice.way === 'cifs'
-          ? 'Enter the share, such as //nas.example.com/data for guest access, or //user@nas.example.com/data with the password in the variable SHARE_PASSWORD.'
+          ? 'Enter the share, such as //nas.example.com/data for guest access. To log in, use //user@nas.example.com/data and set the variable SHARE_PASSWORD.'
           : 'Constrain the services that use this volume to one node (deploy.placement.constraints). Otherwise, a service that moves to another node loses access to its data.'
     },
     ways: [
