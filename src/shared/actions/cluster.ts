@@ -22,12 +22,12 @@ const joinTokenText = z
   .trim()
   .regex(
     /^(SWMTKN-(?:1|2-[01])-[a-z0-9]+-[a-z0-9]+|SWMTKN-1-.*…)$/,
-    'A join token starts with SWMTKN-1- followed by two more parts.',
+    'Enter the full join token. It starts with “SWMTKN-1-”.',
   )
 const unlockKeyText = z
   .string()
   .trim()
-  .regex(/^(SWMKEY-1-[A-Za-z0-9+/]+=*|SWMKEY-1-.*…)$/, 'An unlock key starts with SWMKEY-1-.')
+  .regex(/^(SWMKEY-1-[A-Za-z0-9+/]+=*|SWMKEY-1-.*…)$/, 'An unlock key starts with “SWMKEY-1-”.')
 
 const defaultListen = '0.0.0.0:2377'
 /** Shown in place of the join token, unless the user asks to see the token. */
@@ -314,7 +314,7 @@ export const setAutolock = describeAction(
   z.object({ kind: z.literal('swarm.autolock'), on: z.boolean(), keepKey: z.boolean().default(false) }),
   {
     role: 'admin',
-    verb: () => 'Change autolock of',
+    verb: () => 'Change the autolock setting of',
     labels: (action) => {
       const onOrOff = action.on ? 'on' : 'off'
       return describeSwarmAction(`Turning autolock ${onOrOff}`, `turn autolock ${onOrOff}`)

@@ -127,7 +127,7 @@ export const switchDatabase = describeAction(
   {
     verb: () => 'Switch',
     labels: ({ service, volume }) =>
-      onService(service, `Switching ${service} to ${volume}`, `switch to the volume ${volume}`),
+      onService(service, `Switching ${service} to volume ${volume}`, `switch to the volume ${volume}`),
     commands: () => [],
   },
 )

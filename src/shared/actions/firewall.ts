@@ -7,7 +7,7 @@ export const allowedAddress = z
   .string()
   .refine(
     (text) => /^[\da-f.:]+(\/[1-9]\d*)?$/i.test(text) && addressOrSubnet.safeParse(text).success,
-    'Enter an IP address or a subnet other than /0, such as 10.0.0.7 or 10.0.0.0/24.',
+    'Enter an IP address or a subnet, such as 10.0.0.7 or 10.0.0.0/24. A /0 subnet is not allowed.',
   )
 const addresses = z.array(allowedAddress).max(100, 'Enter at most 100 addresses.').default([])
 const onCluster = labelsFor('cluster')
@@ -30,7 +30,7 @@ export const restrictPorts = describeAction(
 
 export const unrestrictPorts = describeAction(z.object({ kind: z.literal('cluster.unrestrictPorts') }), {
   role: 'admin',
-  verb: () => 'Remove the port restriction of',
+  verb: () => 'Remove the port restriction from',
   labels: () =>
     onCluster('cluster', 'Removing the swarm port restriction', 'remove the swarm port restriction'),
   commands: () => [],

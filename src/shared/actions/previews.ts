@@ -32,7 +32,7 @@ export const createPreview = describeAction(
     verb: () => 'Preview a branch of',
     labels: ({ app, branch, pullRequest }) => {
       const origin = branch ?? `#${pullRequest}`
-      return onService(app, `Previewing ${origin} of ${app}`, `preview ${origin}`)
+      return onService(app, `Deploying ${origin} as a preview of ${app}`, `preview ${origin}`)
     },
     commands: () => [],
   },
@@ -42,8 +42,9 @@ export const createPreview = describeAction(
 export const changePreviews = describeAction(
   z.object({ kind: z.literal('app.previews'), app: appName, ...previewSettings.shape }),
   {
-    verb: () => 'Change previews of',
-    labels: ({ app }) => onService(app, `Changing previews of ${app}`, 'change the preview settings'),
+    verb: () => 'Change preview settings for',
+    labels: ({ app }) =>
+      onService(app, `Changing preview settings for ${app}`, 'change the preview settings'),
     commands: () => [],
     withoutSecrets: (action) => ({ ...action, env: maskValues(action.env) }),
   },

@@ -15,7 +15,7 @@ export const appAddress = z.object({
     .string()
     .trim()
     .max(500)
-    .regex(/^(?:\/[^\s`]*)?$/, 'The path must start with /.')
+    .regex(/^(?:\/[^\s`]*)?$/, 'The path must start with a slash (/).')
     .default(''),
   /** The username for HTTP basic authentication. If empty, the app is public. */
   user: z

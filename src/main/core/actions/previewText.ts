@@ -22,5 +22,5 @@ export const recreatedByStackWarning = (stack: string): Consequence =>
   consequence(
     'warn',
     `This resource belongs to stack ${stack}.`,
-    'Unless you also remove it from the stack file, the next deploy will recreate it.',
+    'Remove it from the stack file too, or the next deploy will recreate it.',
   )

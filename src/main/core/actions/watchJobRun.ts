@@ -60,7 +60,7 @@ export class JobRun {
       ...(exitCode !== null && { exitCode }),
     })
     if (!isDeepStrictEqual(run, this.#run))
-      return end('superseded', 'Someone changed the job or started it again before it finished')
+      return end('superseded', 'Someone changed or restarted the job before it finished')
 
     for (const task of tasks.toSorted((a, b) => a.createdAt.localeCompare(b.createdAt))) {
       if (task.phase !== 'failed' || this.#failed.has(task.id)) continue

@@ -59,7 +59,7 @@ function getRoleStatus(
   desired: Role,
 ): PollStatus {
   if (role !== desired) {
-    return finalStatus('superseded', `Someone made ${hostname} a ${role} in the meantime`)
+    return finalStatus('superseded', `Someone else changed ${hostname}’s role to ${role}`)
   }
   if (desired === 'worker') {
     if (manager === null) return finalStatus('converged', `${hostname} is a worker`)

@@ -112,9 +112,13 @@ export function createPeopleFeature(
     add: async (draft, { caller }) => {
       // A token must not be named after the OS user, because the audit log could not tell the two apart.
       if (draft.name.toLowerCase() === deps.user.toLowerCase())
-        throw new AppError('object.name', `${deps.user} is the account that runs Swarmdeck.`, {
-          field: 'name',
-        })
+        throw new AppError(
+          'object.name',
+          `The name “${deps.user}” is reserved for the account that runs Swarmdeck.`,
+          {
+            field: 'name',
+          },
+        )
       if (draft.expiresAt !== null && Date.parse(draft.expiresAt) <= Date.now())
         throw new AppError('input.invalid', 'The expiry date is in the past.', { field: 'expiresAt' })
       if (draft.role === 'admin' && draft.stacks !== null)

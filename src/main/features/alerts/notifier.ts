@@ -174,9 +174,9 @@ export class Notifier {
 export const missingAddressError = ({ name }: Pick<Channel, 'name'>): AppError =>
   new AppError(
     'alert.undelivered',
-    `${name}’s address was not stored permanently and was lost when Swarmdeck closed.`,
+    `The address of the channel “${name}” was lost when Swarmdeck closed, because it was not stored permanently.`,
     {
-      hint: `On the Alerts page, edit the channel ${name} and enter its address again.`,
+      hint: 'On the Alerts page, edit the channel and enter its address again.',
     },
   )
 

@@ -118,7 +118,7 @@ export class Heartbeats {
     const url = store.secrets.get(owners.heartbeat(id))
     const error =
       url === null
-        ? 'The heartbeat URL is not available to the Swarmdeck instance that runs the rules. Enter the URL again in that instance.'
+        ? 'The heartbeat URL is missing. Enter it again in the Swarmdeck instance that runs your rules.'
         : await ping(url, deps.fetch ?? fetch, work.signal)
     const current = work.signal.aborted ? null : this.#document.read()
     if (current?.id !== id) return null

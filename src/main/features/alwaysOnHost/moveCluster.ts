@@ -99,7 +99,7 @@ export async function prepareMove(
           'engine.conflict',
           `${remote.name} connected to this cluster’s address but found a different swarm.`,
           {
-            hint: 'The address must lead to the same manager from both this computer and the always-on host.',
+            hint: 'This computer and the always-on host must both reach the same manager at that address.',
           },
         )
     }
@@ -136,7 +136,7 @@ export async function prepareMove(
         if (isInterruption(error)) throw error
         keepRulesLocal((rule) => destinationsUsedBy(rule, [match]).length > 0)
         problems.push(
-          `${remote.name} cannot use ${match.destination.name}, so the rules that use this destination stay on this computer: ${errorMessage(error)}`,
+          `Rules that use the backup destination “${match.destination.name}” stay on this computer, because ${remote.name} cannot access it: ${errorMessage(error)}`,
         )
       })
     return problems

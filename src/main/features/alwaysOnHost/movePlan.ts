@@ -87,7 +87,7 @@ export async function planMove(
       return 'This rule is triggered when the always-on host is unreachable, so it must stay on this computer.'
     const local = destinationsUsedBy(rule, destinations).find(({ state }) => state === 'local')
     if (local !== undefined)
-      return `${local.destination.name} is on this computer. Back up to an SSH host or to S3 instead.`
+      return `The backup destination “${local.destination.name}” is on this computer. Back up to an SSH host or to S3 instead.`
     return (
       stacksDeployedBy(rule).flatMap((stack) => findBranchTrackingProblem(stack, stacks) ?? [])[0] ?? null
     )

@@ -107,7 +107,7 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
   const token = readField('token')
   if (token === '')
     throw new AppError('host.commandFailed', `Swarmdeck is not installed as a service on ${host.address}.`, {
-      hint: 'Run on that server: sudo swarmdeck service install',
+      hint: 'On that server, run: sudo swarmdeck service install',
     })
   const port = Number(readField('port')) || DEFAULT_PORT
   const connect = async (connectSignal: AbortSignal) => {
@@ -123,7 +123,7 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
   } catch (cause) {
     if (!(cause instanceof AppError) || cause.code !== 'port.closed') throw cause
     throw new AppError('port.closed', `Swarmdeck is not running on ${host.address}.`, {
-      hint: 'Run on that server: sudo systemctl start swarmdeck',
+      hint: 'On that server, run: sudo systemctl start swarmdeck',
       cause,
     })
   }
@@ -170,7 +170,7 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
       'port.closed',
       `Swarmdeck on ${host.address} rejected the access token from its token file.`,
       {
-        hint: 'Run on that server: sudo systemctl restart swarmdeck',
+        hint: 'On that server, run: sudo systemctl restart swarmdeck',
         cause,
       },
     )

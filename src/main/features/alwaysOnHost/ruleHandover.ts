@@ -209,7 +209,7 @@ export class Handovers {
               target: host,
               text: `The move to ${host} is not finished`,
               because: `${this.describe(connectionId)}. ${error}`,
-              remedy: `The move will finish automatically when ${host} responds. If ${host} is permanently offline, choose Forget host in Settings and re-enable the rules on the Automation page.`,
+              remedy: `The move will finish automatically when ${host} responds. If ${host} is permanently offline, choose “Forget host” in Settings and re-enable the rules on the Automation page.`,
             },
           ],
     )

@@ -41,7 +41,7 @@ export function createCanarySpec(live: RawSpec, newSpec: RawSpec, record: Canary
   const port = labelsOf(newSpec)[portKey(app)]
   if (labelsOf(live)['traefik.enable'] !== 'true')
     throw new AppError('input.invalid', `Traefik does not route to ${app}.`, {
-      hint: 'A canary needs Traefik to split requests between two versions. Add a domain so that Traefik routes to the app.',
+      hint: 'A canary needs Traefik to split requests between two versions. To use Traefik, add a domain to the app.',
     })
   const unmounted = missingMounts(live, newSpec).map(({ Target }) => Target)
   return {

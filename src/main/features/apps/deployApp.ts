@@ -181,7 +181,7 @@ export async function deployApp(
     if (siteVerdict?.state === 'failed') return `Commit ${commit} was rolled out`
     if (siteVerdict?.state === 'rolledBack') return `Commit ${commit} is not live`
     if (wasSpecSubmitted && isStopped)
-      return `Docker will continue to roll out commit ${commit} of ${app}, because the update had already started`
+      return `The update of ${app} had already started, so Docker will continue to roll out commit ${commit}`
     if (isCanary) return `The live version of ${app} is unchanged`
     if (existing !== undefined) return `${app} is still running its previous version`
     return serviceId === ''

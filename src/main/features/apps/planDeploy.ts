@@ -66,7 +66,7 @@ export function withStageHint(
   return AppError.fromData({
     ...error.toData(),
     message: `${error.message.replace(/\.$/, '')}. The image was built from the Dockerfile stage ${builtStage}.`,
-    hint: `${error.hint} To use another stage (${formatList(others)}), choose it in the Build section.`,
+    hint: `${error.hint} You can choose another Dockerfile stage in the Build section: ${formatList(others)}.`,
   })
 }
 

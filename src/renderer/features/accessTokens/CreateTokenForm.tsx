@@ -188,7 +188,8 @@ function CreatedToken({ name, token, onClose }: CreatedTokenProps) {
         </div>
         {isLocal && (
           <p className={classes.faint}>
-            The link points to {hostname}. To use it from another computer, open an SSH tunnel to this port.
+            The link points to {hostname}. To use the link on another computer, first open an SSH tunnel to
+            Swarmdeck’s port.
           </p>
         )}
       </div>

@@ -15,7 +15,7 @@ export const roleDescriptions: Readonly<Record<Role, string>> = {
 }
 
 export const stackOperatorDescription =
-  'Can deploy and change the selected stacks, and open terminals in their tasks. Because a stack file can mount a node’s disks, an operator can also reach data outside these stacks.'
+  'Can deploy and change the selected stacks, and open terminals in their tasks. Can also reach data outside these stacks by mounting a node’s disks in a stack file.'
 
 const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', year: 'numeric' })
 

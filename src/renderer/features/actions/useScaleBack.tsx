@@ -1,4 +1,4 @@
-// The "Restore the replica count at" field. It schedules a one-time automation rule that restores the current replica count.
+// A field that schedules a one-time automation rule to restore the current replica count.
 import { TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
@@ -31,7 +31,7 @@ export function useScaleBack(connectionId: string): ScaleBack {
     isReady: input.trim() === '' || isParsed,
     field: (
       <TextInput
-        label="Restore the replica count at"
+        label="When to restore the replica count"
         placeholder="Never, or a time such as 18:00"
         inputWrapperOrder={['label', 'input', 'description', 'error']}
         description={

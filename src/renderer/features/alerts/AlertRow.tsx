@@ -19,7 +19,7 @@ const formatMuteStatus = ({ mutedUntil }: Alert): string =>
 
 const LINK_LABELS: Partial<Record<NonNullable<Alert['link']>['kind'], string>> = {
   stack: 'See the plan',
-  rule: 'See the runs',
+  rule: 'See run history',
 }
 
 function addressOf(connectionId: string, { kind, id, name }: NonNullable<Alert['link']>): string {

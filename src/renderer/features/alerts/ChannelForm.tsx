@@ -95,7 +95,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
         {...plainText}
       />
       <TextInput
-        label="Link in messages"
+        label="Link to include in messages"
         description="The URL at which recipients can open Swarmdeck. Leave empty for no link."
         placeholder="https://swarmdeck.example.com"
         {...form.text('page')}

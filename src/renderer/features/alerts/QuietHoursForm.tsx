@@ -33,13 +33,13 @@ export function QuietHoursForm({ channel, onClose }: QuietHoursFormProps) {
       submitLabel="Save"
       note="Times are in the time zone of the computer that runs Swarmdeck."
     >
-      <Switch label="Quiet hours, every day" {...form.checkbox('isOn')} data-autofocus />
+      <Switch label="Use daily quiet hours" {...form.checkbox('isOn')} data-autofocus />
       <div className={classes.times}>
         <TextInput type="time" label="From" disabled={!isOn} {...form.text('from')} />
         <TextInput type="time" label="To" disabled={!isOn} {...form.text('to')} />
       </div>
       <Checkbox
-        label="Except critical alerts"
+        label="Always send critical alerts"
         description="Non-critical alerts are sent when quiet hours end, if they are still firing."
         {...form.checkbox('exceptCritical')}
         disabled={!isOn}

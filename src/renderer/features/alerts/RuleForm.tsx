@@ -30,7 +30,7 @@ const conditionOptions = [
   { value: 'serviceMemory', label: 'Service memory usage' },
   { value: 'deploy', label: 'A deploy failed' },
   { value: 'automation', label: 'An automation rule or a backup failed' },
-  { value: 'operation', label: 'An operation other than a deploy, rule or backup failed' },
+  { value: 'operation', label: 'Another operation failed (not a deploy, rule or backup)' },
   { value: 'away', label: 'The cluster is unreachable' },
   ...Object.entries(SELF_MONITORING_LABELS).map(([value, label]) => ({ value, label })),
 ]

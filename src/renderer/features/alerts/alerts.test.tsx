@@ -60,7 +60,7 @@ it('gives a channel quiet hours', async () => {
     answers: { 'alerts.rules': () => ({ rules: [], channels: [channel] }), 'alerts.watch': () => [[]] },
   })
   await userEvent.click(await screen.findByRole('button', { name: 'Quiet hours for #ops' }))
-  await userEvent.click(await screen.findByRole('switch', { name: 'Quiet hours, every day' }))
+  await userEvent.click(await screen.findByRole('switch', { name: 'Use daily quiet hours' }))
   await press('Save')
   await waitFor(() =>
     expect(view.inputsOf('alerts.setQuietHours')).toEqual([

@@ -183,7 +183,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
     [...new Set(plans.flatMap((plan) => plan[key]))].join(', ')
   const lines = [
     joinNames('channels') &&
-      `Webhooks to copy: ${joinNames('channels')}. They will also stay on this computer, so you will receive each alert twice while this computer is on.`,
+      `Webhooks to copy: ${joinNames('channels')}. While this computer is on, you will receive each alert twice: from this computer and from ${host}.`,
     joinNames('alertRules') && `Alert rules to copy: ${joinNames('alertRules')}.`,
     joinNames('keptAlertRules') &&
       `${host} will keep its own settings for these alert rules: ${joinNames('keptAlertRules')}.`,

@@ -176,9 +176,9 @@ function TokenRefused({ error }: { readonly error: AppErrorData }) {
         <h1 className={typography.visuallyHidden}>Swarmdeck</h1>
         <ErrorNotice error={error} title="Access denied." />
         <p style={{ margin: '16px 0 8px', color: 'var(--sd-text2)' }}>
-          If an admin sent you this link, it may have expired or been revoked. Without --token-file, Swarmdeck
-          creates a new token each time it starts and prints the full URL. If Swarmdeck is no longer running,
-          start it again:
+          If an admin sent you this link, it may have expired or been revoked. If you run Swarmdeck without
+          --token-file, it prints a new link each time it starts. Open the newest link. If Swarmdeck is no
+          longer running, start it again:
         </p>
         <CommandLine commands="npm run serve" label="Command" />
       </div>

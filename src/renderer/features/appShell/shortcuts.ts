@@ -16,9 +16,9 @@ export const shortcuts: readonly Shortcut[] = [
   { keys: ['/'], description: 'Filter the current table, or search the log' },
   {
     keys: ['L'],
-    description: 'Show logs for the service or node (current page or highlighted row)',
+    description: 'Show logs for the current or highlighted service or node',
   },
-  { keys: ['T'], description: 'Open a terminal for the service or node (current page or highlighted row)' },
+  { keys: ['T'], description: 'Open a terminal for the current or highlighted service or node' },
   { keys: ['S'], description: 'Scale the service' },
   { keys: ['R'], description: 'Restart the service' },
   { keys: ['E'], description: 'Edit the service' },

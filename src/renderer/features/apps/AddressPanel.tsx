@@ -76,7 +76,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
           ...(app.url === null ? [{ label: 'Address', value: 'inside the cluster only' }] : []),
           ...(address === null
             ? [{ label: 'Port', value: String(app.port) }]
-            : [{ label: 'Route', value: `${traefik ?? 'Traefik'} to port ${app.port}` }]),
+            : [{ label: 'Route', value: `${traefik ?? 'Traefik'} forwards to port ${app.port}` }]),
           ...(address?.user ? [{ label: 'Password', value: `required for user ${address.user}` }] : []),
           ...(headers.length === 0
             ? []

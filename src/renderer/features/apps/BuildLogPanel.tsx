@@ -81,7 +81,7 @@ export function BuildLogPanel({ name, app, isHealthy = false }: BuildPanelProps)
     return (
       <Panel title="Build" action={app !== null && <BuildSettings app={app} />}>
         <p className={classes.faint}>
-          No builds yet. Logs are stored by the Swarmdeck installation that ran the build.
+          No builds yet. Builds from other Swarmdeck installations are not shown here.
         </p>
       </Panel>
     )

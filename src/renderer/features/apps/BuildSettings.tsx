@@ -97,7 +97,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       {app.type === 'dockerfile' && (
         <TextInput
           label="Stage"
-          description="The Dockerfile stage that future builds use. Leave empty for the last stage."
+          description="The Dockerfile stage to use for future builds. Leave empty for the last stage."
           placeholder="production"
           {...form.text('target')}
           {...plainText}

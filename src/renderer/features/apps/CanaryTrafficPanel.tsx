@@ -200,8 +200,8 @@ function Steps({ next: { percent, grows, since }, name, disabledReason, isPendin
         ))}
       </ul>
       <p className={classes.faint}>
-        Traffic is rolled back automatically if a task of the new version exits, or if the log’s error rate
-        doubles and exceeds 10 per minute.
+        Traffic is rolled back automatically if a task of the new version exits, or if logged errors double
+        and exceed 10 per minute.
       </p>
     </section>
   )

@@ -128,13 +128,13 @@ export function EnvironmentPanel({ app }: { readonly app: App }) {
           {environment.secrets.map((name) => (
             <div key={name}>
               <dt>{name}</dt>
-              <dd className={classes.faint}>secret, in /run/secrets</dd>
+              <dd className={classes.faint}>secret mounted in /run/secrets</dd>
             </div>
           ))}
           {environment.volumes.map(({ key, value }) => (
             <div key={value}>
               <dt>{key}</dt>
-              <dd className={classes.faint}>volume, at {value}</dd>
+              <dd className={classes.faint}>volume mounted at {value}</dd>
             </div>
           ))}
           {environment.networks.map((name) => {

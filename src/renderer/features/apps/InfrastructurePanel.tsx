@@ -233,7 +233,7 @@ function OutdatedOptionsItem() {
     <Item
       status="warn"
       name="Traefik’s options are out of date"
-      detail="Long uploads can fail, and so can requests that arrive during a deploy"
+      detail="Requests can fail during a deploy or a long upload"
       action={
         <ActionButton size="xs" action={{ kind: 'app.proxy', ...settings }}>
           Update options…

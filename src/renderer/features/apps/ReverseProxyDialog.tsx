@@ -79,7 +79,7 @@ function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogP
       />
       <Switch
         label="Staging certificates"
-        description="For testing only, because browsers do not trust staging certificates. Turn this off once one of your domains has received a staging certificate."
+        description="For testing only, because browsers do not trust staging certificates. Turn this off after the first certificate is issued."
         {...form.checkbox('staging')}
       />
       <Switch label="Redirect HTTP to HTTPS" {...form.checkbox('redirect')} />

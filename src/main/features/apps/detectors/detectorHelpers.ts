@@ -48,7 +48,7 @@ export const parseError = (path: string, line?: number): AppError =>
 export const outsideFolderError = (path: string): AppError =>
   new AppError('input.invalid', `${path} needs files outside this folder.`, {
     field: 'type',
-    hint: 'Enter the root folder of the workspace or solution, and select the app in the build command.',
+    hint: 'Enter the root folder of the workspace or solution instead. Then edit the build command so that it builds this app.',
   })
 
 /** Reads a language version from a file such as `.ruby-version`, or from the asdf or mise configuration. */

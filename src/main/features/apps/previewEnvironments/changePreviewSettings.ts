@@ -78,7 +78,7 @@ export async function previewChangePreviews(
             ),
           ]),
     ],
-    confirm: 'Change previews',
+    confirm: 'Change preview settings',
     destructive: false,
     typedName: null,
     note: `${app}’s tasks will not be restarted.`,

@@ -173,7 +173,7 @@ export async function previewCreatePreview(
   await resolveAppResources(engine, plan.state, { app: name, domain, secrets, networks }, tools, '', signal)
   const removalTrigger = mark.pullRequest === null ? 'the branch is deleted' : 'the pull request closes'
   return {
-    title: `Preview ${originOf(mark)} of ${action.app}?`,
+    title: `Deploy ${originOf(mark)} as a preview of ${action.app}?`,
     intro: mark.isFork
       ? ''
       : `To change what previews share with ${action.app}, open Previews ▸ Settings on the app’s page.`,

@@ -193,7 +193,7 @@ export function DetectedSettingsPanel({
               </span>
             )}
             <span id={keyboardHintId} className={classes.leave}>
-              Esc, then Tab to exit editor
+              To exit, press “Esc” then “Tab”
             </span>
           </div>
           <div className={classes.code}>

@@ -75,7 +75,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
             <DnsStatus domain={domain} entry={settings?.node ?? null} />
             {traefik === undefined ? (
               <StatusLabel status="warn">
-                Traefik, the reverse proxy that routes domains to apps, will be set up first
+                The Traefik reverse proxy will be set up first to route this domain
               </StatusLabel>
             ) : (
               <StatusLabel status="ok">{traefik.name} routes the domain</StatusLabel>
@@ -100,7 +100,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
               autoComplete="off"
             />
             <Select
-              label="Traefik runs on"
+              label="Node for Traefik"
               data={managers}
               value={proxy.node}
               onChange={(node) => onChange({ proxy: { ...edits.proxy, node: node ?? '' } })}
@@ -168,7 +168,7 @@ export function DnsStatus({ domain, entry }: { readonly domain: string; readonly
       </div>
       <p className={classes.faint}>
         {dns.addresses.length === 0
-          ? 'You can continue now. To get a certificate, create the DNS record above. If the address shown is not your public IP address, use the public address instead.'
+          ? 'You can continue now. To get a certificate, create the DNS record above. Use your public IP address if it differs from the one shown.'
           : 'No change is needed if a router or load balancer forwards ports 80 and 443 to the swarm. Otherwise, use the DNS record above.'}
       </p>
     </div>

@@ -74,9 +74,9 @@ export function VariablesEditor({ plan, edits, errors, onChange }: VariablesEdit
       {errors['env'] !== undefined && <p className={classes.wrong}>{errors['env']}</p>}
       {variables.some(({ kind }) => kind !== 'value') && (
         <p className={classes.faint}>
-          A secret is mounted as a file in /run/secrets, and {fileVariable('NAME')} contains its path. If the
-          app needs the value itself in the variable NAME, use a plain value. Anyone who can view the service
-          can read plain values.
+          Secrets are mounted as files in /run/secrets. For example, instead of TOKEN, the app gets the file’s
+          path in {fileVariable('TOKEN')}. If the app cannot read secrets from files, use a plain value.
+          Anyone who can view the service can read plain values.
         </p>
       )}
       <div className={classes.row}>

@@ -115,7 +115,7 @@ function getSharingFacts(app: string, shares: PreviewShares): Fact[] {
       ? [{ label: 'Shared', value: 'no variables, secrets, networks or volumes' }]
       : sharedFacts),
     ...fact('Overrides', shares.ownVariables),
-    ...fact(`Only ${app} has`, [...new Set([...lacks.variables, ...lacks.secrets, ...lacks.networks])]),
-    ...fact(`Only ${app} runs`, lacks.before === '' ? [] : [lacks.before]),
+    ...fact('Not inherited', [...new Set([...lacks.variables, ...lacks.secrets, ...lacks.networks])]),
+    ...fact('Command not inherited', lacks.before === '' ? [] : [lacks.before]),
   ]
 }

@@ -72,7 +72,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
       connectionId={connectionId}
       action={form.data}
       onClose={control.close}
-      confirm="Change previews"
+      confirm="Change preview settings"
       isReady={form.isDirty}
     >
       <div className={classes.settings}>

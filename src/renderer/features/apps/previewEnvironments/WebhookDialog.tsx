@@ -173,7 +173,7 @@ function WebhookDialog({
       />
       {!webhook.isSaved && (
         <AttentionNotice tone="warn" title="The secret will be lost when Swarmdeck stops on this host.">
-          Start Swarmdeck with --key-file FILE to save the secret across restarts.
+          Start Swarmdeck with “--key-file FILE” to keep the secret after a restart.
         </AttentionNotice>
       )}
       <Tabs defaultValue={webhook.last?.server ?? guessServer(target.repository)}>
