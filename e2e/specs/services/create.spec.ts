@@ -33,7 +33,7 @@ test('the form and the Docker command that it shows create the same service', as
   await form.addPair('Labels', 'label', 'team', 'blue')
   await form.addPair('Labels', 'container label', 'tier', 'front')
   await form.section('Placement').getByRole('button', { name: 'Add constraint' }).click()
-  await form.fill(form.section('Placement'), { 'Max per node': '1' })
+  await form.fill(form.section('Placement'), { 'Max tasks per node': '1' })
   await form
     .section('Placement')
     .getByLabel('Constraint 1', { exact: true })

@@ -125,7 +125,9 @@ async function checkUnchangedServices(
     const { reasons } = await client.cluster.health({ connectionId }, callOptions)
     return reasons
       .filter(({ kind, link }) => FAILURE_KINDS.has(kind) && ids.has(link?.id ?? ''))
-      .map((reason) => `An unchanged service is unhealthy: ${formatReason(reason)}`)
+      .map(
+        (reason) => `A service is unhealthy, although this deploy did not change it: ${formatReason(reason)}`,
+      )
   } catch (error) {
     return [
       `The changes were applied, but the health of ${options.stack} could not be read: ${errorMessage(error)}`,

@@ -32,7 +32,7 @@ export async function findEndpoint(
     throw new AppError(
       'input.invalid',
       context === 'default'
-        ? 'The address of the Docker host is not supported.'
+        ? 'This type of Docker host address is not supported.'
         : `The Docker context ${context} does not exist, or its address is not supported.`,
       { hint: 'Use ssh://USER@HOST, unix://PATH, or tcp://HOST with TLS files in DOCKER_CERT_PATH.' },
     )

@@ -106,7 +106,7 @@ function findPlainPasswords({ name, plainPasswords }: ExposedService): Exposure 
   return {
     kind: 'plainPassword',
     serious: false,
-    title: `${name} has a password in ${plainPasswords.join(', ')}`,
+    title: `${name} has a password in its environment: ${plainPasswords.join(', ')}`,
     reason: 'Anyone who can inspect the service or its containers can read environment variables.',
     fix: `Move the password into a secret and add the secret to the service. Then set ${plainPasswords.map((each) => `${each}_FILE`).join(', ')} to the secret’s path in /run/secrets.`,
     subjects: plainPasswords,

@@ -286,7 +286,7 @@ export const settings = {
     flag: '--replicas-max-per-node',
     file: 'placement.max_replicas_per_node',
     section: 'placement',
-    label: 'Max per node',
+    label: 'Max tasks per node',
     unset: '0',
     note: '0 means no limit',
   },

@@ -45,7 +45,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
       ...unrelated.map(({ name, users }) =>
         consequence(
           'idle',
-          `${name} will not change and will still be used by ${formatList([...new Set(users.map(({ service }) => service))], 6)}.`,
+          `${name} will still be used by ${formatList([...new Set(users.map(({ service }) => service))], 6)}.`,
           `${name} was not created by a rotation, so it may be unrelated to ${from.name}. To switch all services to one version, select that version in the list of versions.`,
         ),
       ),
@@ -55,7 +55,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
         : [
             consequence(
               'idle',
-              `${formatList(kept.map(({ name }) => name))} will be kept but not used.`,
+              `${formatList(kept.map(({ name }) => name))} will be kept, although no longer in use.`,
               affected.length === 0 ? '' : 'You can still roll back the services.',
             ),
           ]),
@@ -94,7 +94,7 @@ const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): 
     `Update the ${stack} stack file to use ${to}.`,
     existing?.stack === stack
       ? `Set “name: ${to}” on this ${kind}, without “external: true”. The ${kind} belongs to the stack and will be removed with the stack.`
-      : `Set “external: true” and “name: ${to}” on this ${kind}, or the next deploy will switch the services back to the old version. The ${kind} will be kept if the stack is removed.`,
+      : `Set “external: true” and “name: ${to}” on this ${kind}. Otherwise, the next deploy will switch the services back to the old version. The ${kind} will be kept if the stack is removed.`,
   )
 
 /**
@@ -117,7 +117,7 @@ function databasePasswordWarnings(
     consequence(
       'warn',
       'Rotating the secret does not change the password inside the database.',
-      `${formatList(databases.map(({ name }) => name))} stored the password during initialization and will reject the new password until you change it in the database.`,
+      `${formatList(databases.map(({ name }) => name))} read this secret only when the database was created. The new password will be rejected until you also set it in the database.`,
     ),
   ]
 }

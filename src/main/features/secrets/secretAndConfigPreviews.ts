@@ -102,7 +102,7 @@ export function removeObjectsPreview(kind: ObjectKind, objects: readonly SwarmOb
         ? consequence(
             'bad',
             'The data will be permanently deleted.',
-            'Secrets cannot be read back, so make sure you have the value elsewhere if you still need it.',
+            'Docker never reveals a secret’s value. If you still need the value, make sure you have your own copy.',
           )
         : consequence('bad', 'The data will be permanently deleted.'),
       ...(rollbacks.length === 0

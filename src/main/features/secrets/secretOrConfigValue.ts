@@ -51,7 +51,9 @@ function bytesOf(data: ObjectData): Buffer {
     case 'version':
       throw invalidDataError('You can select an existing version only when you rotate a secret or config.')
     case 'hidden':
-      throw invalidDataError('The value was not saved with this action. Enter the value again.')
+      throw invalidDataError(
+        'Swarmdeck did not save the value that you entered earlier. Enter the value again.',
+      )
     default:
       return assertNever(data)
   }

@@ -82,9 +82,7 @@ describe('a rotation', () => {
     const plan = planRotation(rotate('api-v2', 0), generations)
     expect([plan.to, names(plan.affected), names(plan.pruned)]).toEqual(['api-v3', ['new'], ['api-v2']])
     const { consequences } = rotationPreview(plan, { services: new Map(), facts: new Map() })
-    expect(consequences.map(({ text }) => text)).toContain(
-      'api-v1 will not change and will still be used by old.',
-    )
+    expect(consequences.map(({ text }) => text)).toContain('api-v1 will still be used by old.')
   })
 
   it('moves all services to an explicitly selected version, and keeps versions that no rotation created', () => {

@@ -153,7 +153,7 @@ async function findStaleCopyRisk(
   return {
     service: name,
     volumes: [...volumes],
-    text: `${name} could later start on ${nodeNames(stale, nodes)} with old data.`,
+    text: `${name} could later move to ${nodeNames(stale, nodes)} and use the old data there.`,
     detail: `The service’s current data is on ${nodeNames(location.nodes, nodes)}. Keep the constraint ${currentConstraints.join(', ')}.`,
   }
 }

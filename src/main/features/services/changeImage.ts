@@ -141,7 +141,7 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
               consequence(
                 'idle',
                 `The nodes will pull from ${parseImage(action.image).registry} without credentials.`,
-                `The service’s credentials, if any, are for ${parseImage(current).registry} and are not sent to other registries.`,
+                `Any credentials stored with the service are sent only to its current registry, ${parseImage(current).registry}.`,
               ),
             ]
           : []),

@@ -296,7 +296,8 @@ function describeStart(draft: ServiceDraft, { nodes }: PreviewState): Consequenc
 
 function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Consequence[] {
   const eligible = eligibleNodes(nodes.values(), draft.constraints)
-  const constraintsSuffix = draft.constraints.length === 0 ? '' : ` (${formatList(draft.constraints)})`
+  const constraintsSuffix =
+    draft.constraints.length === 0 ? '' : ` (constraints: ${formatList(draft.constraints)})`
   if (eligible.length === 0) {
     return [
       consequence(
@@ -312,7 +313,7 @@ function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Conseq
   if (draft.mode.kind === 'replicated' && perNode > 0 && draft.mode.replicas > capacity) {
     const reason = hostPort
       ? 'Only one task per node can use a host-mode port.'
-      : `The limit is ${perNode} per node.`
+      : `The service is limited to ${pluralize(perNode, 'task')} per node.`
     return [
       consequence(
         'warn',

@@ -57,7 +57,7 @@ export function findVolumeSwapRisks(
     return {
       service: name,
       volumes: [used.Source],
-      text: `${name} would mount ${next.Source} instead of ${used.Source} at ${used.Target}.`,
+      text: `${name} would mount the volume ${next.Source} instead of ${used.Source} at ${used.Target}.`,
       detail: `The data in ${used.Source} will not be copied, so the service will start with empty or old data. Keep ${used.Source} mounted, or use “Migrate” on the Storage page to copy the data.`,
     }
   })
@@ -136,7 +136,7 @@ function getUnusableReason(
   eligible: readonly string[],
   dataNodes: number,
 ): string | null {
-  if (node === undefined) return 'The node with the data is not in the swarm'
+  if (node === undefined) return 'The node that holds the service’s data is not in the swarm'
   const { hostname } = node
   const { constraints, update } = summarizeSpec(change.after)
   if (node.state === 'down') return `${hostname} is down`

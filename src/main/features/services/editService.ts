@@ -164,7 +164,7 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
             consequence(
               'busy',
               `${pluralize(displacedTasks.length, 'task will leave its current node', 'tasks will leave their current nodes')}.`,
-              `The new placement constraints exclude ${formatList(displacedTasks.map((each) => formatTaskLocation(each, nodes)))}.`,
+              `These tasks are on nodes that the new constraints exclude: ${formatList(displacedTasks.map((each) => formatTaskLocation(each, nodes)))}.`,
             ),
           ]),
       ...(replicas !== null && changesField('replicas')

@@ -66,7 +66,7 @@ function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
         ? consequence(
             'warn',
             `${name} has no running task.`,
-            'The command will fail unless a task is running.',
+            'The command needs a running task and will fail without one.',
           )
         : targets.length > 1
           ? consequence(
@@ -173,7 +173,7 @@ function toCommandError(
           : `The command exited with code ${end.exitCode}, but its output is incomplete.`
       return new AppError(
         'command.failed',
-        `The connection to the command in ${location} was lost. ${outcome}`,
+        `The connection was lost while the command was running in ${location}. ${outcome}`,
         {
           hint: 'Check what the command did before you run it again.',
           details: { exitCode: end.exitCode, disconnected: true },

@@ -40,7 +40,7 @@ export function recordExternalImageChange(
   if (action.newest === undefined && wouldRevertRelease(action, service, rule))
     throw new AppError(
       'engine.conflict',
-      `${service.Spec.Name} was not updated: it now runs ${withoutDigest(current)}, and this rule would replace that image with ${withoutDigest(action.image)}.`,
+      `${service.Spec.Name} was not updated, because this rule could undo a release by changing the image from ${withoutDigest(current)} to ${withoutDigest(action.image)}.`,
       {
         hint: 'Edit the rule and set “Version” to the newest build of the current tag (newest: "build"), or enter the tag that you want to deploy next.',
       },
@@ -119,7 +119,7 @@ export async function findReasonToSkip(
       'image.unresolved',
       `${name} was not updated: it was deployed without a digest, so Swarmdeck cannot tell whether ${tagOf(image)} has changed.`,
       {
-        hint: 'Run “Change image” manually once to record the digest. To keep the digest when you redeploy the service’s stack, deploy it with registry credentials.',
+        hint: 'Run “Change image” manually once to record the digest. If you redeploy the stack, send registry credentials so that the digest is kept.',
       },
     )
   }

@@ -68,7 +68,7 @@ export function findPortConflicts(
     findings.push({
       severity: 'error',
       code: 'plan.portTaken',
-      message: `${requested.service}’s port ${requested.port} is already used by ${owner}${conflict.host ? ' on its nodes' : ''}.`,
+      message: `${requested.service}’s port ${requested.port} is already used by ${owner}${conflict.host ? ' on the nodes where that service runs' : ''}.`,
       hint: 'Publish a different port, or remove this port from the other service first.',
       item: requested.service,
       place: null,

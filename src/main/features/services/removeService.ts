@@ -77,7 +77,7 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
             consequence(
               'warn',
               `This service is ${database.app}’s database.`,
-              'To also disconnect the app from the database, choose “Remove…” on the Database tab instead. You can then add the database again later with its data.',
+              'Consider using “Remove…” on the Database tab instead. That also disconnects the app, and lets you add the database back later with its data.',
             ),
           ]),
       ...(service.stack === null

@@ -109,7 +109,7 @@ function assertHasTasksToRun(service: Service): void {
     // Without a job label, this may be a long-running service that someone scaled to 0 on purpose.
     throw new AppError(
       'operation.failed',
-      `${name} has 0 replicas and is not labeled as a job, so the rule did not start it.`,
+      `The rule did not start ${name}, which may have been stopped on purpose: it has 0 replicas and is not labeled as a job.`,
       {
         hint: `If the service is a job, add the service label ${RUN_ONCE_LABEL}=true. Otherwise scale it up or turn the rule off.`,
       },
@@ -151,7 +151,7 @@ function runOncePreview({ service }: ServiceContext): PreviewBody {
         : [
             consequence(
               'idle',
-              'The service’s settings will change. The next deploy will revert these changes.',
+              'Some of the service’s settings will change until the next deploy.',
               `The service will get the label ${RUN_ONCE_LABEL}${count === null ? '' : ` and stay scaled to ${pluralize(count, 'replica')}`}. Updates will replace all tasks at once and will not pause on failure.`,
             ),
           ]),

@@ -92,7 +92,7 @@ function describeScaleUp(
           consequence(
             'warn',
             'Replicas of a database do not share data.',
-            'Unless you have set up replication, each replica is a separate database, and clients may connect to any of them. Replicas that share a volume can corrupt the data.',
+            'Without database replication, each replica is a separate database, and clients may connect to any of them. Replicas that share a volume can corrupt the data.',
           ),
         ]
       : []),

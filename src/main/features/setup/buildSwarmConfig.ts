@@ -134,7 +134,10 @@ export function buildRunSpec(input: RunSpecInput): RunSpec {
     const name = factsOf(input.localChecks, machine.id)?.hostname ?? before?.name ?? hostOf(machine)
     const address = addresses.get(machine.id)
     if (plan === undefined || address === undefined) {
-      throw notReadyError(`${name} has no known address that the other servers can reach.`, 'checks')
+      throw notReadyError(
+        `Swarmdeck found no IP address that the other servers can use to reach ${name}.`,
+        'checks',
+      )
     }
     const role = choices.plans[machine.id] === undefined && before !== undefined ? before.role : plan.role
     return { id: machine.id, name, address, role }

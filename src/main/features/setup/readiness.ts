@@ -115,7 +115,7 @@ export function validateAssignments({ kind }: ReadinessInput, machines: readonly
     const duplicate = namesByAddress.get(address)
     if (duplicate !== undefined) {
       throw notReadyError(
-        `${name} and ${duplicate} would both advertise ${address}.`,
+        `${name} and ${duplicate} would both advertise the address ${address}.`,
         `choices.plans.${id}.advertise`,
         id,
       )

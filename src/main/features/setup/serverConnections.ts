@@ -73,7 +73,7 @@ export class MachineHosts {
       this.#promptResponses.delete(machineId)
       if (answer !== undefined && prompts.length === 1) return [answer]
       const promptText = prompts.map(({ text }) => text.replace(/[:\s]+$/, '')).join(', ')
-      throw new AppError('ssh.secretNeeded', `${host} prompted again: “${promptText}”.`, {
+      throw new AppError('ssh.secretNeeded', `${host} needs another response to log in: “${promptText}”.`, {
         details: { hop: 0, isQuestion: true, wrong: answer === undefined },
       })
     }

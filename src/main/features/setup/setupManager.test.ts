@@ -196,7 +196,7 @@ describe('a draft', () => {
     const running = await app.setups.session(id).runner.run([], caller)
     await expect(app.setups.session(second).runner.run([], caller)).rejects.toMatchObject({
       code: 'setup.running',
-      message: 'm1 is currently being set up as part of prod.',
+      message: 'm1 is in use by another running setup, “prod”.',
     })
     await waitForRun(app, running, id)
     expect(app.clusters.all().map(({ name }) => name)).toEqual(['prod'])

@@ -297,7 +297,7 @@ export class SetupRunner implements MachineSetup {
     for (const { id, name } of machines) {
       const other = busy.get(endpointKey(this.#state.routeTo(id).endpoint))
       if (other === undefined) continue
-      throw new AppError('setup.running', `${name} is currently being set up as part of ${other}.`, {
+      throw new AppError('setup.running', `${name} is in use by another running setup, “${other}”.`, {
         hint: 'Wait for that setup to finish, or remove the server from one of the two setups.',
       })
     }

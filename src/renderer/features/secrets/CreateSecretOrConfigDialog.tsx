@@ -58,7 +58,7 @@ export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProp
             description={
               source === 'driver'
                 ? 'The secret cannot be changed later.'
-                : `The value cannot be changed later. Rotating the ${kind} creates ${name || 'name'}_v2.`
+                : `The value cannot be changed later. To use a new value, rotate the ${kind}, which creates ${name || 'name'}_v2.`
             }
             {...form.text('name')}
             error={

@@ -230,8 +230,8 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
       {used.length > 1 && (
         <p className={classes.split}>
           <StatusLabel status="warn">Services use {used.length} different versions.</StatusLabel> A rotation
-          was interrupted, or someone changed a service. Unless this is intentional, switch all services to
-          one version.
+          was interrupted, or someone changed a service. If the services should match, switch them all to one
+          version.
         </p>
       )}
       <SimpleTable

@@ -33,7 +33,7 @@ describe('settingGroups', () => {
       Environment: { Variables: ['A=1'] },
       'Health check': { Check: 'turned off' },
       Resources: { 'CPU limit': '0.5 cores', 'Memory limit': '256 MiB' },
-      Placement: { Constraints: ['node.role==worker'], 'Max per node': '1' },
+      Placement: { Constraints: ['node.role==worker'], 'Max tasks per node': '1' },
       'Networks and ports': { Networks: ['front (aliases: web)'] },
       Update: { Delay: '10s', Order: 'Start first' },
       Labels: { Service: ['tier=front'] },

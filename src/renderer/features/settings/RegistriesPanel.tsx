@@ -51,9 +51,9 @@ export function RegistriesPanel() {
       )}
       {credentialsQuery.data?.length === 0 && (
         <p className={typography.muted}>
-          Log in to pull private images. Swarmdeck uses the credentials to look up images. When you deploy a
-          stack, Swarmdeck also sends the credentials to the cluster so that every node can pull the images.
-          When you create or edit a single service, you choose whether to send the credentials.
+          Log in to pull private images. Swarmdeck uses your credentials to look up images, and the nodes need
+          them to pull. Deploying a stack sends them to the cluster. For a single service, you choose whether
+          to send them.
         </p>
       )}
       {(credentialsQuery.data?.length ?? 0) > 0 && (
@@ -245,7 +245,7 @@ function RegistryLoginForm({ control, clusters, ...initialValues }: RegistryLogi
       />
       <Select
         label="Cluster to test on"
-        description="Swarmdeck tests the credentials on the selected cluster, because images are pulled by the cluster."
+        description="The test login runs from this cluster, because its nodes pull the images."
         data={clusters.map(({ id, name }) => ({ value: id, label: name }))}
         {...form.select('connectionId')}
       />

@@ -81,7 +81,7 @@ function Appearance() {
       <div className={classes.row}>
         <div>
           Color scheme
-          <p>Choose System to match your operating system.</p>
+          <p>Choose “System” to match your operating system.</p>
         </div>
         <SegmentedControl
           aria-label="Color scheme"
@@ -116,7 +116,7 @@ function GitCredentials() {
             <div className={classes.registryRow}>
               <div className={classes.registryText}>
                 <strong>{server}</strong>
-                <span>{username}, for private repositories</span>
+                <span>Logs in to private repositories as {username}</span>
               </div>
               <Button
                 size="xs"

@@ -116,7 +116,7 @@ describe('comparing servers', () => {
     const checks = [behindNat('m1', '192.168.56.11'), behindNat('m2', '192.168.56.12')]
     expect(findingFor(checks, 'm1', 'address')).toMatchObject({
       severity: 'warning',
-      text: '10.0.2.15 is also used by fra-2; 192.168.56.11 on eth1 is unique',
+      text: '10.0.2.15 is also used by fra-2, but this server has a unique address on eth1: 192.168.56.11',
     })
     expect(findingFor([behindNat('m1', null), behindNat('m2', null)], 'm1', 'address')?.severity).toBe(
       'blocking',

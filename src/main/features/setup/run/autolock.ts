@@ -134,7 +134,7 @@ export async function unlockMachine(
   if (key === '') {
     throw new AppError(
       'swarm.locked',
-      `${name} has been locked since Docker restarted, and no other manager can provide the unlock key.`,
+      `${name} was locked when Docker restarted, and no other manager can provide the unlock key.`,
       {
         hint: 'Bring the other managers back online or run docker swarm unlock on the server, then try again. Or undo the setup.',
       },

@@ -106,7 +106,7 @@ async function sendJoin(
   engine: Engine,
   { token, remoteAddrs }: JoinParams,
 ): Promise<string> {
-  context.report(`Joining at ${remoteAddrs.join(', ')}`)
+  context.report(`Joining the swarm through ${remoteAddrs.join(', ')}`)
   const { doors: joinAddresses } = context.spec
   if (!remoteAddrs.every((each) => joinAddresses.includes(each)))
     context.updateSpec({ doors: [...new Set([...joinAddresses, ...remoteAddrs])] })

@@ -81,7 +81,7 @@ async function checkExistingSwarm(context: RunContext): Promise<void> {
   if (context.spec.swarmId !== null && membership.swarmId !== context.spec.swarmId) {
     throw new AppError(
       'engine.conflict',
-      'This setup was started for a different swarm than the one now connected.',
+      'The connection now points to a different swarm than when this setup started.',
       {
         hint: 'Start a new setup for the current swarm.',
       },

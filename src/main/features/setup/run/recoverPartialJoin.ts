@@ -32,7 +32,7 @@ export async function recoverPartialJoin(
         throw error
       }),
     isDone: (entries) => entries !== null,
-    onWait: () => context.report(`Waiting for ${first.name} to find a leader`),
+    onWait: () => context.report(`Waiting for ${first.name} to find the swarm’s leader`),
     intervalMs: POLL_INTERVAL_MS,
     timeoutMs: context.tools.electionMs,
     signal: context.signal,

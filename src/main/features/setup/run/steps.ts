@@ -56,7 +56,7 @@ export function buildAddSteps(
 }
 
 const throwMissingRepair = (id: string): never => {
-  throw new AppError('internal', `There is no repair for ${id}.`)
+  throw new AppError('internal', `No fix is defined for the step “${id}”.`)
 }
 
 /** Workers leave in parallel, then managers one at a time. An unreachable server does not block the others. */
@@ -88,7 +88,7 @@ export function buildRemoveSteps(run: RunState): Step[] {
     dependencyIds = [`out:${machine.id}`]
   }
   if (spec.firewall !== undefined) {
-    const title = 'Remove the swarm port rules of these servers'
+    const title = 'Remove the swarm firewall rules for these servers'
     steps.push(toStep(run, { id: 'rules', machineId: null, title, needs: dependencyIds }, removePortRules))
   }
   return steps

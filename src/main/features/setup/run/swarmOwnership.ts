@@ -91,7 +91,7 @@ export function otherSwarmError(name: string, membership: SwarmMembership): AppE
  */
 export function assertUnlocked(name: string, membership: SwarmMembership): void {
   if (membership.state !== 'locked') return
-  throw new AppError('swarm.locked', `${name} is in a swarm and has been locked since Docker started.`, {
+  throw new AppError('swarm.locked', `${name} is in a swarm, but is locked and waiting for the unlock key.`, {
     hint: `Run docker swarm unlock on the server and enter that swarm’s unlock key, then try again. If you no longer need that swarm, run docker swarm leave --force instead.`,
   })
 }

@@ -158,7 +158,7 @@ async function verifyOverlay(
     if (context.mayStopTasks && (await restartDocker(context, machine))) restarted.push(name)
     else
       restartHints.push(
-        `Restart Docker on ${name}, which may not have discovered the other nodes when it joined`,
+        `Restart Docker on ${name}. That server may not have discovered the other nodes when it joined`,
       )
   }
   const note = checkOverlayResult(await test(tools.gossipMs), plan.names, restartHints)

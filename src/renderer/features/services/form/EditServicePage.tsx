@@ -157,7 +157,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
       : changes.length === 0 && !hasErrors
         ? 'No changes to save'
         : consent.isMissing
-          ? 'Confirm that you want to continue without the current data'
+          ? 'Confirm that the service may start without its current data'
           : null)
   const submit = form.onSubmit(
     () => {

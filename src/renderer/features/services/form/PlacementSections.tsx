@@ -29,7 +29,7 @@ export function NetworksSection({ form, networks }: NetworksSectionProps) {
         path="networks"
         note={
           names.length === 0
-            ? 'No overlay networks yet, apart from ingress. An overlay network connects services across nodes.'
+            ? 'There are no overlay networks to attach to yet. Create one to connect services across nodes.'
             : undefined
         }
       >

@@ -12,6 +12,6 @@ it('reports the peak of a single task over the recorded period', () => {
       { name: 'web.2', values: [null, 5, 4, 6] },
     ],
   }
-  expect(formatPeak(history, 'memory', String)).toBe('peak 6 in 2 min')
+  expect(formatPeak(history, 'memory', String)).toBe('peak 6 in the last 2 min')
   expect(formatPeak(history, 'cpu', String)).toBeUndefined()
 })

@@ -6,7 +6,7 @@ import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { metricsQuery } from '../../../api/queries.ts'
 import { formatAge, formatBytes, formatCores } from '../../../ui/format.ts'
 
-/** For example, `peak 118 MiB in 24 h`. Undefined if there are no metrics. */
+/** For example, `peak 118 MiB in the last 24 h`. Undefined if there are no metrics. */
 export interface PeakUsage {
   readonly memory?: string | undefined
   readonly cpu?: string | undefined
@@ -37,5 +37,5 @@ export function formatPeak(
   if (samples.length === 0 || firstSampleTime === undefined) return undefined
   const span = formatAge(new Date(firstSampleTime).toISOString(), times.at(-1) ?? firstSampleTime)
   const peak = `peak ${format(samples.reduce((max, value) => Math.max(max, value)))}`
-  return span === 'now' ? peak : `${peak} in ${span}`
+  return span === 'now' ? peak : `${peak} in the last ${span}`
 }

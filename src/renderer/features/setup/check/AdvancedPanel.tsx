@@ -116,7 +116,7 @@ export function AdvancedPanel() {
         {values.verify && (
           <TextInput
             label="Test image"
-            description="Every server pulls this image. Like busybox, it must include sh, nc and httpd."
+            description="Every server pulls this image. It must include sh, nc and httpd, as busybox does."
             {...text('verifyImage')}
           />
         )}
@@ -138,7 +138,7 @@ function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {
   if (multiHomed.length === 0) return null
   return (
     <fieldset className={classes.addresses}>
-      <legend>Address that each server advertises to the others</legend>
+      <legend>Addresses that the servers use to reach each other</legend>
       {multiHomed.map(({ machineId, facts }) => (
         <Select
           key={machineId}

@@ -124,7 +124,7 @@ it('shows the prompt for a one-time code and sends the code only to that server'
     'check',
     accepting,
   )
-  const field = await screen.findByLabelText('Answer for deploy@10.40.0.11')
+  const field = await screen.findByLabelText('Login response for deploy@10.40.0.11')
   expect(field).toHaveAccessibleDescription(/Verification code/)
   await userEvent.type(field, '123456{Enter}')
   await waitFor(() =>

@@ -14,7 +14,7 @@ import classes from '../Setup.module.css'
 const labels: Readonly<Record<SecretPrompt['kind'], string>> = {
   password: 'Password for',
   passphrase: 'Key passphrase for',
-  code: 'Answer for',
+  code: 'Login response for',
   sudo: 'sudo password for',
 }
 
@@ -89,7 +89,7 @@ function SecretField({ prompt, others }: SecretFieldProps) {
       </div>
       {others.length > 1 && (
         <Checkbox
-          label={`Use for the ${others.length} servers listed below`}
+          label={`Use these credentials for the ${others.length} servers listed below`}
           description={others.map((each) => names.get(each.machineId) ?? each.target).join(', ')}
           {...form.checkbox('isForAll')}
         />

@@ -36,7 +36,7 @@ export function StepsPanel() {
       : [
           {
             title: 'Apply the selected fixes',
-            sentence: `${chosen.length} on ${serverNames.length < 3 ? formatList(serverNames) : formatPlural(serverNames.length, 'server')}${serverNames.length > 1 ? ', in parallel' : ''}`,
+            sentence: `${chosen.length} ${chosen.length === 1 ? 'fix' : 'fixes'} on ${serverNames.length < 3 ? formatList(serverNames) : formatPlural(serverNames.length, 'server')}${serverNames.length > 1 ? ', in parallel' : ''}`,
             commands: [],
           },
         ]),

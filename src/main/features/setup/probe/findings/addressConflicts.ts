@@ -59,7 +59,7 @@ export function compareAddresses(
   if (best.address !== first.address)
     return warning(
       'address',
-      `${first.address} is also used by ${duplicates.map((each) => each.name).join(' and ')}; ${best.address} on ${best.interface} is unique`,
+      `${first.address} is also used by ${duplicates.map((each) => each.name).join(' and ')}, but this server has a unique address on ${best.interface}: ${best.address}`,
       `The other nodes need a unique address to reach this server. Advertise ${best.address}.`,
     )
   return individualFinding
@@ -88,7 +88,7 @@ export function subnetFindings({ facts }: NamedMachine, context: ComparisonConte
       ? 'If a task’s network overlaps a local Docker network on this server, Docker will reject the task.'
       : 'Containers would be unable to reach hosts in that range.'
   const advice = isNewSwarm
-    ? 'Enter another address pool under Advanced. The pool cannot be changed later.'
+    ? 'Enter another address pool under “Advanced”. The pool cannot be changed later.'
     : 'Remove the local network with docker network rm, and recreate it with another subnet.'
   const text = `The swarm’s address pool overlaps ${formatList(names)}`
   return [(failsSetup ? blocking : warning)('subnets', text, `${effect} ${advice}`)]

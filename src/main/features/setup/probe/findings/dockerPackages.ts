@@ -106,7 +106,7 @@ export function packageFindings(inspection: Inspection): Finding[] {
           id: 'packages.sources',
           label: 'Correct the apt sources',
           commands: [file === undefined ? 'apt edit-sources' : shellLine(['editor', file]), 'apt-get update'],
-          note: 'Run this as root, and remove the invalid or duplicate entry. Then choose Check again.',
+          note: 'Run this as root, and remove the invalid or duplicate entry. Then choose “Check again”.',
         }),
       ],
     ),

@@ -29,7 +29,7 @@ function firewallFinding(inspection: Inspection): Finding {
       id: restrictRemedyId,
       label: 'Restrict the swarm ports',
       commands: restrictCommands,
-      note: `${risk} Swarmdeck cannot check your hosting provider’s firewall. After the servers join the swarm, Swarmdeck will add rules to this server’s own firewall. The rules persist across reboots. If the network test fails, the rules will be removed. SSH and published ports are not affected.`,
+      note: `${risk} After the servers join, Swarmdeck will add rules to this server’s firewall. The rules persist across reboots and do not affect SSH or published ports. They will be removed if the network test fails. Swarmdeck cannot check your hosting provider’s firewall.`,
     }),
   ])
 }

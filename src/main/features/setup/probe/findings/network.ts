@@ -69,7 +69,8 @@ export function mtuFinding(
   advertised?: string,
 ): Finding {
   const serverMtu = getInterfaceMtu(facts, advertised)
-  if (serverMtu === undefined) return passed('mtu', 'The MTU is unknown because the server has no address')
+  if (serverMtu === undefined)
+    return passed('mtu', 'The MTU is unknown because the server has no usable IP address')
   const minMtu = Math.min(serverMtu, smallest ?? serverMtu)
   const differs = smallest !== null && smallest !== serverMtu
   if (minMtu >= DEFAULT_MTU_BYTES)
@@ -93,7 +94,7 @@ export function mtuFinding(
           `docker network create --driver overlay --opt com.docker.network.driver.mtu=${minMtu} NAME`,
           ...ingressCommands(minMtu),
         ],
-        note: `After the setup, run these commands on a manager. Repeat the first command for each overlay network. The other commands recreate the ingress network, and work only while no service publishes a port. The commands specify the servers’ MTU. Docker subtracts the overlay overhead, so containers get an MTU of ${minMtu - VXLAN_OVERHEAD_BYTES}.`,
+        note: `After the setup, run these commands on a manager. Repeat the first command for each overlay network. The rest recreate the ingress network, so run them before any service publishes a port. Docker subtracts the overlay overhead from ${minMtu}, so containers get an MTU of ${minMtu - VXLAN_OVERHEAD_BYTES}.`,
       }),
     ],
   )

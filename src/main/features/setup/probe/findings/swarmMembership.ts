@@ -48,14 +48,14 @@ export function swarmFinding(
     case 'locked':
       return blocking(
         'swarm',
-        `A locked manager of ${isInTargetSwarm ? 'this swarm' : swarmLabel}`,
+        `This server is a locked manager of ${isInTargetSwarm ? 'this swarm' : swarmLabel}`,
         'Docker is waiting for the unlock key. Unlock the swarm on the server, or make the server leave that swarm.',
         leave,
       )
     case 'error':
       return blocking(
         'swarm',
-        `A member of ${swarmLabel}, but in an error state`,
+        `This server belongs to ${swarmLabel}, but is in an error state`,
         `The server cannot participate in its swarm.${errorSuffix}`,
         leave,
       )
@@ -77,7 +77,7 @@ export function swarmFinding(
       return passed(
         'swarm',
         docker.running
-          ? 'Swarm membership is unknown because Docker could not be queried as this user'
+          ? 'Swarm membership is unknown because this user could not query Docker'
           : 'Swarm membership is unknown because Docker is not running',
       )
     default:
