@@ -44,9 +44,8 @@ export const alertsContract = {
   removeRule: command(z.object({ id: z.string() }), z.void()),
   addChannel: command(channelDraft, alertChannel, { role: 'admin' }),
   /**
-   * Updates a notification channel. The channel stays assigned to the same alert rules unless `to.rules` is
-   * set.
-   * Throws AppError `engine.notFound` if the channel does not exist.
+   * Updates a notification channel. Its alert rules change only if `to.rules` is set. Throws AppError
+   * `engine.notFound` if the channel does not exist.
    */
   changeChannel: command(z.object({ id: z.string(), to: channelChange }), z.void(), { role: 'admin' }),
   /** Also removes the channel from all rules. */

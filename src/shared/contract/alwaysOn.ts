@@ -47,8 +47,8 @@ export const alwaysOnContract = {
    */
   plan: query(z.void(), z.array(alwaysOnMove), admin),
   /**
-   * Called on the always-on host. Returns hashes of the host's webhook and heartbeat URLs. The URLs are
-   * secrets, so the desktop app compares hashes to find out which URLs the host already has.
+   * Called on the always-on host. Returns hashes of its webhook and heartbeat URLs, so that the desktop app
+   * can tell which are already there. The URLs themselves are secret.
    */
   urlDigests: query(
     z.void(),
@@ -79,7 +79,7 @@ export const alwaysOnContract = {
     z.void(),
     admin,
   ),
-  /** Called on the always-on host. Imports registry credentials, unless credentials for that server already exist. */
+  /** Called on the always-on host. Imports registry credentials, but never overwrites existing ones. */
   takeRegistryLogin: command(
     z.object({ server: registryServer, username: z.string().max(256), secret: registrySecret }),
     z.void(),

@@ -25,8 +25,8 @@ export const appContract = {
         persistent: z.boolean(),
         reason: z.string().nullable(),
         /**
-         * Connections and registries whose passwords were deleted from disk because they were not stored
-         * securely. The passwords stay in memory, so the user must enter them again only after a restart.
+         * Connections and registries whose insecurely stored passwords were deleted from disk. The passwords
+         * stay in memory until Swarmdeck restarts, and must then be entered again.
          */
         deleted: z.array(z.string()).optional(),
       }),

@@ -32,8 +32,8 @@ const ruleChange = automationDraft
   .partial()
 
 /**
- * Hides a run's command output unless the caller may open a terminal in the service that produced it. Access
- * to the rule is not enough, because the rule may have targeted a different stack at the time of the run.
+ * Includes command output only from services in which the caller may open a terminal. Checking access to the
+ * rule would not be enough, because the rule may have targeted a different stack when it ran.
  */
 function visibleRun({ results, ...run }: AutomationRun, access: Access, connectionId: string): AutomationRun {
   if (results === undefined || !mayOpenTaskTerminal(access)) return run
@@ -100,8 +100,8 @@ export const automationContract = {
         connectionId,
         runs: runs.map((run) => visibleRun(run, access, connectionId)),
       }),
-      // The handler filters by stack before it truncates the list. Filtering here would be too late, because
-      // runs of other stacks could already have filled the list.
+      // The handler filters by stack itself, before it truncates the list. A filter here would run after
+      // truncation, when runs of other stacks may have crowded out the caller's.
       stacks: { about: () => [] },
     },
   ),

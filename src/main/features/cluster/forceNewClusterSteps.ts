@@ -87,9 +87,8 @@ export function forceNewClusterSteps(
     title: onlyManagerTitle(name),
     async *run(_, signal) {
       if (isPrepared) {
-        // Disable the job's automatic rollback before forcing a new cluster. When the node becomes the
-        // leader, Swarm re-encrypts the node key. A rollback after that point would replace the new key file
-        // with the old one.
+        // Commit first, which disables the job's automatic rollback. Swarm re-encrypts the node key once the
+        // node is the leader, and a later rollback would overwrite that new key file.
         const committed = yield* job.commit(signal)
         if (committed.kind === 'running') {
           isPrepared = false

@@ -67,7 +67,10 @@ export function swarmHandlers(deps: SwarmHandlerDeps): Handlers['swarm'] {
   }
 }
 
-/** A join token or unlock key gives full control, so a read-only connection must not reveal them. */
+/**
+ * Read-only connections must not reveal join tokens or the unlock key, because these give full control of the
+ * swarm.
+ */
 function assertSecretsAllowed({ name, readOnly }: Connection, subject: string): void {
   if (readOnly)
     throw new AppError('connection.readOnly', `${name} is read-only, so ${subject} not available.`)

@@ -55,8 +55,8 @@ export async function readLeaveImpact(
 }
 
 export function computeLeaveImpact(nodes: readonly SwarmNode[], leaving: string | null): LeaveImpact {
-  // Filter by `manager`, not by role. A node that was promoted while it was down has the manager role, but is
-  // not a Raft member yet.
+  // Count only Raft members. The role is unreliable: a node that was promoted while it was down has the
+  // manager role, but has not joined Raft yet.
   const managers = nodes.filter(({ manager }) => manager !== null)
   const others = managers.filter(({ id }) => id !== leaving)
   if (others.length === 0) return { kind: 'swarm', workers: nodes.length - managers.length }
@@ -87,8 +87,8 @@ export async function runLeave(
     assertNameTyped(membership, impact, action, connection.name)
   await leaveWithTimeout(engine, action.force, membership, signal)
   const { swarmId } = membership
-  // Keep the unlock key if another connection has the same swarm ID. A swarm restored from a backup shares
-  // its ID with the original swarm, and the original may still need the key.
+  // A restored swarm has the same ID as the original, which may still need the unlock key. So keep the key if
+  // another connection has this swarm ID.
   const isSwarmDeleted = impact.kind === 'swarm' && swarmId !== null && otherConnections(swarmId).length === 0
   if (isSwarmDeleted) await unlockKeys.retire(swarmId)
   return {

@@ -24,8 +24,8 @@ export const redirectCommand = (verb: 'open' | 'close', addresses: Addresses): s
   `${iptablesBinary(addresses.told)} -t nat ${verb === 'open' ? '-I' : '-D'} ${formatRule(addresses)}`
 
 /**
- * Returns a script that adds the redirect unless it already exists. The addresses are not escaped, so the
- * caller must validate them as IP addresses with ports.
+ * Returns a script that adds the redirect if it is missing. The addresses are not escaped, so the caller must
+ * validate them as IP addresses with ports.
  */
 export function addRedirectScript(addresses: Addresses): string {
   const tool = `${iptablesBinary(addresses.told)} -w -t nat`

@@ -102,8 +102,8 @@ export const isActiveManager = ({ state, manager, error }: SwarmMembership): boo
 const ROLE_SETTLE_MS = 10_000
 
 /**
- * Returns a check to call on each poll. It passes once the node is an active manager. If the node was
- * demoted, it passes once the node consistently reports that it is a worker.
+ * Returns a predicate for polling whether the node has rejoined: either as an active manager or, if it was
+ * demoted, as a worker for at least `ROLE_SETTLE_MS`.
  */
 export function createRejoinCheck(): (membership: SwarmMembership) => boolean {
   let workerSince: number | null = null

@@ -1,4 +1,4 @@
-// A failed restore must be rolled back, unless the node may already have become the leader.
+// A failed restore must be rolled back, but never after the node may have become the leader.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

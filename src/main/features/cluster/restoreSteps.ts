@@ -42,8 +42,8 @@ interface CheckResult {
   readonly service: EngineService
   readonly advertise: string
   /**
-   * If the backed-up swarm is still running, the name of a connection to it. The restore then only creates a
-   * test copy of that swarm.
+   * The name of the connection that reports the original swarm as still running, or null. If set, the restore
+   * creates only a test copy.
    */
   readonly runningSwarmSource: string | null
 }
@@ -151,8 +151,8 @@ export function restoreSteps(
   const force: Step = {
     title: onlyManagerTitle(name),
     async *run(_, signal) {
-      // A node that has become the leader must not roll back, even if Swarmdeck exits. Committing the job
-      // disables its automatic rollback, so commit before starting the new cluster.
+      // Commit before starting the new cluster. This disables the automatic rollback, which must not run once
+      // the node is the leader, even if Swarmdeck exits.
       const committed = yield* job.commit(signal)
       if (committed.kind === 'running') {
         replaced = false
@@ -246,10 +246,9 @@ export function restoreSteps(
 }
 
 /**
- * The restored swarm uses the backup's unlock key, so this function saves it as the current key. If another
- * connection has the same swarm ID, the key is saved only as a fallback, because the original swarm may still
- * need the current key.
- * A failure is reported as progress instead of being thrown, because the restore has already succeeded.
+ * Saves the backup's unlock key as the restored swarm's current key. If another connection has the same swarm
+ * ID, the original swarm may still need its own key, so this one is saved only as a fallback. A failed save
+ * is logged instead of thrown, because the restore has already succeeded.
  */
 export async function* saveRestoredKey(
   backup: Pick<Backup, 'id' | 'swarmId'>,
@@ -262,8 +261,7 @@ export async function* saveRestoredKey(
 ): AsyncGenerator<StepProgress> {
   if (backupKeys.get(backup) === null) return
   try {
-    // The restore has proven that this key unlocks the backup, so save it with the backup first. Then save it
-    // for the swarm.
+    // Save the key with the backup too, now that the restore has proven it correct.
     await backupKeys.save(backup, key)
     const { swarmId } = backup
     if (unlockKeys.current(swarmId) !== null && otherConnections(swarmId).length > 0) {

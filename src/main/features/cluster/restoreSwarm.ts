@@ -13,8 +13,8 @@ import type { ClusterTools } from './clusterTools.ts'
 export type RestoreAction = ActionOf<'swarm.restore'>
 
 /**
- * Returns the given unlock key, or else the saved key. Throws AppError `input.invalid` if a
- * required key is missing.
+ * Returns the given unlock key, falling back to the saved key. Throws AppError `input.invalid` if a required
+ * key is missing.
  */
 export function resolveBackupKey(
   backup: Pick<Backup, 'id' | 'autolock' | 'swarmId'>,

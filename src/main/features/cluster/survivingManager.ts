@@ -72,9 +72,9 @@ export async function readSurvivor(
   }
   const machine = await inspectDisk(engine, connectedHost, signal)
   if (state === 'error' && !manager && !machine.expired) throw notManagerError(name)
-  // A manager with an expired certificate keeps working until Docker restarts. After a restart it cannot
-  // rejoin the swarm, so Docker must start with swarm mode inactive (`outside`). This applies if the manager
-  // has already dropped out, or if autolock is on, because decrypting the node key requires a restart.
+  // With an expired certificate, a manager keeps working but cannot rejoin after Docker restarts. So if a
+  // restart is needed, Docker must start outside the swarm. A restart is needed if the manager has already
+  // dropped out, or to decrypt its node key (autolock).
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { standing: membership, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)

@@ -60,9 +60,9 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
 }
 
 /**
- * Returns the address that this manager advertises, or else the address of any known manager.
- * After a restore on another server, the Raft state still holds the old address, and `docker swarm
- * join-token` prints it. The result reports that address separately, in `old`.
+ * Returns this manager's advertised address, falling back to that of any known manager. `old` is set after a
+ * restore on another server: it describes the previous address, which the Raft state still holds and `docker
+ * swarm join-token` still prints.
  */
 async function readJoinAddress(
   engine: Engine,
@@ -83,7 +83,7 @@ async function readJoinAddress(
   return { address: joinHostPort(nodeAddress, '2377'), old: null }
 }
 
-/** Throws if the node is not a manager. This error is clearer than the error that Docker would return. */
+/** Throws if the node is not a manager, with a clearer message than Docker's. */
 async function assertManager(engine: Engine, signal: AbortSignal): Promise<void> {
   checkManager(await requestJson(engine, { path: '/info', about: 'Docker' }, signal))
 }

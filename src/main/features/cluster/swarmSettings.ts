@@ -45,8 +45,8 @@ interface SettingsChange {
 }
 
 /**
- * `from` holds the settings as they were before the user's edit. If it is given, only the edited settings are
- * applied, which preserves concurrent changes. Throws AppError `engine.conflict` if someone
+ * Applies only the settings that the user edited, so that concurrent changes are preserved. `from` holds the
+ * values before the edit; without it, all settings are applied. Throws AppError `engine.conflict` if someone
  * else changed the same setting.
  */
 export function mergedSettings(current: SwarmSettings, { settings, from }: SettingsChange): SwarmSettings {

@@ -136,8 +136,8 @@ const isBusy = (error: unknown): boolean =>
   (error.code === 'link.lost' || /swarm component could not be started/i.test(getDockerMessage(error.cause)))
 
 /**
- * Sends the unlock request. This function can return before Docker responds. It leaves the request open,
- * because a busy daemon may not have read it yet.
+ * Sends the unlock request, and may return before Docker responds. The request then stays open, because a
+ * busy daemon may not have read it yet.
  */
 async function requestUnlock(
   engine: Engine,

@@ -15,9 +15,9 @@ const idsByName = (objects: LiveSwarm['secrets']) =>
   Object.fromEntries(objects.map(({ id, name }) => [name, id]))
 
 /**
- * Returns a function that builds the step to create one service. Placement constraints pin a service to the
- * nodes that hold its restored data, and the step also writes those constraints to the stack file.
- * @param specs the final specs, including the added constraints, by service name
+ * Returns a function that builds the step to create one service. If constraints were added to pin the service
+ * to its restored data, the step also writes them to the stack file. `specs` maps service names to the final
+ * specs, including those constraints.
  */
 export function createServiceSteps(
   {
@@ -53,8 +53,8 @@ export function createServiceSteps(
         signal,
       )
       created.add(spec.Name)
-      // The services will write to the volume, so a later restore must not mistake it for an unchanged copy
-      // of the backup. Remove it from the journal once all of its services are created.
+      // The journal lists this volume as an exact copy of the backup, which stops being true when services
+      // write to it. Remove the entry once all services that use the volume are created.
       for (const { node, volume, services } of restores)
         if (services.includes(spec.Name) && services.every((name) => created.has(name)))
           tools.rebuildJournal().forgetVolume(`${node.id}/${volume}`)

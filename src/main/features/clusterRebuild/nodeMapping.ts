@@ -93,8 +93,8 @@ export const mapConstraints = (text: string, mapping: NodeMapping): string =>
   )
 
 /**
- * Returns the placement constraints, except the one that restricts an app to the nodes that have its
- * image. That constraint is not needed, because the restore copies the image to the nodes.
+ * Returns the placement constraints without the image constraint, which limits an app to nodes that have its
+ * image. The restore copies the image to the nodes, so that limit is unnecessary.
  */
 export const placementOf = (spec: RawSpec): string[] =>
   constraintsOf(spec).filter((each) => !isImageConstraint(each))

@@ -162,8 +162,8 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     }
   })
   const swarmId = state.info?.swarmId ?? ''
-  // A stack can still be running on its original swarm while Swarmdeck has none of its files, for example on
-  // a new computer. This is the only case in which the files of a running stack are restored.
+  // Files are normally not restored for a running stack. The exception is a stack on its original swarm for
+  // which Swarmdeck has no files, for example on a new computer.
   const lacksFiles = (stack: string): boolean =>
     swarmId === definition.swarmId && tools.stacks.revisions.list(swarmId, stack).length === 0
   const stacks = definition.stacks.filter(
@@ -219,8 +219,8 @@ function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildToo
   const { databases = [], others = [] } = Object.groupBy(services, ({ spec }) =>
     databaseStorage(spec) === null ? 'others' : 'databases',
   )
-  // An existing service whose ID differs from the ID in the backup may have been created by an earlier,
-  // interrupted restore. That restore may not have verified the service, so verify it now.
+  // An interrupted restore may have created services without verifying them, so verify them now. They have
+  // the same name as in the backup, but a new ID.
   const unchecked = plan.existing.filter(({ Name }) =>
     definition.services.some(
       ({ id, name }) => name === Name && !live.services.some((each) => each.id === id),

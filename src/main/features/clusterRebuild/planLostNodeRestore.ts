@@ -38,8 +38,8 @@ interface LostNodeImpact {
    */
   readonly volumes: ReadonlyMap<string, StoredBackup | undefined>
   /**
-   * Services that are not restored, although they have backups from the lost node. They are skipped because
-   * they also have data on other nodes.
+   * Services that have backups from the lost node, but are skipped because they also have data on other
+   * nodes.
    */
   readonly skipped: readonly string[]
   readonly unreachableDestinations: readonly string[]
@@ -95,9 +95,9 @@ export async function readLostNodeSource(reference: string, context: RebuildCont
   const volumes = new Map(
     services.flatMap((service) =>
       service.data.localVolumes.map((volume) => {
-        // Prefer a backup made on the lost node. There may be none if the volume moved there recently. A
-        // backup from another node could be of a new, empty volume with the same name, so use it only if no
-        // service elsewhere could be using that name.
+        // Prefer a backup from the lost node. If the volume moved there recently, its backups may all be from
+        // another node. Use those only if no service elsewhere can be using the volume name, because they
+        // could otherwise be backups of a new, empty volume.
         const candidates = findBackups(volume, services)
         const isOnlyCopy =
           isStranded(service) && !other.some(({ data }) => data.localVolumes.includes(volume))
@@ -165,8 +165,8 @@ async function planReplacement(
   for (const [from, backup] of impact.volumes) {
     if (backup === undefined) continue
     const users = impact.services.filter(({ data }) => data.localVolumes.includes(from))
-    // A service that mounts the volume may already be allowed to run on the target node. If so, do not reuse
-    // the original volume name: the service could start and mount the volume before the restore finishes.
+    // Restore under a new volume name if a service can already run on the target node. With the original
+    // name, that service could start and mount the half-restored volume.
     const isNameFree = !users.some(({ constraints }) => meetsConstraints(node, constraints))
     const wasRenamed =
       (await readVolumeState({ node, volume: `${from}-restored`, backup }, context)) === 'restored'

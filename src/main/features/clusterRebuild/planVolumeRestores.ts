@@ -181,8 +181,7 @@ export async function planData(
   }
   return {
     restores,
-    // Restore a share before its subfolders. The restore skips a share that is not empty, so restoring a
-    // subfolder first would cause the share to be skipped.
+    // Restore a share before its subfolders, because only an empty share is restored.
     shareRestores: shareRestores.toSorted((a, b) => a.share.address.length - b.share.address.length),
     risks,
     /**

@@ -49,8 +49,8 @@ export function createRebuildJournal({ database, secrets }: Core['store'], conne
     saveLogin: (secretId: string, value: string) =>
       secrets.save(owner, 0, JSON.stringify({ ...readSecretValues(), [secretId]: value })),
     /**
-     * Marks a restore as finished. If this was the last unfinished restore, clears the journal except for
-     * partly restored volumes. Their entries prevent a later restore from starting a service with incomplete
+     * Marks a restore as finished, and clears the journal if no other restore is unfinished. Entries for
+     * partly restored volumes are kept, so that a later restore does not start a service with incomplete
      * data.
      */
     finish: (scope: string): void => {

@@ -38,8 +38,8 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
     listOf(getPath(spec, 'IPAM', 'Config')).some((each) =>
       usedSubnets.some((used) => overlaps(used, textOf(getPath(each, 'Subnet')))),
     )
-  // Some networks keep their original subnets. Create these networks first, so that Docker cannot assign
-  // their subnets to other networks.
+  // First create the networks that keep their original subnets, before Docker can assign those subnets to
+  // other networks.
   const networks = findMissing('networks')
     .filter(({ name, spec }) => spec['Ingress'] !== true && name !== 'host' && name !== 'bridge')
     .sort((a, b) => Number(hasConflict(a)) - Number(hasConflict(b)))

@@ -34,8 +34,8 @@ export function mapStackFiles(
         nodeVariables.has(name) ? prefix + mapReference(value, mapping) : line,
     )
   return {
-    // Update node references only in Compose files and .env files. Any other file may be the source of a
-    // Docker config. Changing it would make it differ from the restored config.
+    // Rewrite only Compose and .env files. Any other file may be the source of a Docker config, and must stay
+    // identical to the restored config.
     files: files.map((file) => {
       if (compose.includes(file.path)) return { ...file, text: mapConstraints(file.text, mapping) }
       return /(?:^|\/)\.env$/.test(file.path) ? { ...file, text: mapEnvFile(file.text) } : file

@@ -129,8 +129,8 @@ export async function resolveSecrets({
 }
 
 /**
- * Recovers or regenerates the values of secrets that are missing from the backup. This applies only to
- * secrets that Swarmdeck generated, because the user never saw those values and cannot enter them.
+ * Recovers or regenerates secrets that Swarmdeck generated but that are missing from the backup. The user
+ * never saw these values and cannot enter them.
  */
 async function deriveValues(
   specs: readonly RawSpec[],

@@ -135,8 +135,8 @@ export function downScript(
     '  cd "$d"',
     '  while IFS= read -r f; do set -- "$@" -f "$f"; done < .swarmdeck.compose',
     'fi',
-    // The Compose files may need variables that were passed to `compose up`, and those are not saved. Use the
-    // files only if they are valid without the variables.
+    // The variables that were passed to `compose up` are not saved. Use the Compose files only if they are
+    // valid without those variables.
     `if [ $# -gt 0 ] && ${cli.command} -p ${shellQuote(name)} "$@" config -q >/dev/null 2>&1; then`,
     `  exec ${cli.command} -p ${shellQuote(name)} "$@" ${args}`,
     'fi',

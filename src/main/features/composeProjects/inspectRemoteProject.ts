@@ -9,7 +9,7 @@ import type { ProjectBundle } from './projectBundle.ts'
 export interface RemoteProjectState {
   /** Files from an earlier upload that the project still needs, although they are not part of this upload. */
   readonly kept: readonly string[]
-  /** Files from an earlier upload that the update will remove, unless someone changed them on the host. */
+  /** Files from an earlier upload that the update will remove if they are unchanged on the host. */
   readonly removed: readonly string[]
   /** Variables that are not set anywhere. Compose substitutes an empty string. */
   readonly unset: readonly string[]
@@ -23,8 +23,7 @@ export async function inspectRemoteProject(
   signal: AbortSignal,
 ): Promise<RemoteProjectState> {
   const paths = new Set(project.entries.map(({ path }) => path))
-  // The script checks whether the host's .env files define the variables that the project leaves unset. Skip
-  // any .env file that the upload will replace.
+  // Look for the unset variables in the host's .env files, skipping any file that the upload will replace.
   const dotEnvs = [...new Set(['.env', join(dirname(project.compose[0] ?? ''), '.env')])]
   const remoteEnvFiles = dotEnvs.filter((path) => !paths.has(path)).map((path) => `"$d"/${shellQuote(path)}`)
   const script = [

@@ -24,8 +24,8 @@ import { createLineSplitter, streamOutput } from '../../core/actions/streamOutpu
 import type { ProjectTools } from './projectTools.ts'
 
 /**
- * Uploads the project's files and runs `compose up`. An earlier request collects the files, and they are held
- * for a limited time. Throws AppError `input.invalid` if they have expired.
+ * Uploads the files that an earlier request collected, and runs `compose up`. The files are held for a
+ * limited time. Throws AppError `input.invalid` if they have expired.
  */
 export async function projectUp(
   engine: Engine,

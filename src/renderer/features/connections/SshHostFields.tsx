@@ -55,8 +55,8 @@ export function SshHostFields({
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
   /**
-   * Splits the address into separate fields on blur. Does nothing if the username or jump hosts would change,
-   * because fields could appear or disappear just as the user clicks another control.
+   * Splits the address into separate fields on blur. Skipped if that would change the username or jump hosts:
+   * fields could then appear or disappear while the user is clicking another control.
    */
   const onHostBlur = () => {
     const parsed = expandHop(hop)

@@ -166,8 +166,8 @@ export function toConnectionForm(saved: Pick<Connection, 'name' | 'readOnly' | '
 }
 
 /**
- * Validates the form and returns either a connection draft or field errors. When editing a connection, pass
- * its endpoint as `existing`. Each SSH host then keeps its trusted host key, unless its address or port changed.
+ * Validates the form and returns a connection draft or field errors. When editing, pass the saved endpoint as
+ * `existing`, so that SSH hosts with an unchanged address and port keep their trusted host keys.
  */
 export function validateConnectionForm(
   input: ConnectionForm,

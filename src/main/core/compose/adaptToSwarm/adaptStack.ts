@@ -294,8 +294,8 @@ function writeBackServices(definitions: readonly ServiceDefinition[], removed: R
 }
 
 /**
- * Changing or removing a service drops its YAML anchors, which breaks aliases in other services. Marks the
- * services with such aliases as changed, so that their aliases are expanded when the file is written.
+ * If service A is changed or removed, its YAML anchors are lost, which breaks any alias to them in service B.
+ * Marks B as changed too, so that its aliases are expanded when the file is written.
  */
 function markOrphanedAliases(definitions: readonly ServiceDefinition[], removed: ReadonlySet<string>): void {
   const removedAnchors = new Set<string>()

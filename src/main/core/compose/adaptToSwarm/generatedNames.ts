@@ -29,7 +29,7 @@ export const pathOnNodes = (stack: string, path: string, enteredPath: string): s
   enteredPath.startsWith('/') ? enteredPath : `/srv/${stack}/${path.replace(/^[./~]+/, '')}`
 
 /**
- * When a bind mount of a project folder is converted to a volume, the volume gets this label. The value is
- * the folder to copy into the volume at deploy time.
+ * The label on a volume that replaces a bind-mounted project folder. Its value is the folder to copy into the
+ * volume at deploy time.
  */
 export const folderLabel = 'swarmdeck.folder'

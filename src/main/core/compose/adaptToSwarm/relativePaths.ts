@@ -5,10 +5,7 @@ import type { RuleContext } from './ruleContext.ts'
 import { splitMount } from './service/parseMount.ts'
 import { pairOf, seqIn, textIn, textOf, plainScalar } from './yamlNodes.ts'
 
-/**
- * Returns the folder that this file's paths are relative to, both before the files are merged (`from`) and
- * after (`to`).
- */
+/** Returns the base folder of this file's relative paths before the merge (`from`) and after it (`to`). */
 export function foldersOf({ file, stack }: RuleContext): readonly [from: string, to: string] {
   const to = folderOf(stack.source.compose[0] ?? '')
   return [stack.included.get(file.path)?.folder ?? to, to]

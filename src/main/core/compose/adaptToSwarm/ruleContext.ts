@@ -80,8 +80,8 @@ export interface AdaptContext {
   /** Maps a service to its build context, relative to the project root. */
   readonly buildContexts: Map<string, string>
   /**
-   * Records how each bind mount with a relative path was converted, so that all services that mount the path
-   * get the same conversion.
+   * How each relative bind mount was converted, by path. Other services that mount the same path reuse the
+   * conversion.
    */
   readonly mounted: Map<string, { readonly way: string | null; readonly volume: string | null }>
   /**

@@ -34,8 +34,7 @@ export const imageLabel = 'com.docker.stack.image'
 export const scopedName = (stack: string, key: string): string => `${stack}_${key}`
 
 /**
- * Returns the object's name in Docker. An explicit `name` takes precedence. Otherwise, external objects use
- * their key, and other objects use their key prefixed with the stack name.
+ * Returns the object's name in Docker: its `name` if set, `KEY` if it is external, and `STACK_KEY` otherwise.
  */
 export const engineName = (
   stack: string,

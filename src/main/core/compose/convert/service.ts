@@ -125,7 +125,7 @@ function healthcheckOf(context: ConvertContext, service: ComposeService): Json |
  */
 const hostsOf = (hosts: readonly string[]): string[] =>
   hosts.flatMap((entry) => {
-    // The CLI replaces the first = with a colon before it splits at the first colon.
+    // Like the CLI, turn `host=ip` into `host:ip`, then split at the first colon.
     const line = entry.replace('=', ':')
     const colonIndex = line.indexOf(':')
     // Hosts files do not allow brackets around IPv6 addresses.

@@ -20,7 +20,7 @@ export interface LiveObject {
 
 /** The result of a registry lookup. See `resolveImage` in the service actions. */
 export interface ImageLookup {
-  /** The image reference. It includes a digest unless the lookup failed. */
+  /** The image reference, with a digest if the lookup succeeded. */
   readonly image: string
   readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
 }
@@ -94,11 +94,14 @@ export const objectRequest = (live: LiveObject | null, desired: Json): SpecReque
     : { kind: 'update', id: live.ID, version: live.Version.Index, body: desired }
 
 export interface ObjectChange {
-  /** Whether any label differs. Docker's error message says that only labels can be updated. */
+  /** Whether any label differs. Labels can be updated in place. */
   readonly labels: boolean
   /** True if the data has changed. Docker rejects such an update. Null for secrets, whose data cannot be read. */
   readonly data: boolean | null
-  /** Whether the driver or templating differs. In practice, Docker accepts an update of these fields too. */
+  /**
+   * Whether the driver or templating differs. Docker accepts updates to these fields, although its error
+   * message says that only labels can be updated.
+   */
   readonly driver: boolean
 }
 

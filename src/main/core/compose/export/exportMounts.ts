@@ -72,8 +72,8 @@ function declareVolume(context: ExportContext, mount: LiveMount): string {
   const labels = omitEmpty(omitKeys(Labels, namespaceLabel))
   const driverOpts = omitEmpty(withoutPassword(context, mount.Source, DriverConfig?.Options ?? {}))
   const belongsToStack = stack !== null && Labels[namespaceLabel] === stack
-  // Compose files do not allow a driver, options or labels on an external volume. Docker needs those settings
-  // to create the volume on a node, so a volume that has them is never exported as external.
+  // An external volume cannot have a driver, options or labels. Exporting a volume as external would lose
+  // those settings, which Docker needs to create it on a node.
   const external = !belongsToStack && driver === undefined && driverOpts === undefined && labels === undefined
   const identity = JSON.stringify([mount.Source, external, driver, labels, driverOpts])
   const key = context.keys.volumes.keyFor(mount.Source, identity)

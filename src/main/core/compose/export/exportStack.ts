@@ -37,7 +37,7 @@ export function exportStack(live: LiveStack): {
       }
     }
   }
-  // The default network needs no declaration unless it has custom settings.
+  // Declare the default network only if it has custom settings.
   if (context.networks['default'] === null) delete context.networks['default']
   const text = formatStackFile({
     version: context.version(),

@@ -15,8 +15,8 @@ export function formatKeyPath(path: Path): string {
 }
 
 /**
- * A list with more problems than this almost always has a single cause, so the rest are dropped. Errors are
- * counted separately, so that many warnings cannot hide an error.
+ * Problems beyond this limit are dropped, because such a flood almost always has a single cause. Errors have
+ * their own limit, so that warnings cannot crowd them out.
  */
 const MAX_PROBLEMS = 500
 

@@ -96,8 +96,8 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
     problems.error('yaml', [], source.place(offset, offset + 1), message, hint)
     return null
   }
-  // An unclosed bracket or a tab in the indentation makes the parser report more errors further down. Report
-  // only the bracket or the tabs in that case.
+  // If there is an unclosed bracket or tab indentation, report only that, because it causes follow-on errors
+  // further down.
   const unclosed = document.errors.find(({ message }) => /end with a [\]}]/.test(message))
   const tabs = document.errors.filter(({ code }) => code === 'TAB_AS_INDENT')
   const causes = unclosed !== undefined ? [unclosed] : tabs.length > 0 ? tabs : document.errors

@@ -85,8 +85,8 @@ function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLo
 }
 
 /**
- * A variable without a value (`KEY`) gets its value from the stack's variables or from `.env`. A variable
- * with an empty value (`KEY=`) gets its value only from the stack's variables, as in the Docker CLI.
+ * Fills in both `KEY` and `KEY=` from the stack's variables, as the Docker CLI does. Only the bare `KEY` also
+ * falls back to `.env`.
  */
 function mergeVariables(
   result: Record<string, string | null>,

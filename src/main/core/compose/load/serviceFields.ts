@@ -134,7 +134,7 @@ function fromEngine<T extends object>(rules: FieldRules<T>, apiValue: Json): Rec
 
 // Merge strategies
 
-/** The later value wins unless it is empty, 0 or false. */
+/** A later value that is empty, 0 or false does not override the earlier value. */
 const lastNonEmpty = <T extends string | number | boolean>(base: T | undefined, override: T | undefined) =>
   override === undefined || (base !== undefined && (override === '' || override === 0 || override === false))
     ? base
@@ -174,7 +174,7 @@ const mergeShallow = mergeIfBoth(<T extends object>(base: T, override: T): T => 
 function mergeEnvironment(base: NullableMapping, override: NullableMapping): NullableMapping {
   const result: Record<string, string | null> = { ...base }
   for (const [key, value] of Object.entries(override)) {
-    // The later value wins, unless it is empty and the earlier value is not.
+    // An empty value never overwrites a non-empty one.
     if ((result[key] ?? '') === '' || (value ?? '') !== '') setOwn(result, key, value)
   }
   return result

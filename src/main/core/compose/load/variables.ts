@@ -27,8 +27,8 @@ export class Variables {
   }
 
   /**
-   * Like `lookup`, but ignores `.env` and returns only variables that are set on the stack. A variable that
-   * is defined only in `.env` is not recorded in `referenced`.
+   * Like `lookup`, but ignores `.env`. A variable that is defined only there is not added to `referenced`
+   * either.
    */
   readonly lookupGiven: Lookup = (name) => {
     const isGiven = Object.hasOwn(this.#explicit, name)

@@ -48,8 +48,8 @@ const errorTexts: Readonly<Partial<Record<ErrorCode, ErrorText>>> = {
 }
 
 /**
- * Appended to the hints for an unclosed quote or bracket. The parser reports the same errors if a multiline
- * value is not indented enough.
+ * An under-indented multiline value causes the same parser error as an unclosed quote or bracket, so the
+ * hints mention both causes.
  */
 const indentHint = 'or, if the value spans several lines, indent those lines with more spaces than the key'
 

@@ -32,8 +32,8 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
       () => false,
     )
   /**
-   * Waits until a restarted manager is usable. The node list is not enough, because it shows the manager as
-   * reachable before the manager knows its own role. A returning manager can also trigger a leader election.
+   * Waits until a restarted manager is usable. The node list shows it as reachable too early, before it knows
+   * its own role. Its return can also trigger a leader election.
    */
   const waitForManager = (node: string): Promise<number> =>
     eventually(async () => {

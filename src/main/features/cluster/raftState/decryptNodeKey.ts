@@ -1,8 +1,7 @@
-// Decrypts the key file of an autolocked manager, including the Raft key in its header.
-//
-// Docker cannot force a new cluster while the key file is encrypted (moby/moby#36852). Unlocking the manager
-// through Docker normally needs a quorum, but a new cluster is forced precisely because the quorum is lost.
-// Swarmdeck therefore decrypts the file itself while Docker is stopped.
+// Decrypts the key file of an autolocked manager, including the Raft key in its header. Docker cannot force a
+// new cluster while this file is encrypted (moby/moby#36852). Docker's own unlock does not help, because it
+// normally needs the quorum that has been lost. Swarmdeck therefore decrypts the file while Docker is
+// stopped.
 import { createPrivateKey, type KeyObject } from 'node:crypto'
 import nacl from 'tweetnacl'
 import { AppError } from '../../../../shared/errors.ts'

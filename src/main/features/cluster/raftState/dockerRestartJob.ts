@@ -125,8 +125,8 @@ export class DockerRestartJob {
       }
       this.#awaitingCommit = result.kind === 'reached' && result.status.phase === 'trying'
       this.#isCommitted = result.kind === 'reached' && committedPhases.has(result.status.phase)
-      // Nothing is pending once the change is committed, or once the job has failed or stopped. A job reports
-      // a failure or a stop only after Docker is running again.
+      // A failed or stopped job leaves nothing pending, because it reports that result only after Docker is
+      // running again.
       if (result.kind !== 'reached' || this.#isCommitted) this.#isPending = false
       if (result.kind === 'reached') return result
       return { kind: 'running', error: result.kind === 'failed' ? result.error : null }
@@ -180,8 +180,8 @@ export class DockerRestartJob {
   }
 
   /**
-   * Deletes the working directory, unless Docker may still be stopped. Returns false if the directory was not
-   * deleted. The node then deletes it automatically after 15 minutes.
+   * Deletes the working directory. Returns false if that fails, or is skipped because Docker may still be
+   * stopped. The node then deletes the directory after 15 minutes.
    */
   async *close(signal: AbortSignal): AsyncGenerator<StepProgress, boolean> {
     const workDir = this.#workDir

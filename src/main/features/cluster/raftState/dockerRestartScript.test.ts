@@ -59,7 +59,7 @@ describe.each(shells)('a job run by $shell', ({ words }) => {
       process.kill(Number(machine.workerId()), signal)
       if (signal === 'SIGHUP') writeFileSync(join(machine.fake, 'go'), '')
       await waitForExit(guard)
-      // A change that is still running could overwrite the state after the rollback.
+      // The change script must have exited, or it could overwrite the state after the rollback.
       expect(machine.isChangeRunning()).toBe(false)
       expect(machine.runs()).toBe(true)
       // SIGHUP only means that the SSH session ended, so the job continues.

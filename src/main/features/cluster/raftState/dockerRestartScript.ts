@@ -18,16 +18,15 @@ export interface Job {
   /** A script that runs after Docker restarts. It can call the shell function `set_status` to update the job's status. */
   readonly after: string
   /**
-   * How many seconds the node waits before it rolls the change back. The change is kept if Swarmdeck commits
-   * it or the node becomes a swarm leader in that time. If omitted, the change is permanent immediately.
+   * Seconds until the node rolls the change back. The rollback is canceled if Swarmdeck commits or the node
+   * becomes the leader. Omit this to make the change permanent immediately.
    */
   readonly trial?: number
 }
 
 /**
- * How long a node waits for Swarmdeck to commit a change before rolling the change back. This is longer than
- * Swarmdeck's own timeout for Docker to start, so it expires only if Swarmdeck has exited or cannot reach the
- * node.
+ * How long a node waits for a commit before it rolls back. Swarmdeck gives up on a slow Docker start sooner,
+ * so this limit is reached only if Swarmdeck has exited or lost the connection.
  */
 export const TRIAL_SECONDS = 300
 

@@ -14,7 +14,7 @@ export interface RaftNodeInfo {
   readonly missingTools: readonly string[]
   /** Free space on the file system of `rootDir`. Null if `df` fails. */
   readonly freeBytes: number | null
-  /** The size of the Raft state and certificates. Null unless the node is a manager. */
+  /** The size of the Raft state and certificates. Null if the node is not a manager. */
   readonly stateBytes: number | null
   /** True if the node has swarm state on disk, as a manager or worker. */
   readonly member: boolean

@@ -30,8 +30,8 @@ export const changes = {
   set_status "packed $sum $(wc -c <"$dir/archive" | tr -d ' ')"`,
   },
   /**
-   * Replaces the swarm directory with the backup that was unpacked in `$dir/new/swarm`. Unless the old
-   * directory is empty, it is kept under the name `savedAs`.
+   * Replaces the swarm directory with the backup in `$dir/new/swarm`. If the old directory contains anything,
+   * it is renamed to `savedAs`.
    */
   replace: (savedAs: string) => ({
     change: String.raw`

@@ -1,5 +1,5 @@
-// A private working directory on a node for copying, receiving and changing Raft state. Jobs in it survive a lost
-// connection. The node deletes the directory automatically when the directory is no longer in use.
+// A private working directory on a node for copying, receiving and changing Raft state. Its jobs survive a
+// lost connection. The node deletes idle working directories automatically.
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { finishRequest } from '../../../core/docker/finishRequestAfterAbort.ts'
@@ -36,7 +36,7 @@ export interface WorkDir {
   status(signal: AbortSignal): Promise<JobStatus>
   /** Asks the job to stop at its next step, roll back any uncommitted change and start Docker. */
   stop(signal: AbortSignal): Promise<void>
-  /** Makes the change permanent, unless the node has already started to roll it back. */
+  /** Makes the change permanent. Does nothing if a rollback has already started. */
   commit(signal: AbortSignal): Promise<void>
   /** Deletes the working directory. Throws AppError `host.commandFailed` instead if Docker may still be stopped. */
   remove(signal: AbortSignal): Promise<void>
@@ -147,8 +147,8 @@ done`,
     },
     async receive(name, bytes, signal) {
       const file = `"$dir/"${shellQuote(name)}`
-      // The node deletes an idle working directory. Touching the file `hold` marks the directory as in use
-      // during a long upload.
+      // Touch the file `hold` during a long upload, or the node would consider the working directory idle and
+      // delete it.
       const output = await (
         await shell(signal)
       ).runOrThrow(

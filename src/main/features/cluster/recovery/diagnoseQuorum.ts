@@ -341,8 +341,8 @@ export function inferStateFromError(error: AppError): Pick<ProbedManager, 'state
     return { state: 'engineDown', detail: 'The node is reachable, but Docker is not responding' }
   }
   if (code === 'nodeLink.otherMachine') {
-    // This error code usually means that a different machine responded. A locked or failed node causes it
-    // too, because such a node does not report its ID.
+    // This error usually means that a different machine responded. But a locked or failed node reports no ID,
+    // so it looks like a different machine too.
     if (details?.['state'] === 'locked') {
       return { state: 'locked', detail: 'A manager at this address is waiting for the unlock key' }
     }

@@ -22,8 +22,7 @@ openssl ecparam -name prime256v1 -genkey -noout | openssl pkcs8 -topk8 -nocrypt 
 openssl req -x509 -new -key ca.key -subj /CN=swarm-ca -days 3650 -out ca.crt
 docker swarm ca --rotate --quiet --ca-cert ca.crt --ca-key ca.key`
 /**
- * Replaces the node's certificate with a certificate that expired two seconds ago. The replacement is issued
- * for the key in `node.pem`.
+ * Replaces the node's certificate with one that expired two seconds ago, issued for the key in `node.pem`.
  */
 const signExpiredCertificateScript = `set -e
 cd /root/ca

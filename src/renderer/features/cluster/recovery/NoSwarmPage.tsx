@@ -220,8 +220,8 @@ export function validateJoinForm(form: JoinForm): Validated<ActionInput> {
     availability: form.availability,
     ...(form.advertiseAddr.trim() === '' ? {} : { advertiseAddr: form.advertiseAddr }),
   }
-  // Reject a masked token (`SWMTKN-1-…`) here, because it cannot be used to join. The action schema must
-  // accept masked tokens, because it also parses stored operations, whose tokens are masked.
+  // A masked token (`SWMTKN-1-…`) cannot be used to join. The action schema cannot reject it, because the
+  // same schema parses stored operations, which contain masked tokens.
   if (form.joinToken.includes('…')) {
     return { errors: { joinToken: 'This token is masked. Paste the full token.' } }
   }

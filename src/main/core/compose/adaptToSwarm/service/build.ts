@@ -1,7 +1,6 @@
-// Replaces `build` with an image name, because Swarm cannot build images. The build settings are returned
-// separately, so that the image can be built and pushed before the deploy.
-// The returned settings go to the Docker API, so their variables are expanded. The adapted file keeps its
-// variable references.
+// Replaces `build` with an image name, because Swarm cannot build images. The build settings are returned so
+// that the image can be built and pushed before the deploy. Variables are expanded in those settings, which
+// go to the Docker API, but not in the adapted file.
 import type { Adaptation } from '../../../../../shared/model/stack.ts'
 import { substitute } from '../../load/substituteVariables.ts'
 import type { Lookup } from '../../load/variables.ts'

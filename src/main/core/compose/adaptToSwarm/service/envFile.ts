@@ -218,8 +218,7 @@ function rewriteEnv(
   const multiline: string[] = []
   let differs = false
   for (let offset = 0; offset < text.length;) {
-    // A `$` that is not followed by a known variable name is a literal character. Password hashes contain
-    // such characters.
+    // Treat `$` as literal text if no known variable name follows it, as in a password hash.
     let hasLiteralDollar = false
     const { name, value, end } = parseEnvStatement(
       text,

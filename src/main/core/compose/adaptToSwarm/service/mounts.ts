@@ -169,8 +169,8 @@ function isGlobal(context: RuleContext): boolean {
 }
 
 /**
- * Adds a note for a global service that mounts the Docker socket. Other services that mount the socket are
- * constrained to managers. A global service is not, because it is meant to monitor every node.
+ * Adds a note for a global service that mounts the Docker socket. Mounting the socket normally constrains a
+ * service to managers, but a global service is meant to monitor every node.
  */
 function reportGlobalSocket(context: RuleContext, item: unknown): void {
   context.stack.problems.push({

@@ -213,8 +213,8 @@ function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
   dropKey(node, key)
   if (way !== 'open') setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar('0'))
   const owner = stack.services.get(vpn)?.find((definition) => hasKey(definition.node, 'ports'))
-  // The VPN service publishes ports on behalf of the services that share its network. Move the ports only if
-  // there is just one such service. With several, it is not known which service each port belongs to.
+  // Move the published ports from the VPN service only if this service is its sole client. With several
+  // clients, there is no way to tell which port belongs to which.
   if (owner === undefined || (stack.networkSharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
   const ports = seqIn(owner.node, 'ports')
   if (ports === null) return
@@ -285,8 +285,8 @@ function adaptContainerName(context: RuleContext): void {
 }
 
 /**
- * Whether the service uses the `host` or `none` network. An adapted file lists that network under `networks`.
- * A file that has not been adapted yet still has `network_mode`.
+ * Whether the service uses the `host` or `none` network, through either `network_mode` (before adapting) or
+ * `networks` (after).
  */
 const isOnNodeNetwork = (context: RuleContext): boolean =>
   networksOf(context.node).some((name) => ['node_host', 'node_none'].includes(name)) ||

@@ -17,10 +17,7 @@ export function resolveMount(context: RuleContext, item: unknown): Mount | null 
   return mount === null ? null : { ...mount, source: expandPath(context, mount.source) }
 }
 
-/**
- * Returns null if the mount has no source. In the long syntax, also returns null for every type except
- * `bind`.
- */
+/** Returns null for a mount without a source, and for a long-syntax mount that is not a bind mount. */
 export function parseMount(item: unknown): Mount | null {
   if (isMap(item)) {
     const source = textIn(item, 'source') ?? textIn(item, 'src')

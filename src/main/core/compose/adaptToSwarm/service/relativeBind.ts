@@ -22,8 +22,9 @@ import {
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
- * Removes mounts that a later Compose file overrides. Merging the files removes such duplicates only within
- * `volumes`. If one of the mounts is converted to a config, both would end up at the same target.
+ * Removes mounts that a later Compose file overrides. The merge normally does this, but it compares only
+ * entries under `volumes`. A mount that was converted to a config would be missed, leaving two mounts at one
+ * target.
  */
 export function dropOverriddenMounts(context: RuleContext): void {
   const { node } = context
@@ -152,8 +153,8 @@ export function adaptRelativeBind(
     at: item,
   })
   if (!choice.on) return [item]
-  // `out` removes the mount, because this service's image already contains the files. Another image may not
-  // contain them, so return before the choice is saved for other services that mount this path.
+  // The mount is removed because this service's image contains the files. Do not save this choice for other
+  // services that mount the path, because their images may lack the files.
   if (choice.way === 'out') return []
   if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
   const enteredText = (choice.text ?? '').trim()
@@ -256,8 +257,8 @@ const areSecrets = (files: readonly StackFile[]): boolean =>
   files.length > 0 && files.every((file) => kindOf(file) === 'secrets')
 
 /**
- * Whether the mounted files can be stored as configs and secrets. A mount that contains one of the stack's
- * Compose files is the whole project folder. It is never stored, because that would expose its `.env` file.
+ * Whether the mounted files can be stored as configs and secrets. False if they include one of the stack's
+ * Compose files: the mount is then the whole project folder, and storing it would expose `.env`.
  */
 const canStoreInSwarm = ({ stack }: RuleContext, files: readonly StackFile[]): boolean =>
   files.length > 0 &&

@@ -97,16 +97,15 @@ export function inlineIncludedVariables(context: RuleContext): void {
 }
 
 /**
- * Rewrites a variable reference as `${NAME:-value}` instead of replacing it with the value. The reference
- * must stay, because the loader converts a string to a number or boolean only if the string contains a
- * variable.
+ * Rewrites a variable reference as `${NAME:-value}`. Inserting the plain value would not work for numbers and
+ * booleans, because the loader converts only strings that contain a variable.
  */
 function withDefault(raw: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(raw)
   if (isAlternative || /[$}]/.test(value)) return substitute(raw, () => value).text.replaceAll('$', '$$$$')
   if (value !== '') return `\${${name}:-${value}}`
-  // The value is empty, so write `${NAME-}`. A form with a colon, such as `${NAME:-x}`, can stay unchanged,
-  // because it gives the same result for an empty and an unset variable.
+  // Write an empty value as `${NAME-}`. Forms with a colon, such as `${NAME:-x}`, need no change, because
+  // they already treat unset as empty.
   return /^\$\{\w+:/.test(raw) ? raw : `\${${name}-}`
 }
 

@@ -3,7 +3,7 @@ import { isMap, isNode, Pair } from 'yaml'
 import type { RuleContext } from '../ruleContext.ts'
 import { hasKey, mapIn, pairOf, quoted, textOf, plainScalar } from '../yamlNodes.ts'
 
-/** A Swarm-compatible file keeps its format version, unless an adaptation requires a newer version. */
+/** A Swarm-compatible file's format version is raised only if an adaptation requires it. */
 export function adaptVersions(
   files: readonly RuleContext[],
   services: readonly RuleContext[],

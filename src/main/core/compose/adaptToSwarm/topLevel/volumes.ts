@@ -1,4 +1,4 @@
-// Adapts named volumes. In a swarm, each node has its own copy of a volume, unless it is on a network share.
+// Adapts named volumes. In a swarm, each node has its own copy of a local volume.
 import { pathOnNodes } from '../generatedNames.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
