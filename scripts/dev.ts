@@ -40,8 +40,8 @@ const viteServer = await createServer({
   server: {
     host: loopback,
     port: Number(values.port),
-    // Forward API requests to the browser host, except for paths that contain a dot. Such paths are source
-    // files in the renderer's `api` folder, which Vite must serve itself.
+    // Forward API requests to the browser host. Source files in the renderer's `api` folder have the same URL
+    // prefix, so paths that contain a dot are left to Vite.
     proxy: {
       '/wire': { target: host, ws: true },
       '^/(api|metrics)(/[^.]*)?$': { target: host },
@@ -73,10 +73,7 @@ createInterface({ input: hostProcess.stdout }).on('line', (line) => {
   else void printUrl()
 })
 
-/**
- * Prints the URL to open in a browser. The start page is found by requesting `/` from the browser host and
- * reading the redirect.
- */
+/** Prints the URL to open in a browser: the page that the browser host redirects `/` to. */
 async function printUrl(): Promise<void> {
   const { headers } = await fetch(host, { redirect: 'manual' })
   const route = headers.get('location') ?? '/'

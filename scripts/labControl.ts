@@ -77,8 +77,8 @@ export async function startLab({ hosts = 3, suite = '', name, range }: LabOption
 }
 
 /**
- * Builds the operating system image `suite` for the test hosts, unless it already exists. A build takes under
- * a minute. On failure, rejects with the output of lab.sh.
+ * Builds the test hosts' operating system image if it is missing, which takes under a minute. On failure,
+ * rejects with the output of lab.sh.
  */
 export async function makeBase(suite: string): Promise<void> {
   const { code, output } = await run(script, ['base', suite], { timeout: 30 * 60_000 })

@@ -81,7 +81,7 @@ async function runScript(script: string): Promise<Outcome> {
 
 let displayFree: Promise<unknown> = Promise.resolve()
 
-/** If the display is not virtual, runs jobs one at a time, because windows would share focus and the clipboard. */
+/** On a real display, runs jobs one at a time. Parallel windows would compete for focus and the clipboard. */
 function withDisplay(work: () => Promise<Outcome>): Promise<Outcome> {
   if (needsVirtualDisplay()) return work()
   const outcome = displayFree.then(work, work)

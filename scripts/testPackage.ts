@@ -72,9 +72,8 @@ async function testPackage(): Promise<void> {
 }
 
 /**
- * Packages the app and returns the path of the executable. The package may contain conda-forge's Electron
- * build, which is only for tests. To prevent an accidental release, the package is written to a temporary
- * folder instead of dist/.
+ * Packages the app and returns the path of the executable. The output goes to a temporary folder instead of
+ * dist/, because it may contain conda-forge's Electron build, which must not be released.
  */
 async function buildPackage(runtime: ElectronRuntime): Promise<string> {
   await ensureBuilt()

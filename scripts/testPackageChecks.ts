@@ -72,9 +72,8 @@ function checkDocuments(executable: string): void {
 }
 
 /**
- * Checks that the renderer has its own PID namespace and seccomp filter. Inside a container, every process
- * already has both. The renderer must therefore have more PID namespaces and more seccomp filters than the
- * main process.
+ * Checks that the renderer has more PID namespaces and seccomp filters than the main process. Merely having
+ * them would prove nothing, because every process in a container does.
  */
 async function checkSandbox({ browser }: RunningApp): Promise<void> {
   const devTools = await browser.newBrowserCDPSession()
@@ -104,8 +103,8 @@ async function checkHistoryWorker({ client, connectionId, folders }: RunningApp)
       'The history has no samples.',
     )
   }).toPass({ timeout: WAIT_TIMEOUT_MS })
-  // Check for the database file, which the history worker creates. Samples would exist even if the worker had
-  // failed to load, because the history falls back to memory.
+  // Samples alone do not prove that the history worker loaded, because the history falls back to memory. The
+  // database file does prove it.
   assert.ok(
     existsSync(join(folders.data, 'swarmdeck.metrics.db')),
     'The history worker did not create its database.',

@@ -5,8 +5,8 @@ import { join, relative, sep } from 'node:path'
 import { root } from './nodeVersion.mjs'
 
 /**
- * Maps path prefixes of lab tests to parts of the test suite. The first match wins. Without a match, the
- * folder name is the part name.
+ * Assigns lab tests to parts by path prefix. The first match wins. Other tests belong to the part named after
+ * their folder.
  */
 const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['setup/failures', 'failures'],

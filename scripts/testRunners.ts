@@ -18,8 +18,7 @@ export interface Outcome {
   readonly failures?: readonly Failure[]
   readonly files?: readonly FileTime[]
   /**
-   * True for a type, lint or format check. A run must include at least one test, and static checks do not
-   * count as tests.
+   * True for a type, lint or format check. A run that consists only of these checks has not run any tests.
    */
   readonly isStaticCheck?: boolean
 }

@@ -79,8 +79,7 @@ export async function typeUnknownKey(page: Page): Promise<void> {
 
 /** Changes the first service's tag, adds a service and opens the plan. */
 export async function planUpdate(page: Page): Promise<void> {
-  // The setup for an earlier screenshot may have made these edits already. The editor keeps its draft across
-  // reloads.
+  // The editor keeps its draft across reloads, so the edits may still be there from an earlier screenshot.
   const isTyped = (await page.getByRole('main').locator('.cm-line', { hasText: 'banner:' }).count()) > 0
   if (!isTyped) {
     await moveToLine(page, 4)

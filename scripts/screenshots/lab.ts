@@ -13,8 +13,8 @@ import { captureNoSwarm, captureFailures } from './failures.ts'
 
 export const captureLab = (session: DesktopSession, camera: Camera): Promise<void> =>
   withLab(session, { hosts: 3, more: { node4: 'bare' } }, async (machines) => {
-    // Use a separate app instance for this screenshot. It needs a saved connection to node3, but the setup
-    // screenshots require that node3 has no saved connection.
+    // This screenshot needs a saved connection to node3, which would interfere with the setup screenshots.
+    // Take it in a separate app instance.
     await withWindow(session, async (open, { data }) => {
       const id = saveConnection(data, { name: 'edge-1', endpoint: machines.ssh('node3') })
       await captureNoSwarm({ page: await open(`/c/${id}/overview`), machines, camera })

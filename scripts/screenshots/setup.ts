@@ -1,5 +1,5 @@
-// Takes screenshots of the setup wizard. The wizard checks four servers: one of them has no Docker, and
-// another has a blocked port. The wizard then creates a swarm from the three servers that have Docker.
+// Takes screenshots of the setup wizard on four servers. One server has a blocked port. Another has no Docker
+// and is left out of the swarm.
 import { SetupPages } from '../../e2e/pages/setupPages.ts'
 import { waitForRender } from './takeScreenshot.ts'
 import { goTo, longWait, type LabContext } from './labContext.ts'

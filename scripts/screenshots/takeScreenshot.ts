@@ -60,8 +60,8 @@ export class Camera {
 }
 
 /**
- * Runs `work` with a new app instance and new folders. The app does not start until `work` calls `open`, so
- * `work` can add files to the folders first.
+ * Runs `work` with a new app instance and new folders. `work` can prepare files first, then call `open` to
+ * start the app.
  */
 export async function withWindow<T>(
   session: DesktopSession,

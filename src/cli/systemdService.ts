@@ -41,8 +41,8 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
   const { node, script } = host
   // The `out` folder contains the whole application.
   const outDir = resolve(dirname(script), '..')
-  // Copy Node.js and Swarmdeck to the install folder if the service could not read the Node executable or the
-  // script. Also copy them if either path contains characters that are special in systemd.
+  // Node.js and Swarmdeck run in place only if both paths are world-readable and have no characters that are
+  // special in systemd. Otherwise, both are copied to the install folder.
   const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && host.isWorldReadable(path))
   const hasDockerGroup = host.hasGroup('docker')
   const [nodePath, scriptPath] = isCopied

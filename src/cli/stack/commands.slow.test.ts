@@ -227,8 +227,8 @@ test('leaves the recovery of interrupted operations to the app', async () => {
        SELECT 'move', connection_id, 'tester', program, at, '{}', ? FROM second_tasks`,
     )
     .run(move)
-  // The CLI must leave the interrupted move alone. Crash recovery normally starts after one second, so keep
-  // the command running for two seconds to prove that it does not start.
+  // The CLI must not run crash recovery on the interrupted move. Recovery would start after one second, so
+  // keep the command running for two.
   await run(0, 'deploy --cluster prod --data data -c - other', undefined, {}, () => delay(2000, true))
   expect(database.prepare('SELECT recovery FROM unfinished_operations').all()).toEqual([{ recovery: move }])
   expect(findRequests('/update')).toHaveLength(0)

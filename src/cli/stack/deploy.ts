@@ -111,8 +111,8 @@ async function waitForDeploy(
 }
 
 /**
- * Returns a message for each unhealthy service that the deploy did not change. The deploy checks only that
- * such a service's tasks are running, so it can miss a crash loop.
+ * Returns a message for each unhealthy service that the deploy did not change. The deploy's own check can
+ * miss a crash loop in these services, because it only looks for running tasks.
  */
 async function checkUnchangedServices(
   { client, connectionId, options }: Session,

@@ -148,8 +148,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     prune: isOn('prune'),
     withRegistryAuth: isOn('with-registry-auth'),
     /**
-     * Always false for `plan`, which would otherwise report a change on every run. Docker does not return a
-     * service's registry credentials for comparison, so renewing them always counts as a change.
+     * Always false for `plan`. Docker never returns a service's registry credentials, so they cannot be
+     * compared, and every plan would report them as changed.
      */
     renewCredentials: verb === 'deploy' && isOn('with-registry-auth'),
     exitCode: isOn('exit-code'),

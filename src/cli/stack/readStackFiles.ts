@@ -74,9 +74,8 @@ async function readVariables({ envFiles }: Options, terminal: Terminal): Promise
   for (const path of envFiles) {
     const text = decodeText(stackFileOf(path, await readInputFile(resolve(terminal.cwd, path))), problems)
     if (text === null) continue
-    // A line such as `URL=$HOST` must use this file's HOST, even if an earlier file also sets HOST. So read
-    // the file twice. The first pass finds the variables that the file sets. The second pass ignores the
-    // values that earlier files gave those variables.
+    // If two env files set HOST, `URL=$HOST` in the second file must use that file's value. Read the file
+    // once to find the variables that it redefines, then again without their earlier values.
     const redefined = readEnvFile(text, variables, new Problems())
     const inherited = Object.fromEntries(Object.entries(variables).filter(([name]) => !redefined.has(name)))
     Object.assign(

@@ -135,7 +135,7 @@ const DAY_MS = 24 * 3_600_000
 const isIdle = ({ LastUsedAt, InUse }: { readonly LastUsedAt: string; readonly InUse: boolean }): boolean =>
   !InUse && Date.now() - Date.parse(LastUsedAt) > DAY_MS
 
-/** Returns an empty list for every node except the node on which the demo builds images. */
+/** Only the node that builds the demo's images has a build cache. */
 function buildCache(cluster: Cluster, localNode: DemoNode | undefined) {
   if (localNode === undefined || !isBuildNode(cluster, localNode)) return []
   const isCleaned = diskOf(cluster, localNode).isCachePruned

@@ -6,10 +6,7 @@ import type { Cluster } from '../swarm/cluster.ts'
 
 const MINUTE_MS = 60_000
 
-/**
- * Past service updates. `ago` is how many minutes before the start of the simulation the update began. `took`
- * is its duration in minutes.
- */
+/** Past service updates. Each began `ago` minutes before the simulation starts and lasted `took` minutes. */
 const rollouts = [
   { service: 'shop_web', ago: 15, took: 1, from: 'registry.example.com/shop/web:4.11.3' },
   { service: 'monitoring_grafana', ago: 290, took: 0.3, from: 'grafana/grafana:11.2.2' },

@@ -19,8 +19,8 @@ export interface LeftoverContainer {
 }
 
 /**
- * The image tags that each service used in the past. `days` is how long ago the last task with that tag
- * stopped, or null if that task is no longer in Swarm's task history.
+ * Each service's earlier image tags. The last task with a tag stopped `days` days ago. Null means that the
+ * task is no longer in the task history.
  */
 const EARLIER_TAGS: Readonly<Record<string, ReadonlyArray<readonly [tag: string, days: number | null]>>> = {
   shop_web: [

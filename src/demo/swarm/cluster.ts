@@ -46,10 +46,7 @@ export class Cluster {
   readonly secretValues = new Map<string, string>()
   readonly configs = new Map<string, DemoSecret>()
   readonly events: SwarmEvent[] = []
-  /**
-   * The demo simulates a firewall that blocks one port. These are the IDs of the nodes on which the user has
-   * opened that port.
-   */
+  /** The IDs of the nodes on which the user has opened the port that the demo's firewall blocks. */
   readonly openPorts = new Set<string>()
   /** The addresses that may reach the swarm ports, by node ID. Null allows every address. */
   readonly allowLists = new Map<string, Record<'saved' | 'active', string[] | null>>()

@@ -76,8 +76,8 @@ export function openChannel(transport: RpcTransport): Channel {
 
   const listen: Channel['listen'] = (name, method, input, signal) => ({
     [Symbol.asyncIterator]: () => {
-      // The server requires IDs to arrive in increasing order, so the ID is not assigned until the stream
-      // opens.
+      // Assigned when the stream opens. An ID assigned any earlier could arrive after a higher ID, which the
+      // server rejects.
       let id = 0
       return openSubscription({
         start: (receiver) => {

@@ -176,8 +176,8 @@ function filterForCaller(
 }
 
 /**
- * Converts an error to an AppError that is safe to send to the client. Other error types indicate a bug, so
- * their message is replaced with a generic message.
+ * Converts an error to an AppError that is safe to send to the client. Anything that is not already an
+ * AppError indicates a bug and gets a generic message.
  */
 export function asAppError(error: unknown, subject: string): AppError {
   if (error instanceof AppError) return error

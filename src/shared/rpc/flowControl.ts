@@ -110,8 +110,8 @@ async function deliverMerged<T>(
     }
     wake()
   }
-  // `read` changes these variables while `write` is waiting. TypeScript cannot see that and would narrow their
-  // types incorrectly, so `write` reads them through functions.
+  // Getters prevent incorrect type narrowing. TypeScript cannot see that `read` changes these variables while
+  // `write` is waiting.
   const getWaiting = (): { readonly item: T } | null => waiting
   const getOutcome = (): { readonly failure?: unknown } | null => outcome
 

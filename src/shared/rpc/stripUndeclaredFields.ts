@@ -23,10 +23,7 @@ export function stripResponse({ name, method }: NamedMethod, response: unknown):
 
 /** Validating this many list items takes about 20 ms. */
 const BATCH_SIZE = 2_000
-/**
- * For each method, caches the immutable list items that are known to have no undeclared fields. These items
- * are not checked again.
- */
+/** Immutable list items that have already passed the check for undeclared fields, cached per method. */
 const cleanItems = new WeakMap<Method, WeakSet<object>>()
 
 /**

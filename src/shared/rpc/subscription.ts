@@ -1,5 +1,5 @@
-// The client side of an open stream. It is a plain iterator instead of an async generator, because a
-// generator's `return()` waits for the pending item, so an idle stream could never be canceled.
+// The client side of an open stream, written as a plain iterator. An async generator would not work: its
+// `return()` waits for the next item, so an idle stream could never be canceled.
 import { AppError } from '../errors.ts'
 import type { ServerFrame } from './frames.ts'
 

@@ -214,8 +214,8 @@ const isEmpty = (value: unknown): boolean => value === '' || (Array.isArray(valu
 function put(spec: Json, path: readonly string[], value: unknown): Json {
   if (value === null) return getPath(spec, ...path) === undefined ? spec : deletePath(spec, path)
   const [first = ''] = path
-  // If a service has no update or rollback policy, Docker replaces one task at a time. If a policy exists but
-  // omits Parallelism, Docker replaces all tasks at once. A new policy therefore starts with Parallelism: 1.
+  // Start a new update or rollback policy with Parallelism: 1, which is what Docker uses without a policy.
+  // Omitting the field would make Docker replace all tasks at once.
   const isNewPolicy = (first === 'UpdateConfig' || first === 'RollbackConfig') && !isRecord(spec[first])
   return withPath(isNewPolicy ? { ...spec, [first]: { Parallelism: 1 } } : spec, path, value)
 }
@@ -404,7 +404,9 @@ const getUneditableMountFields = (raw: unknown): readonly unknown[] =>
         'Target',
       ])
 
-/** Returns the fields that are not in `known`, plus the field named by `id` so that the item can be identified. */
+/**
+ * Returns an item's unknown fields, along with the field that identifies the item. `id` is that field's name.
+ */
 function getExtraFields(raw: unknown, id: string, known: readonly string[]): readonly Json[] {
   const more = recordOf(pruneEmpty(without(recordOf(raw), ...known)))
   return Object.keys(more).length === 0 ? [] : [{ [id]: getPath(raw, id), ...more }]

@@ -1,5 +1,5 @@
-// Decides whether a service keeps its stored registry credentials during an update. They are dropped if the
-// registry changes, because Docker would otherwise send them to the new registry.
+// Decides whether a service keeps its stored registry credentials during an update. If the new image is in
+// another registry, the credentials are dropped, so that Docker does not leak them to that registry.
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 

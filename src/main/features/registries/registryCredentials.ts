@@ -15,8 +15,8 @@ export interface Registries {
   /** Verifies the credentials and saves them if they work. Throws AppError `registry.*` or a connection error. */
   logIn(engine: Engine, input: CredentialsInput, signal: AbortSignal): Promise<RegistryLogin>
   /**
-   * Saves credentials that another Swarmdeck instance has verified. If the registry already has credentials,
-   * this keeps them and returns false.
+   * Saves credentials that another Swarmdeck instance has verified. Returns false and saves nothing if
+   * credentials for this registry are already saved.
    */
   adopt(server: string, username: string, secret: RegistrySecret): Promise<boolean>
   /**

@@ -157,9 +157,9 @@ function createUndoAction({ kind, to, existing, affected, kept }: RotationPlan):
     : { kind: 'config.rotate', config: to, ...undoFields }
 }
 
-// Each step updates one service and waits until its tasks use the new version. If someone else changes the
-// service during the wait, the step rechecks which version the service uses. This check runs before any old
-// version is removed.
+// Each step updates one service and waits until its tasks use the new version. If someone else edits the
+// service meanwhile, the step confirms that it still uses the new version. Old versions are removed only
+// afterward.
 
 interface VersionChange {
   readonly kind: ObjectKind

@@ -72,8 +72,8 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
     await lab.lab(fault, 'node1')
     try {
       await swarmdeck.until(started, ({ state }) => state === 'running')
-      // Accept `converged` too. Another manager may take over so quickly that the rotation never shows
-      // "Waiting for the cluster".
+      // Another manager may take over so quickly that the rotation finishes without ever showing "Waiting for
+      // the cluster", so accept `converged` too.
       await swarmdeck.until(
         started,
         ({ state, detail }) => state === 'converged' || detail.startsWith('Waiting for the cluster'),

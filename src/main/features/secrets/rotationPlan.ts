@@ -35,8 +35,8 @@ export interface RotationPlan {
   /** Versions to remove once they are unused. */
   readonly pruned: readonly SwarmObject[]
   /**
-   * Objects that share the base name but may not be versions of this object. The services that use them are
-   * not updated.
+   * Objects whose names look like versions of this object, but that may be unrelated. Services that use them
+   * are not updated.
    */
   readonly unrelated: readonly SwarmObject[]
 }
@@ -88,8 +88,8 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
   }
   const hasSameOrigin = (each: SwarmObject): boolean => getOriginalName(each) === getOriginalName(from)
   const rest = sameBaseObjects.filter(({ name }) => name !== to)
-  // The first `action.keep` versions in this list are kept, and the rest may be removed. Versions in use come
-  // before unused versions, even newer ones, because services need them to roll back after the rotation.
+  // Sorted by priority: the first `action.keep` versions are kept. Versions now in use come first, regardless
+  // of age, because a rollback after the rotation would need them.
   const oldVersions = rest
     .filter((each) => hasSameOrigin(each) || existing === from)
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))

@@ -83,11 +83,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
 const describeLabels = ({ from }: RotationPlan): string =>
   getInheritedLabels(from).length === 0 ? '' : ` and the labels of ${from.name}`
 
-/**
- * Tells the user how to refer to the new version in the stack file. A version that belongs to the stack must
- * be declared without `external: true`, and is deleted with the stack. Any other version must be declared as
- * external.
- */
+/** Tells the user how to refer to the new version in the stack file. */
 const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): Consequence =>
   consequence(
     'warn',

@@ -5,8 +5,8 @@ import type { ObjectData } from '../../../shared/actions/secrets.ts'
 import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 
 /**
- * Each maximum is one byte below SwarmKit's limit, which is exclusive. In older Docker versions, configs have
- * the same limit as secrets.
+ * SwarmKit rejects a value that is exactly at its size limit, so each maximum is one byte less. In older
+ * Docker versions, configs have the same limit as secrets.
  */
 export const MAX_OBJECT_BYTES: Readonly<Record<ObjectKind, number>> = {
   secret: 500 * 1024 - 1,

@@ -22,8 +22,8 @@ import {
 import { summarizeSpec } from './specSummary.ts'
 
 /**
- * The nodes that a service was running on when Swarmdeck last changed it. They are saved because Swarm
- * deletes old tasks, which are the only other record.
+ * The nodes that a service was running on when Swarmdeck last changed it. Docker records this only in the
+ * task history, which gets pruned.
  */
 export interface LastLocation {
   readonly nodes: readonly string[]

@@ -31,9 +31,8 @@ export async function assessChanges(
   const nodes = await readNodes(context)
   const deps = createAssessmentDeps(context, nodes)
   const assessments = await assessData(changes, deps, context.signal)
-  // Pinning adds a constraint that keeps a service on the nodes that have its data. If those nodes cannot
-  // hold all replicas, the extra replicas would stay pending. Such a service cannot be pinned, so assess its
-  // risks again without the constraint.
+  // A service cannot be pinned (constrained to the nodes that have its data) if those nodes cannot hold all
+  // of its replicas: the rest would stay pending. Assess such services again without the constraint.
   const unpinnable = assessments.filter(
     ({ change: { isPinned, after }, location }) =>
       isPinned === true && (replicaCount(after) ?? 0) > maxTasksPerNode(after) * location.nodes.length,

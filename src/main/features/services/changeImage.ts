@@ -47,8 +47,8 @@ export async function prepareImage(
   getRegistryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<PreparedImage> {
-  // Saved credentials are always used to look up the image. They are stored with the service only if
-  // `withRegistryAuth` is set.
+  // The image lookup always uses the saved credentials. `withRegistryAuth` only controls whether the service
+  // gets them too.
   const storedCredentials = await getRegistryAuth(reference)
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
   const resolved = await resolveImage(engine, reference, storedCredentials ?? undefined, deadline).catch(
@@ -78,9 +78,9 @@ export async function prepareImage(
 }
 
 /**
- * Throws if the image lookup failed in a way that suggests the nodes cannot pull the image: the service's
- * registry is unreachable, or its tag was deleted. As in the Docker CLI, other lookup failures are allowed,
- * because the image may exist only on the nodes or need the service's stored credentials.
+ * Throws if the service's registry is unreachable or its tag was deleted, because the nodes probably cannot
+ * pull the image either. Other lookup failures are allowed, as in the Docker CLI: the nodes may already have
+ * the image, or have credentials for it.
  */
 function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): void {
   const current = imageOf(before)
@@ -185,8 +185,8 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
 }
 
 /**
- * Whether to skip the update if the image has not changed. This applies only to "update to newest" requests
- * that send no new credentials. Every other update is always sent, as in the Docker CLI.
+ * An "update to newest" request is skipped if it brings neither a new image nor new credentials. Other
+ * updates are always sent, as in the Docker CLI.
  */
 const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
   newest !== undefined && !withRegistryAuth
@@ -321,8 +321,7 @@ async function withTargetImage(
 function createUndoAction(before: RawSpec, after: RawSpec, { stackFile }: ImageAction): ImageAction | null {
   const [previous, next] = [imageOf(before), imageOf(after)]
   if (previous === next || previous === '') return null
-  // If the new image comes from another registry, the service loses its credentials. The undo must then send
-  // them again.
+  // Switching registries drops the service's credentials, so the undo must send them again.
   const withRegistryAuth = parseImage(previous).registry !== parseImage(next).registry
   return {
     kind: 'service.image',

@@ -46,8 +46,8 @@ export async function createService(
   )
   const { settings = [] } = draft
   const names = await loadSpecNames(engine, settings, signal)
-  // Saved credentials are always used to look up the image. They are stored with the service only if
-  // `withRegistryAuth` is set.
+  // The image lookup always uses the saved credentials. `withRegistryAuth` only controls whether the service
+  // gets them too.
   const storedCredentials = await getRegistryAuth(draft.image)
   const resolved = await resolveImage(engine, draft.image, storedCredentials ?? undefined, signal)
   const registryAuth = draft.withRegistryAuth && resolved.isLoginRefused !== true ? storedCredentials : null

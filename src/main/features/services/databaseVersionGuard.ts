@@ -133,8 +133,7 @@ function readMajor(versioning: Versioning, image: string): string | null {
   const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
   const numbers = (suffix ?? (versioning.isExtension ? undefined : leadingVersion))?.split('.') ?? []
   const first = Number(numbers[0])
-  // Products built on PostgreSQL have their own version numbers. Assume that a number below 9 is such a
-  // product version, which does not reveal the PostgreSQL version.
+  // A number below 9 is probably the version of a product built on PostgreSQL, not of PostgreSQL itself.
   if (versioning.isPostgres && first < 9) return null
   const partCount = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
   return numbers.length < partCount ? null : numbers.slice(0, partCount).join('.')

@@ -103,8 +103,8 @@ function createUndoAction(
 }
 
 /**
- * Returns the mounts to restore in an undo. The edit may have changed a mount's path, so each entry's `was`
- * field is set to the path after the edit. The undo uses that path to find the mount and keep its options.
+ * Returns the mounts to restore in an undo. If the edit moved a mount from /a to /b, the entry is `{ target:
+ * '/a', was: '/b' }`. The undo uses `was` to find the mount and keep its options.
  */
 const getOriginalMounts = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>) =>
   (from ?? []).map((mount) => {

@@ -49,8 +49,8 @@ const dockerCommands = (action: ExecAction, targets: readonly Target[]): string[
 ]
 
 /**
- * The action's preview does not require a running task. This lets the user create an automation rule for a
- * stopped service.
+ * The preview works without a running task, so that the user can create an automation rule for a stopped
+ * service.
  */
 function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
   const { name } = context.service
@@ -274,8 +274,7 @@ async function* runInTargets(
     const state = failure === null ? 'done' : failure.code === 'cancelled' ? 'skipped' : 'failed'
     update(state, hasExited ? `Exit code ${exitCode}` : line, exitCode)
     if (failure !== null) failures.push(failure)
-    // If the command runs in only one task, do not log the line. The operation's final message has the same
-    // text.
+    // With a single task, this log line would only repeat the operation's final message.
     yield report(line, targets.length > 1 ? [line] : [])
   }
   const failed = failures.filter(({ code }) => code !== 'cancelled')

@@ -98,8 +98,8 @@ export async function findReasonToSkip(
         : {},
     )
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
-    // Docker also pauses an update when a one-off task exits normally. A paused update therefore counts as a
-    // failure only if the service's tasks should never exit, or if the image was rejected earlier.
+    // A paused update is not always a failure: Docker also pauses when a one-off task exits normally. Fail
+    // only for a long-running service, or for an image that was rejected earlier.
     if (state === 'paused' && (isExcluded || normalized.restart === 'any'))
       throw new AppError(
         'operation.failed',
@@ -130,8 +130,8 @@ export async function findReasonToSkip(
   // An automatic rollback clears the previous spec, so the failed tasks are the only record of the bad image.
   const hasFailed =
     isRollback && tasks.some((task) => task.phase === 'failed' && digestOf(task.image) === digestOf(image))
-  // Do not redeploy an image that a user or a rollback replaced. An image that this rule itself replaced may
-  // be deployed again, because the publisher must have moved the tag back to it.
+  // Do not redeploy an image that a user or a rollback replaced. But if the rule itself updated from A to B,
+  // and the publisher then moved the tag back to A, the rule may deploy A again.
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcluded || hasFailed || wasReplaced) {
@@ -147,8 +147,8 @@ export async function findReasonToSkip(
   if (majorChange !== null) throw majorChange
   if (runsToCompletion(normalized) && tasks.some(isLive)) {
     const reason = `${name} was not updated, because the job is still running`
-    // A one-time rule must fail here instead of skipping the update. A skipped update counts as a success,
-    // and a one-time rule is deleted once it succeeds.
+    // A one-time rule must fail here. Skipping would count as a success, and the rule would be deleted
+    // without ever updating the service.
     if (context.tools.imageRule?.isOneTime !== true) return reason
     throw new AppError('engine.conflict', `${reason}.`, {
       hint: 'Run the rule again when the job has finished.',

@@ -25,8 +25,8 @@ import { summarizeSpec } from './specSummary.ts'
 export type RestartAction = ActionOf<'service.restart'>
 
 /**
- * Automation rules set `isUnattended`. An unattended restart is refused for a database whose tag does not pin
- * a major version, and for a service with 0 replicas and no job label.
+ * Automation rules set `isUnattended`, which protects two kinds of service from a restart: databases whose
+ * tag has no major version, and services with 0 replicas that are not labeled as jobs.
  */
 export async function restartService(
   engine: Engine,

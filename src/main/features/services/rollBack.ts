@@ -26,9 +26,8 @@ export async function rollbackService(
   action: RollbackAction,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  // If the previous spec has no Placement field, Docker's built-in rollback removes that field from the
-  // service, which crashes managers (see updateServiceSpec.ts). In that case, send the previous spec as a
-  // regular update instead.
+  // Managers crash if a rollback removes the service's Placement field (see updateServiceSpec.ts). If
+  // Docker's built-in rollback would do that, send the previous spec as a regular update instead.
   const { Spec: current, PreviousSpec: previousSpec } = await readService(engine, action.service, signal)
   const canUseNativeRollback = !previousSpec || !losesPlacement(current, previousSpec)
   const { before, warnings } = await updateServiceSpec(

@@ -39,8 +39,8 @@ export async function updateServiceAndStackFile(
   const { image } = change
   const apply = (spec: RawSpec): RawSpec => ensureSameMajor(spec, change.apply(spec))
   const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
-  // Docker overwrites PreviousSpec even if an update changes nothing, which loses the rollback target.
-  // Automation rules therefore skip such updates. Image updates have their own check.
+  // Automation rules skip an update that changes nothing. Docker would still overwrite PreviousSpec, and the
+  // service could no longer roll back to its earlier version. Image updates have their own check.
   if (
     context.tools.caller.ruleId !== undefined &&
     action.kind !== 'service.image' &&

@@ -17,8 +17,8 @@ export interface SpecChange {
   readonly apply: (service: RawService) => RawSpec | Promise<RawSpec>
   readonly query?: Readonly<Record<string, string>>
   /**
-   * The X-Registry-Auth header. If omitted, the service keeps its current credentials, unless the new image
-   * is in a different registry.
+   * The X-Registry-Auth header. If omitted, the service keeps its credentials as long as its image stays in
+   * the same registry.
    */
   readonly registryAuth?: string | undefined
 }

@@ -13,8 +13,8 @@ export interface PoolOptions {
 export const DEFAULT_POOL = '10.0.0.0/8'
 const ALTERNATIVE_POOLS = ['10.200.0.0/16', '10.96.0.0/16', '172.28.0.0/16', '192.168.0.0/16']
 /**
- * No alternative pool is suggested for subnets larger than /20. Each alternative pool is a /16, so it would
- * hold fewer than 16 of them.
+ * The alternative pools are /16 ranges, which fit only 16 subnets of size /20. They are not suggested for
+ * larger subnets.
  */
 const MIN_SUBNET_BITS = 20
 /**
@@ -39,8 +39,8 @@ export function findPoolOverlaps(
 }
 
 /**
- * Suggests another address pool if Docker's default pool overlaps a subnet that is in use. Returns an empty
- * list, which selects the default pool, if there is no overlap or no suitable alternative.
+ * Suggests another address pool if Docker's default pool overlaps a subnet that is in use. An empty list
+ * means "keep the default", and is also returned if no alternative fits.
  */
 export function recommendPools(used: UsedSubnets, subnetSize: number): string[] {
   if (subnetSize < MIN_SUBNET_BITS || findPoolOverlaps(used, { subnetSize }).length === 0) return []

@@ -73,8 +73,8 @@ export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
 }
 
 /**
- * Returns the previous run's advertise addresses that the servers still have. A resumed setup reuses them
- * because recommendations can change after Swarmdeck restarts and loses its server check results.
+ * Returns the previous run's advertise addresses, except those that a server no longer has. Recommending
+ * addresses again could give a different result, because check results are lost when Swarmdeck restarts.
  */
 function previousAddresses({ choices, localChecks, previous }: AddressInput): ReadonlyMap<string, string> {
   const remaining =
@@ -280,9 +280,9 @@ function createNetworkFilter(machines: readonly Machine[]): (address: string) =>
 }
 
 /**
- * Guesses whether the servers' private networks can reach each other. Private default-route addresses with
- * the same first octet usually belong to one organization, unlike 192.168.1.10 (at home) and 172.31.5.4 (in a
- * cloud).
+ * Guesses whether the servers' private networks can reach each other, from the first octet of each
+ * default-route address. 10.1.0.5 and 10.2.0.5 probably belong to one organization. 192.168.1.10 (at home)
+ * and 172.31.5.4 (in a cloud) probably do not.
  */
 function arePrivateNetworksRouted(machines: readonly Machine[]): boolean {
   const blocks = machines.map(({ addresses }) => {
@@ -339,7 +339,7 @@ const networksOf = (address: string): string[] => PREFIX_OCTETS.map((width) => n
 function networkOf(address: string, width: PrefixOctets): string {
   if (isIpv4(address)) {
     const network = address.split('.').slice(0, width).join('.')
-    // Mark private networks, so that 172.16.0.1 (private) and 172.105.0.1 (public) get different keys.
+    // Without the `private` prefix, 172.16.0.1 (private) and 172.105.0.1 (public) could count as one network.
     return isPrivate(address) ? `private ${network}` : network
   }
   // The first three or four groups identify an IPv6 site. Shorter prefixes are meaningless.

@@ -76,7 +76,7 @@ export async function saveSecrets(
         machineEndpoint(updatedMachine, choices.shared),
       )
   }
-  // Save the shared secrets first, because saving a shared secret deletes the per-server secrets.
+  // Save the shared secrets first. Saving them last would delete the per-server secrets that were just saved.
   for (const each of submitted) if (each.machineId === null) await saveSecret(secrets, id, choices, each)
   for (const each of submitted) if (each.machineId !== null) await saveSecret(secrets, id, choices, each)
 }

@@ -144,9 +144,8 @@ const DEFAULT_SUBNET_BITS = 24
 const DEFAULT_DATA_PATH_PORT = 4789
 
 /**
- * Returns the address pools for `docker swarm init`. Docker ignores a custom subnet size unless a pool is
- * also given. If the user changed only the subnet size, this function therefore returns Docker's default
- * pool.
+ * Returns the address pools for `docker swarm init`. Docker applies a custom subnet size only together with a
+ * pool, so the default pool is passed explicitly if the user changed only the size.
  */
 export function poolsOf({ addressPools, subnetSize }: RunSpec['options']): readonly string[] {
   return addressPools.length === 0 && subnetSize !== DEFAULT_SUBNET_BITS ? [DEFAULT_POOL] : addressPools

@@ -19,8 +19,8 @@ export interface ReadinessInput {
   readonly choices: SetupChoices
   readonly checks: readonly MachineCheck[]
   /**
-   * The results of checking each server on its own. Role recommendations are based only on these results.
-   * They cannot use the server-to-server checks, because those checks depend on the chosen roles.
+   * The results of checking each server on its own. Roles are recommended from these results alone, because
+   * the checks between servers need the roles as input.
    */
   readonly localChecks: readonly MachineCheck[]
   readonly checking: boolean

@@ -126,8 +126,8 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
       const output = describeRun(first)
       expect(pendingScenario, `The step never started.\n${output}`).toBeNull()
       await lab.lab(how === 'kill' ? 'start' : 'heal', machine)
-      // The first run may succeed despite the lost server, if the setup no longer needed that server or could
-      // use a different server. If the run failed, check its error and run the setup again.
+      // The first run can still succeed if it no longer needed the lost server. If it failed, check its error
+      // and run the setup again.
       if (first.state !== 'converged') {
         expect([first.state, setup.state], output).toEqual(['failed', 'stopped'])
         expect(first.error?.message, output).toContain(machine)

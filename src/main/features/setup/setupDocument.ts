@@ -28,13 +28,13 @@ export const runSpec = z.object({
   first: z.string().nullable(),
   options: swarmOptions,
   verifyImage: z.string().nullable(),
-  /** The smallest MTU among the servers, in bytes. Null unless it is below Docker's default. */
+  /** The smallest MTU among the servers, in bytes. Null if all servers support Docker's default MTU. */
   mtu: z.number().int().nullable().default(null),
   /** Null until the setup has created the swarm or has inspected the existing swarm. */
   swarmId: z.string().nullable(),
   /**
-   * Node IDs of the swarm's managers. Workers do not report a swarm ID, so a worker's swarm is identified by
-   * comparing its list of managers with this list.
+   * Node IDs of the swarm's managers. A worker reports its managers but no swarm ID, so these IDs show
+   * whether it is in this swarm.
    */
   managers: z.array(z.string()),
   /** The manager addresses (`host:port`) that servers were told to join. */

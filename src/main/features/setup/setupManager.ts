@@ -34,7 +34,7 @@ export class SetupManager {
     for (const document of deps.table.all()) deleteFinishedCredentials(deps, document)
   }
 
-  /** A finished setup is omitted, unless it still holds the swarm's unlock key. */
+  /** Lists unfinished setups, plus finished setups that still hold an unlock key. */
   list(): SetupSummary[] {
     return this.#deps.table
       .all()

@@ -175,8 +175,8 @@ export class SetupSession {
   }
 
   /**
-   * Returns the servers that have joined the swarm. The user cannot remove them from the draft. During an
-   * undo, the result is empty, so that the user can remove a server that no longer responds.
+   * Returns the servers that the user cannot remove from the draft because they have joined the swarm. Empty
+   * during an undo, so that an unresponsive server can be removed.
    */
   #joinedMachines(): ReadonlyMap<string, string> {
     const { scene: spec, begun, isUndoing } = this.state.document

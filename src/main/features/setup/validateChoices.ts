@@ -1,4 +1,4 @@
-// Validates the parts of a setup draft that the schema cannot. Servers must be unique, references to
+// Checks the rules for a setup draft that the schema cannot express: servers must be unique, references to
 // servers must be valid, and the name must be unused.
 import { AppError } from '../../../shared/errors.ts'
 import { connectionName, type Endpoint } from '../../../shared/model/connection.ts'

@@ -56,7 +56,6 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
   const initial: ValueForm & { readonly keep: string | number } = {
     ...emptyValue,
     keep: 1,
-    // When switching to an existing version, keep all other versions by default.
     ...(to !== undefined && { source: 'version', version: to.name, keep: Math.max(1, versions.length - 1) }),
   }
   const form = useFormState({

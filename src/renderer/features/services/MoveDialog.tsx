@@ -56,8 +56,8 @@ function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
           value={nodeOf(state, node)?.id ?? null}
           onChange={(id) => form.set({ node: id ?? '' })}
           error={available.length === 0 && 'No other node is available. Add or activate a node first.'}
-          // After Enter, the form submits itself as soon as the preview has loaded. Stop the key here, so
-          // that choosing a node does not start the move.
+          // Pressing Enter to choose a node must not start the move. If the key reached the form, the form
+          // would submit as soon as the preview loaded.
           onKeyDown={(event) => event.key === 'Enter' && event.stopPropagation()}
           allowDeselect={false}
           searchable={targets.length > 8}

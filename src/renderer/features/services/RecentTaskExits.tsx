@@ -48,8 +48,7 @@ interface ExitProps {
 function Exit({ task, service, defaultOpen }: ExitProps) {
   const { connection, nodesById } = useCluster()
   const [isOpen, setOpen] = useState(defaultOpen)
-  // If the start time is unknown, use the creation time. The duration then also includes the restart delay and
-  // the time that the task took to start.
+  // Fall back to the creation time. That overstates the run time by the restart delay and the startup time.
   const runtimeMs = Date.parse(task.since) - Date.parse(task.startedAt ?? task.createdAt)
   const seconds = formatSeconds(Math.max(1, Math.round(runtimeMs / 1000)))
   const Chevron = isOpen ? IconChevronDown : IconChevronRight

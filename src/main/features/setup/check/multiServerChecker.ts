@@ -75,8 +75,8 @@ export class MultiServerChecker {
   }
 
   /**
-   * Returns the findings from comparing this server with the other servers. If the single-server check has a
-   * finding on the same topic, the finding returned here takes precedence.
+   * Returns the findings from comparing this server with the others. They override single-server findings on
+   * the same topic.
    */
   findings(machineId: string): readonly Finding[] {
     return this.#findings.get(machineId) ?? []
@@ -162,8 +162,8 @@ export class MultiServerChecker {
     const newServers = checks.flatMap(({ machineId: id, facts }): ProbeServer[] => {
       const address = addresses.get(id)
       if (facts === null || address === undefined) return []
-      // Treat a server that is still joining as a member, so that the test does not check whether its swarm
-      // ports are free. Docker has already bound them, or is about to.
+      // A server that is still joining has bound its swarm ports, or is about to. Treat it as a member, so
+      // that the test does not expect those ports to be free.
       const member = facts.swarm.state === 'active' || facts.swarm.state === 'pending'
       const host = this.#deps.host(id)
       return [{ id, name: facts.hostname, host, facts, address, manager: managers.has(id), member }]

@@ -18,10 +18,7 @@ export interface Peer extends RemedyTarget {
   getFinding(about: FindingTopic): Finding | undefined
 }
 
-/**
- * Compares the servers with each other and returns the findings by server ID. If the single-server check has
- * a finding on the same topic, the finding from this comparison takes precedence.
- */
+/** Returns the findings by server ID. They override single-server findings on the same topic. */
 export function compareMachines(
   checks: readonly MachineCheck[],
   context: ComparisonContext,
@@ -82,10 +79,7 @@ function findReferenceClock(peers: readonly Peer[]): ReferenceClock {
   return best === 0 ? { offsetMs: 0, source: 'here' } : { offsetMs: best, source: 'others' }
 }
 
-/**
- * Drops a comparison result if the single-server check found a blocking problem on the same topic. Otherwise,
- * the comparison result would replace that problem and hide it.
- */
+/** Drops `finding` if it would override, and so hide, a blocking problem from the single-server check. */
 const unlessBlocked = (peer: Peer, finding: Finding | null): Finding[] =>
   finding === null || peer.getFinding(finding.about)?.severity === 'blocking' ? [] : [finding]
 

@@ -1,5 +1,5 @@
-// A Docker restart must not leave a manager locked before the user has seen the unlock key.
-// A locked server must be treated as a member of another swarm, unless the setup can prove otherwise.
+// A Docker restart must not leave a manager locked before the user has seen the unlock key. If a locked
+// server's swarm cannot be identified, the setup must assume that it is someone else's swarm.
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'

@@ -53,8 +53,7 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
 
 /**
  * Turns autolock off while `work` runs, because unlocking a restarted manager can break its overlay networks.
- * This applies only to a new swarm that is not in use yet, because turning autolock back on generates a new
- * unlock key.
+ * Turning it back on changes the unlock key, so a swarm that is already in use keeps autolock on.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
   const { signal, spec, mayStopTasks } = context

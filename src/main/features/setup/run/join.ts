@@ -69,8 +69,8 @@ export const join: StepHandler = {
     let remark = ''
     if (nodeId === null) {
       assertUnlocked(machine.name, before)
-      // The order matters: a partially joined manager must not leave a swarm that has lost quorum.
-      // `readJoinParams` throws if there is no quorum, so it runs before `leavePartialJoin`.
+      // Call `readJoinParams` first, because it throws if the swarm has lost quorum. A partially joined
+      // manager must not leave the swarm in that state.
       const joinParams = await readJoinParams(context, machine, manager)
       const staleNodeId = await leavePartialJoin(context, machine, engine)
       nodeId = await sendJoin(context, machine, engine, joinParams)
@@ -131,8 +131,8 @@ async function sendJoin(
 }
 
 /**
- * Waits for an interrupted join to finish before the joining manager is forced to leave. A partially joined
- * manager may already count toward the quorum.
+ * Gives a manager's interrupted join time to finish. Forcing the manager to leave right away would be risky,
+ * because it may already count toward the quorum.
  */
 async function waitForPendingJoin(
   context: RunContext,

@@ -6,9 +6,8 @@ import { canForceLeave, assertUnlocked } from './swarmOwnership.ts'
 import { engineOf, type RunContext } from './stepHandler.ts'
 
 /**
- * Forces a server to leave the setup's target swarm. Does nothing if the server is now in another swarm.
- * Throws if the server is unreachable or is locked in an unknown swarm. The server then still considers
- * itself a node.
+ * Forces a server to leave the setup's swarm. Does nothing if the server is now in another swarm. Throws if
+ * the server is unreachable, or if it is locked and its swarm cannot be identified.
  */
 export async function leave(context: RunContext, machine: MachineSpec): Promise<string> {
   let detail: string

@@ -75,8 +75,8 @@ const service = z.object({ Spec: z.object({ Name: text, Labels: labelMap }) })
 const USAGE_CHECK_TIMEOUT_MS = 10_000
 
 /**
- * The first step of an undo. If the setup created the swarm, the step fails when someone has since added
- * services or nodes. Otherwise it only removes services left over from the network test.
+ * The first step of an undo. For a swarm that the setup created, it fails if someone has since added services
+ * or nodes. For an existing swarm, it only removes services left over from the network test.
  */
 export const checkSwarmUsage: StepHandler = {
   timeoutMs: 60_000,

@@ -102,8 +102,8 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
 }
 
 /**
- * Collects the information needed to restart Docker on the server. Throws AppError
- * `engine.conflict` if containers are running. Swarm tasks are exempt if `mayStopTasks` is set.
+ * Collects the information needed to restart Docker on the server. Throws AppError `engine.conflict` if the
+ * restart would stop containers. With `mayStopTasks`, only standalone containers count.
  */
 async function inspectForRestart(
   { tools, signal, mayStopTasks }: RunContext,

@@ -28,7 +28,7 @@ export async function selectManager(
       return engine
     }
     try {
-      // The last manager has no ping timeout, since there is no other to fall back to.
+      // Ping the last manager without a timeout, because there is no manager left to try.
       return await (id === inOrder.at(-1)?.id ? ping(signal) : runWithTimeout(PING_TIMEOUT_MS, signal, ping))
     } catch (error) {
       if (signal.aborted) throw error

@@ -41,9 +41,9 @@ export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boole
 }
 
 /**
- * Detects an empty, unlabeled, single-node swarm. This happens if a server loses power after Docker creates
- * the swarm but before Docker applies the labels and settings. If the setup already sent an init request to
- * that server, callers assume that the setup created the swarm.
+ * Detects what a power loss during `docker swarm init` can leave behind: an empty single-node swarm whose
+ * labels and settings were never applied. Callers treat such a swarm as the setup's own if the setup already
+ * sent that server an init request.
  */
 export async function isPartiallyCreated(
   engine: Engine,

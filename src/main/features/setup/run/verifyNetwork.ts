@@ -75,8 +75,8 @@ async function waitForAllReady(context: RunContext, engine: Engine): Promise<rea
 }
 
 /**
- * Summarizes how many nodes are ready, and names up to three nodes that are not ready. A successful setup can
- * have such nodes, because nodes that were already in the swarm may be down.
+ * Summarizes how many nodes are ready, and names up to three of the others. Even after a successful setup,
+ * some of the swarm's earlier nodes may be down.
  */
 export function describeReadiness(nodes: ReadonlyArray<Pick<SwarmNode, 'hostname' | 'state'>>): string {
   const unready = nodes.filter(({ state }) => state !== 'ready').map(({ hostname }) => hostname)

@@ -39,8 +39,8 @@ export const getPairs = (values: FormValues, field: PairField): readonly PairVal
   field === 'env' ? values.env.map(({ name, ...rest }) => ({ key: name, ...rest })) : values[field]
 
 /**
- * Lists the changes between `baseline` and the form values. `baseline` is the service spec before the edits.
- * In each change, `from` holds the setting's value in `baseline`.
+ * Lists the user's edits by comparing the form values with `baseline`, the unedited spec. Each change has the
+ * old value in `from`.
  */
 export function computeEdits(baseline: Json, values: FormValues, names: SpecNames): ServiceEdits {
   const before = toFormValues(baseline, names)
@@ -86,8 +86,8 @@ export function computeEdits(baseline: Json, values: FormValues, names: SpecName
 }
 
 /**
- * `ServiceDraft` has no field for some of the settings in the Create form. This function returns those
- * settings as a list of changes, which is sent along with the draft.
+ * Returns the Create form's settings that have no field in `ServiceDraft`. They are sent with the draft as a
+ * list of changes.
  */
 export function getExtraSettings(values: FormValues, names: SpecNames): ServiceEdits {
   const { changes, errors } = computeEdits({}, values, names)
@@ -112,8 +112,8 @@ export const findConflicts = (
   changes.filter((change) => !isSameSetting(change, readSetting(current, change, names), change.from))
 
 /**
- * Updates the baseline, which is the spec that edits are compared with, after someone else changes the
- * service. Settings that the user edited keep their old baseline values, so that conflicts can be detected.
+ * Returns the new spec to compare edits with after someone else changes the service. Settings that the user
+ * edited keep their original values, so that conflicts can still be detected.
  */
 export const rebaseBaseline = (current: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {
@@ -164,10 +164,7 @@ export function formatSettingValue(change: ServiceChange, form: FormValues): str
   return change.field === 'image' ? formatImageVersion(text, change.to) : text
 }
 
-/**
- * Returns only the tag of `image` if `image` and `other` are from the same repository. Otherwise returns the
- * full reference.
- */
+/** Shortens `image` to its tag if `other` is from the same repository. */
 function formatImageVersion(image: string, other: string): string {
   const [previous, next] = [imageParts(image), imageParts(other)]
   return previous.registry === next.registry && previous.name === next.name ? previous.tag || 'latest' : image

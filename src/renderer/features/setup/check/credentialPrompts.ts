@@ -87,8 +87,8 @@ function promptForError(
       if (auth?.kind === 'password')
         return { ...defaults, kind: 'password', rejection: `${defaults.target} did not accept the password.` }
       const methods = authMethodsSchema.safeParse(error.details).data?.accepts ?? []
-      // A password would not help here, because the server rejected the answer to an interactive prompt, not
-      // the SSH key. The server prompts again on the next login attempt.
+      // The server rejected the answer to an interactive prompt, and will prompt again at the next login.
+      // Asking for a password would not help.
       if (
         auth?.kind === 'interactive' ||
         (auth?.kind !== 'auto' && methods.join() === 'keyboard-interactive')

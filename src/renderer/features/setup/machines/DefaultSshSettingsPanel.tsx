@@ -45,9 +45,8 @@ export function DefaultSshSettingsPanel() {
   const sharedLoginMachines = machines.filter((each) => each.way.kind === 'shared')
   const missingCount = sharedLoginMachines.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [values.login, ...values.jump]
-  // The API never returns secrets, but `secretsMissing` lists the servers that still need a password. So the
-  // shared password is saved if none of its servers is listed. Key passphrases cannot be checked this way,
-  // because a missing passphrase is detected only when the key is used.
+  // The API never returns secrets, so infer that the shared password is saved if no server reports it
+  // missing. This does not work for a key passphrase, whose absence is noticed only when the key is used.
   const isSecretSaved =
     isSaved ||
     (sharedLoginMachines.length > 0 && missingCount === 0 && hops.some((hop) => hop.auth === 'password'))

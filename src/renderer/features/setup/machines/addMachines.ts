@@ -45,8 +45,8 @@ export function withConfiguredUsers(
 }
 
 /**
- * Adds servers to the setup. If the first servers added all have the same username, it becomes the default in
- * the shared SSH settings.
+ * Adds servers to the setup. If the list was empty and all new servers have the same username, that username
+ * is saved in the shared SSH settings.
  */
 export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): AddResult {
   const usernames = new Set(hosts.map((each) => each.user))

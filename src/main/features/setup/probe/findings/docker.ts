@@ -70,9 +70,8 @@ export function dockerFindings(inspection: Inspection): Finding[] {
 }
 
 /**
- * Warns if Docker uses the nftables backend. That backend works with Swarm only if the `iptables` option is
- * off or the `swarm-nftables` feature is on. The Docker API reports neither setting, so the finding is a
- * warning instead of an error.
+ * Docker's nftables backend works with Swarm only if the `iptables` option is off or the `swarm-nftables`
+ * feature is on. The Docker API reports neither setting, so this check can only warn.
  */
 function firewallBackendFindings(inspection: Inspection): Finding[] {
   const { engine } = inspection

@@ -1,5 +1,5 @@
-// Checks whether a server is already in a swarm. `inspectMachine.ts` runs this check first, without knowing
-// the target swarm. `compareServers.ts` then repeats it with the target swarm.
+// Checks whether a server is already in a swarm. The check runs twice: in `inspectMachine.ts`, and then in
+// `compareServers.ts`, which knows which swarm the server is meant to join.
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'

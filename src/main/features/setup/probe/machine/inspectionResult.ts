@@ -14,7 +14,7 @@ export interface MachineReading {
   /** Empty unless sudo failed. */
   readonly sudoError: string
   readonly remoteAccess: RemoteAccess
-  /** Empty unless Docker is missing and apt cannot read its sources. */
+  /** The error from reading apt's sources, or an empty string. Set only on a server without Docker. */
   readonly aptError: string
   /** The apt source lists that cause `aptError`. */
   readonly aptFiles: readonly string[]
