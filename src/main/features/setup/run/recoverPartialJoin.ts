@@ -15,8 +15,8 @@ const POLL_INTERVAL_MS = 1000
 
 /**
  * Forces a new cluster if the swarm elects no leader in time, or if the partially joined second manager is
- * still a Raft member. No data is lost. @returns text to append to the step's result message, or an empty
- * string if no recovery was needed
+ * still a Raft member. No data is lost.
+ * @returns text to append to the step's result message, or an empty string if no recovery was needed
  */
 export async function recoverPartialJoin(
   context: RunContext,
