@@ -65,8 +65,8 @@ export function canUseResource(
 }
 
 /**
- * A resource is owned by its own stack and by the stacks of the services that use it. Returns objects whose
- * `stack` fields name these stacks, for use in access checks.
+ * Returns the owners of a resource for access checks: its own stack, plus the stack of each service that uses
+ * it.
  */
 export const ownersOf = (
   resource: { readonly stack: string | null },
@@ -74,8 +74,8 @@ export const ownersOf = (
 ): readonly { readonly stack: string | null }[] => (resource.stack === null ? users : [resource, ...users])
 
 /**
- * Groups secrets or configs by base name (the name without its version) and returns the owners of each group.
- * The owners of all versions are combined, because a rotation affects every version.
+ * Maps each secret or config name, without its version, to the stacks that own any of its versions. A
+ * rotation affects all of those stacks.
  */
 export const ownersByBase = (all: readonly SwarmObject[]) =>
   new Map(

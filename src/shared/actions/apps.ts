@@ -157,9 +157,7 @@ export const deployApp = describeAction(
     blueGreen: z.boolean().optional(),
     /** Set by `app.preview` to mark the app as a preview. Unchanged if omitted. */
     preview: previewMark.optional(),
-    /**
-     * True if auto-deploy started this action. Auto-deploy may not retry a commit that was already attempted.
-     */
+    /** True if auto-deploy started this action. Auto-deploy is allowed only one attempt per commit. */
     automatic: z.boolean().default(false),
     acceptDataLoss,
   }),
@@ -277,8 +275,8 @@ export const changeApp = describeAction(
     /** The container port. */
     port: z.number().int().min(1).max(65_535).optional(),
     /**
-     * If true, changes Traefik's configuration, which makes Traefik retry the app's failed certificate
-     * requests.
+     * If true, makes Traefik retry the app's failed certificate requests. The retry is triggered by a
+     * configuration change.
      */
     asksCertificates: z.literal(true).optional(),
     ...settingsFields,

@@ -7,8 +7,8 @@ import { volumeName } from './storage.ts'
 const onVolume = labelsFor('volume')
 const onService = labelsFor('service')
 /**
- * Identifies one backup. Destinations are shared, so the backup can belong to any cluster. Actions with these
- * fields must set `isShared` to keep out tokens that are limited to specific clusters.
+ * Identifies one backup. It can belong to any cluster, because all clusters share the backup destinations.
+ * Actions with these fields must therefore set `isShared`, which requires access to all clusters.
  */
 const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
 const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
@@ -22,8 +22,8 @@ export const backUpData = describeAction(
     /** If `sources` is empty, backs up only the data that this stack uses when the action runs. */
     stack: reference.optional(),
     /**
-     * If these services have data that cannot be backed up, for example in an unsupported mount or on an
-     * unreachable node, the backup report lists that data. This field does not change what is backed up.
+     * The services to check for data that cannot be backed up, such as an unsupported mount or a volume on an
+     * unreachable node. This affects only the backup report, not what is backed up.
      */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,

@@ -430,8 +430,8 @@ export const startEngine = describeAction(
 )
 
 /**
- * Updates a manager's address in the Raft state by demoting and promoting the manager from another node. Needed
- * after restoring a backup on a different server, because the Raft state still has the old address.
+ * After a backup is restored on a different server, the Raft state still has the manager's old address. This
+ * action updates the address by having another node demote and then promote that manager.
  */
 export const renewAddress = describeAction(
   z.object({ kind: z.literal('swarm.renewAddress'), node: reference }),

@@ -10,7 +10,9 @@ import { volumeName } from './storage.ts'
 
 const onService = labelsFor('service')
 
-/** The database name becomes part of a secret name, which can have at most 64 characters. */
+/**
+ * Limited to 50 characters, because it becomes part of a longer secret name, and Docker limits those to 64.
+ */
 const databaseName = z
   .string()
   .trim()
@@ -18,8 +20,8 @@ const databaseName = z
   .regex(/^[a-z0-9]+(?:-[a-z0-9]+)*$/, 'Use lowercase letters and digits, separated by single hyphens.')
 
 /**
- * How the app receives its credentials. An omitted field keeps its current value. For a new database, an
- * omitted field gets its default.
+ * How the app receives its credentials. Omitted fields keep their current values, or use the defaults if the
+ * database is new.
  */
 const accessFields = {
   /** Prefix of the environment variables, such as `DATABASE`. */

@@ -8,8 +8,8 @@ import { describeAction, labelsFor } from './describeAction.ts'
 export const volumesConfirmation = 'volumes'
 
 /**
- * Selects all nodes that are ready when the action runs. In an automation rule that frees disk space after a
- * node alert, it selects only the nodes named in the alert.
+ * Selects all nodes that are ready when the action runs. If a node alert triggered the action, it selects
+ * only the nodes in that alert.
  */
 export const allNodes = '*'
 const formatNodes = (nodes: readonly string[]): string =>

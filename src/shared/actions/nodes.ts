@@ -61,8 +61,6 @@ export const labelNode = describeAction(
   {
     verb: () => 'Change labels of',
     labels: ({ node }) => onNode(node, `Labeling ${node}`, 'change its labels'),
-    // The command includes only the labels that differ from `from`. Without `from`, the command adds every
-    // label.
     commands: ({ node, labels: to, from }) => {
       const { added, changed, removed } = labelChanges(from ?? {}, to)
       const flags = [
@@ -74,7 +72,10 @@ export const labelNode = describeAction(
   },
 )
 
-/** Promotes or demotes a node. Unless forced, a demotion that would break quorum fails with `swarm.quorumAtRisk`. */
+/**
+ * Promotes or demotes a node. A demotion that would break quorum fails with `swarm.quorumAtRisk`. Set `force`
+ * to override this.
+ */
 export const changeRole = describeAction(
   z.object({
     kind: z.literal('node.role'),
@@ -158,8 +159,8 @@ export const removeNode = describeAction(
     force: z.boolean().default(false),
     together,
     /**
-     * The node's original role, set by the backend. A manager is demoted before it is removed, so an
-     * interrupted removal would otherwise lose this information.
+     * The node's original role, set by the backend. A manager is demoted first, so after an interrupted
+     * removal it would look like any other worker.
      */
     was: role.optional(),
     acceptDataLoss,

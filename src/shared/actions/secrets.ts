@@ -41,8 +41,8 @@ const rotateFields = {
 const references = z.array(reference).min(1).max(500)
 
 /**
- * Hides the contents of the secret or config. If `data` refers to an existing version, it holds only a name
- * and is left unchanged.
+ * Hides the contents of the secret or config. A reference to an existing version is just a name, so it stays
+ * visible.
  */
 const withoutData = <T extends { readonly data: ObjectData }>(request: T): T =>
   request.data.from === 'version' ? request : { ...request, data: { from: 'hidden' } }

@@ -117,8 +117,8 @@ export const changeImage = describeAction(
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
 /**
- * Returns the existing mounts that the user edited, so that the displayed Docker command can warn about them.
- * Unlike Swarmdeck, `--mount-add` drops a mount's other options, such as NFS settings.
+ * Returns the existing mounts that the user edited. The displayed Docker command needs a warning for these:
+ * `--mount-add` would drop options that Swarmdeck preserves, such as NFS settings.
  */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'

@@ -124,8 +124,8 @@ export function previewNames(
           ([key, rule]) => key.endsWith('.rule') && rule.includes(`\`${plain.domain}\``),
         )),
   )
-  // Avoid names that end in `-next` or `-http`. A preview's canary and HTTP router are named with these
-  // suffixes, so such a name could collide with another preview.
+  // Avoid names that end in `-next` or `-http`. For example, the preview `x` already uses `x-next` for its
+  // canary and `x-http` for its HTTP router.
   const isValid = plain.name.length <= MAX_NAME_LENGTH && !/-(?:next|http|)$/.test(plain.name)
   if (isValid && !isTaken) return plain
   const short = truncate(slug, MAX_NAME_LENGTH - prefix.length - 7)

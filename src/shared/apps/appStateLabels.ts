@@ -75,8 +75,8 @@ export type AppRecord = z.infer<typeof appRecordSchema>
 export const imageLabelPrefix = 'swarmdeck.app.'
 
 /**
- * An app without a registry can run only on nodes that have a copy of its image. Returns true for the
- * placement constraint that enforces this.
+ * Whether the constraint limits an app to the nodes that have its image. Only apps without a registry need
+ * this.
  */
 export const isImageConstraint = (constraint: string): boolean =>
   labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
@@ -156,8 +156,8 @@ export function weightsFor(
 const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
- * Returns the repository's latest commit, or null if it matches the running version or the latest build.
- * Older builds do not count, so that a force push back to an older commit is deployed.
+ * Returns the repository's latest commit, or null if it matches the running version or the latest build. If a
+ * force push resets the branch to an older commit, that commit counts as new, even if it was built before.
  */
 export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,

@@ -105,9 +105,9 @@ export interface AcceptedAction {
    */
   readonly leftovers?: () => readonly string[]
   /**
-   * A stopped operation can leave a temporary change for the user to undo. If the user quits Swarmdeck
-   * without undoing the change, this function reverts it. Runs after the steps have finished.
-   * @returns a sentence for the audit log, or null if there was nothing to revert
+   * Called when Swarmdeck quits, after the steps have finished. Reverts any temporary change that a stopped
+   * operation left behind and the user has not undone. @returns a sentence for the audit log, or null if
+   * there was nothing to revert
    */
   readonly revertOnQuit?: (engine: Engine, signal: AbortSignal) => Promise<string | null>
 }

@@ -75,9 +75,8 @@ export interface ActionTools {
    */
   readonly replicaJournal: ReplicaJournal
   /**
-   * Throws AppError `data.atRisk` if the changes put data at risk. For most actions, this check
-   * runs automatically before the action starts. An action that determines its changes only while it runs
-   * must call this function itself.
+   * Throws AppError `data.atRisk` if the changes put data at risk. Most actions are checked automatically
+   * before they start. Call this if your action's changes are not known until it runs.
    */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
   /**

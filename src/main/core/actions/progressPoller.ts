@@ -34,8 +34,8 @@ export interface ProgressPoller {
 }
 
 /**
- * Measures how long an operation has made no progress. Returning to an earlier state does not reset the
- * timer, so a flapping service still times out.
+ * Measures the time since an operation last made progress. Returning to an earlier state does not count as
+ * progress, so a flapping service still times out.
  */
 export class StallTimer {
   readonly #states = new Set<string>()

@@ -125,8 +125,8 @@ export class ServiceConvergence {
   }
 
   /**
-   * Explains why the new version did not start. Uses the task that Docker's update status message mentions,
-   * or else the most recently failed task.
+   * Explains why the new version did not start, based on the task named in Docker's update status. Falls back
+   * to the most recently failed task.
    */
   #causeOf({ service, tried, nodes }: ServiceSnapshot): string | null {
     if (this.#cause !== null) return this.#cause
@@ -147,7 +147,7 @@ export class ServiceConvergence {
   #checkTasks(snapshot: ServiceSnapshot, counts: TaskCounts): PollStatus {
     const { state } = snapshot.service.update
     if (counts.settled) {
-      // If a task was replaced since the last poll, the service is not stable yet, so restart the stability timer.
+      // Restart the stability timer if a task was replaced since the last poll.
       if (this.#stableTaskIds !== counts.runningTasks) this.#stableSince = null
       this.#stableTaskIds = counts.runningTasks
       this.#stableSince ??= snapshot.nowMs
@@ -261,8 +261,8 @@ function describeStall(snapshot: ServiceSnapshot, { why, settled }: TaskCounts):
   if (stopping.length > 0) return `the tasks are not stopping${onNodes(stopping, nodes)}`
   if (service.update.state !== 'updating' && service.update.state !== 'rollback_started')
     return settled || tasks.length > 0 ? 'the tasks keep stopping' : 'the tasks are not starting'
-  // The update may be waiting for an old task, and `tasks` holds only new tasks. The old task's node is
-  // unknown, so report every node that is down.
+  // The update may be stuck on an old task whose node is down. `tasks` holds only new tasks and cannot
+  // identify that node, so report every node that is down.
   const down = describeDownNodes(
     [...nodes.keys()].map((nodeId) => ({ nodeId })),
     nodes,

@@ -198,8 +198,8 @@ interface QueuedUpdate {
 }
 
 /**
- * Tracks the state of all steps. After a step reports progress, the step is suspended until the caller of
- * `runSteps` has read that report.
+ * Tracks the state of all steps. A step pauses after each progress report until the caller of `runSteps`
+ * reads it.
  */
 class StepTracker {
   readonly #steps: readonly Step[]

@@ -13,8 +13,8 @@ export const TASK_STOP_TIMEOUT_MS = 30 * MINUTE_MS
 export const JOB_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 export const CONNECTION_TIMEOUT_MS = 30 * MINUTE_MS
 /**
- * How long to keep retrying a request. The limit is high because the request may be restarting a stopped
- * service, and giving up would leave that service down.
+ * How long to keep retrying a request. The limit is high because giving up could leave a temporarily stopped
+ * service down.
  */
 export const RETRY_TIMEOUT_MS = 24 * 60 * MINUTE_MS
 

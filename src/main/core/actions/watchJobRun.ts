@@ -83,8 +83,8 @@ export class JobRun {
     if (last !== undefined) {
       const attempts = failures.filter((task) => getSlotKey(task) === getSlotKey(last)).length
       const failure = `The job failed${attempts > 1 ? ` ${attempts} times, most recently` : ''}${describeExit(last, snapshot)}`
-      // The restart policy `none` normally makes a failure final. Jobs are an exception: when one of a job's
-      // tasks completes, Docker replaces the failed tasks despite the policy.
+      // With the restart policy `none`, a failed task is normally not replaced. In a job, however, Docker
+      // does replace it when another task completes.
       const isFinal = service.restart === 'none' && (done.size === 0 || !isJob(service))
       const graceMs = isFinal ? 0 : ABANDONED_AFTER_MS
       if (this.#abandonedSince !== null && nowMs - this.#abandonedSince >= graceMs)

@@ -22,7 +22,10 @@ interface ServiceWithTasks {
   readonly service: ReturnType<typeof normalizeService>
   /** The tasks that use the current spec. For a job, only the tasks of the current run. */
   readonly tasks: readonly Task[]
-  /** All tasks of the service, regardless of their spec. Empty unless the update is paused or was rolled back. */
+  /**
+   * All tasks of the service, regardless of their spec. Loaded only if the update is paused or was rolled
+   * back.
+   */
   readonly tried: readonly Task[]
 }
 /** Resolves to undefined if the service does not exist. */
@@ -109,8 +112,8 @@ const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
 }
 
 /**
- * The minimum time between batch requests. It is slightly longer than the poll interval, so that every
- * watched service has joined the batch before the request is sent.
+ * The minimum time between batch requests. It is slightly longer than the poll interval, so that each batch
+ * collects a poll from every watched service.
  */
 const BATCH_INTERVAL_MS = 1200
 const READ_TIMEOUT_MS = 25_000

@@ -23,8 +23,8 @@ interface ResourceScope {
   readonly parts: StackResources
 }
 /**
- * Some API calls identify a resource only by ID. These functions find the cluster and the Docker objects
- * that such a resource relates to.
+ * For API calls that pass only an ID, such as an operation ID. Each function looks up the cluster and the
+ * Docker objects for that ID.
  */
 export type ResourceResolvers = Readonly<
   Record<ResourceKind, (id: string) => ResourceScope | null | undefined>
@@ -59,9 +59,7 @@ export function createPeopleFeature(
     }
   }
   const sources: StackScopeDeps = { clusters, volumes, findResource: (kind, id) => resolvers[kind](id) }
-  /**
-   * Caches each token's stack permissions by token ID, so that all sessions of a token share the same object.
-   */
+  /** Cached by token ID, so that all of a token's sessions share one scope object. */
   const stackScopes = new Map<string, TokenStackScope>()
   const people = new TokenStore(
     store.database,

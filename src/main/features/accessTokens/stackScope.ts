@@ -57,8 +57,8 @@ export function createStackScope(
 ): TokenStackScope {
   const scope = { names: new Set(stacks) }
   /**
-   * The Docker objects that were changed with this token. They stay visible to the token even if their names
-   * do not start with one of its stack names.
+   * The Docker objects that this token has changed. They stay visible to it even if their names lack a stack
+   * prefix, such as `shop_`.
    */
   const changed = new Set<string>()
 
@@ -78,8 +78,8 @@ export function createStackScope(
       kind === 'network' ? [...state.networks.values()].find(({ name }) => name === id) : undefined
     if (network !== undefined) return isInStackScope(scope, network)
     if (changed.has(`${connectionId} ${kind} ${id}`)) return true
-    // The object is not in the cached state, so infer its stack from its name. Use everything before the last
-    // underscore, because `shop_eu_web` may belong to a stack named `shop_eu` rather than to `shop`.
+    // The object is not cached, so infer its stack from its name. Split at the last underscore: `shop_eu_web`
+    // may belong to the stack `shop_eu`, so access to `shop` is not enough.
     if (kind === 'service' || kind === 'network') return scope.names.has(/^(.*)_/.exec(id)?.[1] ?? '')
     // The names of secrets, configs and volumes often contain underscores after the stack name, as in
     // `shop_db_password`. For these objects, use the longest prefix that is the name of a known stack.

@@ -128,8 +128,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
   }
 
   /**
-   * Keeps only one record per hour for older task exits. Exits are numbered consecutively, so the number of
-   * deleted exits can still be calculated from the remaining records.
+   * Keeps only one record per hour for older task exits. Exits are numbered consecutively, so the gaps in the
+   * numbers still show how many occurred.
    */
   const downsampleExits = (swarmId: string, serviceId: string): void => {
     database

@@ -84,7 +84,8 @@ export function clusterHandlers(
     const isVisible = (event: SwarmEvent): boolean => isInScope(scope, connectionId, event)
     const past = activity.list(connectionId, { ...filter, limit: MAX_SCANNED_EVENTS }).filter(isVisible)
     const live = activity.watch(connectionId, { ...filter, limit: 0 }, signal)
-    // The generator subscribes on its first `next()`, so call that before yielding the past events.
+    // `live` does not subscribe until its first `next()`. Call it now, so that no new events are missed while
+    // the past events are sent.
     let next = live.next()
     try {
       if (filter.limit > 0) yield* past.slice(-filter.limit)
@@ -96,10 +97,7 @@ export function clusterHandlers(
   }
 }
 
-/**
- * How many recent events are read for an API token that is limited to certain stacks. The events are then
- * filtered by stack.
- */
+/** For a stack-scoped token, this many recent events are read and then filtered by stack. */
 const MAX_SCANNED_EVENTS = 5000
 
 /** Markers for gaps in the recorded history are visible to every caller. */

@@ -32,8 +32,8 @@ export interface ContainerExit {
 }
 
 /**
- * How long to collect the Docker events that belong to one change. Keep this short. The change's description
- * comes from the service's PreviousSpec, and the next change overwrites that field.
+ * How long to collect the Docker events of one change. Keep this short: the service's PreviousSpec is needed
+ * to describe the change, and the next change overwrites it.
  */
 const EVENT_BATCH_MS = 100
 /** Delays recording a task exit, to leave time to detect whether a node restart caused it. */
@@ -343,8 +343,8 @@ const shouldRecord = ({ type, action, attributes }: SwarmEvent): boolean =>
 const isStatusAttribute = (key: string): boolean => key === 'name' || key.startsWith('updatestate.')
 
 /**
- * Converts the event time to this computer's clock. For a `remove` event, also replaces the ID with one that
- * contains no time, because each manager reports a different time for the same removal.
+ * Converts the event time to this computer's clock. Event IDs normally contain the time, but each manager
+ * reports a different time for the same removal. To avoid duplicates, `remove` events get an ID without it.
  */
 function toStoredEvent(event: SwarmEvent, clockSkewMs: number): SwarmEvent {
   const id = event.action === 'remove' ? `${event.type}-remove-${event.actorId}` : event.id

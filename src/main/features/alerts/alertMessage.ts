@@ -70,7 +70,10 @@ export function buildMessage(
   }
 }
 
-/** Sorts new alerts before reminders, then critical alerts first, then node alerts before service alerts. */
+/**
+ * Sort order, by priority: new alerts before reminders, critical before other severities, and nodes before
+ * services.
+ */
 const rank = ({ alert: { severity, link }, isReminder = false }: AlertNotification): number =>
   (isReminder ? 4 : 0) + (severity === 'critical' ? 0 : 2) + (link?.kind === 'service' ? 1 : 0)
 
@@ -101,7 +104,7 @@ function formatBody(
       state === 'resolved' ? `${each.alert.text} (${formatDuration(each.alert)})` : formatAlert(each)
     const line = `- ${truncate(text, MAX_LINE_LENGTH)}`
     const rest = `- and ${notifications.length - index} more`
-    // Leave space for the "and N more" line, unless this is the last alert.
+    // If more alerts follow, leave space for the "and N more" line.
     const needed = line.length + 1 + (index === notifications.length - 1 ? 0 : rest.length + 1)
     if (needed > remaining) return [...lines, rest].join('\n')
     lines.push(line)

@@ -127,8 +127,9 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // A new installation (one without connections) saves the default rules now. Missing settings therefore
-  // indicate an upgraded installation, which gets the old rule names to match its alert history.
+  // Save the default rules if this is a new installation (it has no connections). If `readSettings` later
+  // finds no settings, the installation must be an upgraded one. It then uses the old rule names, which match
+  // the alert history.
   write(
     'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),

@@ -173,8 +173,8 @@ export class Alerts {
         const resolved = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
         const firing = all.filter((each) => !resolved.includes(each))
         const name = clusterNames.get(id) ?? ''
-        // Send "resolved" before "firing". If a problem was resolved and then came back, the last
-        // notification shows its current state.
+        // Send "resolved" first, so that the last notification says "firing" if a problem went away and came
+        // back.
         if (resolved.length > 0)
           yield { connectionId, ...buildDesktopNotification('resolved', resolved, name) }
         if (firing.length > 0) yield { connectionId, ...buildDesktopNotification('firing', firing, name) }
@@ -247,8 +247,8 @@ export class Alerts {
   }
 
   /**
-   * Restarts the delays before alerts fire or resolve, so that time spent asleep or offline does not count.
-   * If `clusterId` is omitted, this applies to all clusters.
+   * Alerts fire and resolve after a delay. This restarts those delays, so that time spent asleep or offline
+   * does not count. Omit `clusterId` to reset all clusters.
    */
   #resetDelayTimers(clusterId?: string): void {
     for (const times of [this.#pendingSince, this.#clearedSince])
@@ -296,8 +296,8 @@ export class Alerts {
     for (const [key, { alert }] of firingAlerts) {
       if (activeKeys.has(key)) continue
       const rule = ruleOf(rules, key)
-      // Resolve an alert only once its problem is known to have been gone for `RESOLVE_DELAY_MS`. Alerts of
-      // disabled or removed rules resolve immediately, without a notification.
+      // An alert resolves after its problem has been gone for `RESOLVE_DELAY_MS`, but never while the state
+      // is unknown. If its rule was disabled or removed, it resolves immediately, without a notification.
       if (rule?.on && isUnknown(key)) continue
       const clearedAt = this.#clearedSince.get(scopedKey(key)) ?? now
       this.#clearedSince.set(scopedKey(key), clearedAt)
@@ -307,8 +307,7 @@ export class Alerts {
       // notification would be misleading in that case.
       const isExpired =
         rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
-      // A downtime alert reports that Swarmdeck was not running. It can fire only after the downtime has
-      // ended, so no "resolved" notification is needed.
+      // The "Swarmdeck was down" alert fires after Swarmdeck is back, so it needs no "resolved" notification.
       const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
       alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isExpired && !isDowntime)
     }

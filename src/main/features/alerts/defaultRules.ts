@@ -51,8 +51,8 @@ export const defaultAlertRules: AlertRule[] = [
 ]
 
 /**
- * The default rules of the first release, which did not record the rules it added. Settings from that release
- * are assumed to have received all of these.
+ * Settings saved by the first release do not record which default rules were added. This list is used
+ * instead.
  */
 export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)
 

@@ -200,7 +200,9 @@ function getSuggestedFix({ stack, isBackup, rule, remedy }: Failure): Pick<Alert
   return { remedy: remedy ?? 'See the Activity page for details.', link: null }
 }
 
-/** Capitalizes the text, unless it starts with the name of the affected node or service. */
+/**
+ * Capitalizes the first word. If that word is the name of the affected node or service, it keeps its case.
+ */
 const capitalizeUnlessName = (text: string, link: AlertDetails['link']): string =>
   link !== null && text.startsWith(link.name) ? text : text.charAt(0).toUpperCase() + text.slice(1)
 

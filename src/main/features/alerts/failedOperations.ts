@@ -21,10 +21,7 @@ export interface Failure {
   readonly remedy?: string
   /** The automation rule that failed. */
   readonly rule?: { readonly id: string; readonly name: string }
-  /**
-   * The affected resources. A token that is limited to some stacks needs access to these resources to see the
-   * alert.
-   */
+  /** The affected resources. A stack-scoped token sees the alert only if it can access them. */
   readonly concerns?: StackResources
 }
 
@@ -32,8 +29,8 @@ export interface Failure {
 export const FAILURE_ALERT_DURATION_MS = 24 * 3_600_000
 
 /**
- * The user name under which automation rules appear in the audit log. Failed operations by this user raise no
- * alert, because the failed rule already raises one.
+ * The audit log's user name for automation rules. A failed rule raises its own alert, so its failed
+ * operations do not raise another.
  */
 export const RULE_USER = 'a rule'
 

@@ -45,8 +45,8 @@ export async function toRemoteLocation(
 }
 
 /**
- * Saves a backup destination on the always-on host, which tests the destination first. An SSH backup server
- * must therefore already allow logins from the always-on host.
+ * Saves a backup destination on the always-on host. The host tests it before saving, so an SSH destination
+ * must already accept the host's login.
  */
 export async function addDestination(
   { destination: { name, place: location, encrypted }, remoteName }: DestinationMatch,
@@ -123,8 +123,8 @@ async function trustIfKnownLocally(
 }
 
 /**
- * Runs `attempt`, which can fail because the always-on host does not know an SSH host key. If this computer
- * already trusts that key, the key is copied to the always-on host and `attempt` runs again.
+ * Runs `attempt`. If it fails on an unknown SSH host key that this computer trusts, copies the key to the
+ * always-on host and retries.
  */
 export async function withHostKeyTrust<T>(
   attempt: () => Promise<T>,

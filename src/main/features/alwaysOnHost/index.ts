@@ -146,9 +146,8 @@ export function createAlwaysOnFeature(
       stopPolling()
       unsubscribe()
       try {
-        // Record the stop as intentional, unless Swarmdeck runs as a systemd service. A service cannot tell
-        // whether it was stopped on purpose or because the server is shutting down, so every stop counts as
-        // downtime.
+        // For a systemd service, every stop counts as downtime, because the service cannot tell a deliberate
+        // stop from a server shutdown.
         if (lease.held && !isService) downtime.recordIntendedStop()
       } catch (error) {
         logFailure(error)

@@ -218,8 +218,8 @@ export async function prepareMove(
 }
 
 /**
- * Creates one step of a move. `run` returns a list of non-fatal problems. If the list is not empty, the step
- * ends with the state `stateOnProblems`, and the move continues.
+ * Creates one step of a move. If `run` returns any problems, the step ends in `stateOnProblems`, but the move
+ * continues.
  */
 export const moveStep = (
   title: string,

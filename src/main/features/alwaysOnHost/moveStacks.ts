@@ -30,10 +30,7 @@ export interface PlannedStacks {
    * a different repository, so the URL cannot be read from that revision.
    */
   readonly repositories: ReadonlyMap<string, string>
-  /**
-   * The stacks that are outdated on the always-on host. Each stack name maps to the time at which the host's
-   * newest revision started to deploy.
-   */
+  /** For each stack that is outdated on the always-on host, the start time of the host's newest revision. */
   readonly ahead: ReadonlyMap<string, string>
   /** Git servers whose credentials are stored locally but not on the always-on host. */
   readonly gitLogins: readonly string[]

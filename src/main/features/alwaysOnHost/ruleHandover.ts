@@ -23,7 +23,7 @@ import { digestUrl } from './moveAlerts.ts'
 export interface RuleTransfer {
   find(id: string): AutomationRule | null
   isRunning(id: string): boolean
-  /** Does not reschedule the rule, so a run that was already due is not skipped. */
+  /** Keeps the rule's schedule, so that an overdue run still happens. */
   setEnabled(id: string, on: boolean): void
   export(id: string): MovedRule | null
   import(moved: MovedRule): void
@@ -107,8 +107,8 @@ export class Handovers {
   }
 
   /**
-   * Starts transferring the rules. Aborting the requests to `remoteHost` cancels the transfer only if the
-   * transfer is not yet recorded in the journal.
+   * Starts transferring the rules. Once the transfer is recorded in the journal, aborting the requests to
+   * `remoteHost` no longer cancels it.
    */
   async start(
     operationId: string,
@@ -156,8 +156,8 @@ export class Handovers {
 
   /**
    * Returns the IDs of the clusters whose interrupted rule transfer can be resumed now. Call this after each
-   * check of the always-on host, unless a transfer is in progress.
-   * @param error why the host is unreachable, or null if it responded
+   * check of the always-on host. Do not call it during a transfer. @param error why the host is unreachable,
+   * or null if it responded
    */
   review(error: string | null): string[] {
     const { journal, rules, link } = this.#deps

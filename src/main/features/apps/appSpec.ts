@@ -30,9 +30,9 @@ import { localImageName } from './distributeImage.ts'
 export type DeployApp = ActionOf<'app.deploy'>
 
 /**
- * Nodes that have a version's image get this label, and a placement constraint keeps the app's tasks on those
- * nodes. The commit is in the key instead of the value, because changing the value would make Docker stop the
- * previous version's tasks.
+ * The label that marks a node as having a version's image. The app's tasks are constrained to such nodes.
+ * Each commit has its own key. With one shared key, a new version would overwrite the value, and Docker would
+ * stop the old version's tasks.
  */
 export const versionLabelKey = (app: string, commit: string): string => `${imageLabelPrefix}${app}.${commit}`
 const versionConstraint = (app: string, commit: string): string =>

@@ -80,9 +80,9 @@ const LOCAL_VOLUME_KINDS = new Set(['local', 'bind', 'tmpfs'])
 const hostnameConstraint = (hostname: string): string => `node.hostname==${hostname}`
 
 /**
- * Replaces the service's volumes and keeps its other mounts. Adds a placement constraint for the node that
- * holds the data, unless the user has already set a node constraint.
- * @param previousHostname the node that Swarmdeck pinned the app to earlier. Its constraint is removed.
+ * Replaces the service's volumes and keeps its other mounts. If the user has set no node constraint, pins the
+ * service to the node that holds the data. @param previousHostname the node that Swarmdeck pinned the app to
+ * earlier. That pin is removed.
  */
 export function withVolumes(
   spec: RawSpec,

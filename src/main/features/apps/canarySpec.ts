@@ -17,8 +17,8 @@ import { portKey } from '../../core/proxy/traefikLabels.ts'
 export const canaryName = (app: string): string => `${app}-next`
 
 /**
- * A canary label that lists the mount paths that the new version removes, one per line. Without this list,
- * promoting the canary would copy those mounts back from the live service.
+ * Lists the mount paths removed in the canary, one per line. Promotion copies any mounts that the canary
+ * lacks from the live service, but must skip these.
  */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 

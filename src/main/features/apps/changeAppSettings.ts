@@ -41,8 +41,7 @@ function recordOf({ app }: ChangeApp, spec: RawSpec): AppRecord {
 const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
   ...record,
   autoDeploy: action.autoDeploy ?? record.autoDeploy,
-  // `skipped` is a commit that auto-deploy ignores. When the user turns auto-deploy on, clear `skipped` so
-  // that the commit can be deployed.
+  // Turning auto-deploy on also lets it deploy a commit that it was told to skip.
   skipped: action.autoDeploy === true ? undefined : record.skipped,
   before: action.before ?? record.before,
   blueGreen: action.blueGreen ?? record.blueGreen,
@@ -109,8 +108,8 @@ export async function planSettingsChange(
     const record = { ...changedRecord(currentRecord, action), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
     const next = withSettings(spec, { ...action, login }, record, resources)
     const affectsHealthCheck = action.healthCheck !== undefined || action.port !== undefined
-    // A settings change must not add a default health check. `withHealthCheck` adds none if the image has its
-    // own, so pretend that it does. The image is not actually inspected.
+    // A settings change must not add a default health check. If the service has no check, pretend that the
+    // image defines one, so that `withHealthCheck` adds nothing.
     const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
     const specWithHealthCheck = affectsHealthCheck
       ? withHealthCheck(next, record, capabilities, resources.healthTiming)

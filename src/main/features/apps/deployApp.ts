@@ -303,8 +303,8 @@ function claimCommit(
         },
       )
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(claim) } }
-    // A manual deploy can name a commit for auto-deploy to skip. The next automatic deploy clears that
-    // setting, in case the branch is later reset to the skipped commit.
+    // A manual deploy can mark a commit for auto-deploy to skip. An automatic deploy clears the mark, so that
+    // the commit can still be deployed if the branch is later reset to it.
     return withSkipped(claimed, manual?.skipped)
   }
   return updateServiceSpec(engine, service, { apply }, signal)

@@ -77,8 +77,8 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
 /** Throws AppError `input.invalid` if no app, or no app of the requested type, is found. */
 export async function detectApp(folder: AppFolder, overrides: AppOverrides = {}): Promise<AppPlan> {
   const procfileCommand = await readProcfileCommand(folder)
-  // If a detector throws on an invalid file, try the other detectors, because the file may be unrelated to
-  // the app. Do not fall back to a static site, which matches any index.html and would hide the error.
+  // An invalid file may be unrelated to the app, so try the remaining detectors after an error. Skip the
+  // static site detector in that case: it matches any index.html and would hide the error.
   const errors: AppError[] = []
   for (const [type, detect] of detectors) {
     if (type === 'static' && errors.length > 0) break

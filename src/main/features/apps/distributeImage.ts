@@ -275,9 +275,9 @@ async function openTunnelPort(
       return await host.listen?.(TUNNEL_PORT, serve, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
-      // SSH reports the same error for a busy port and for disabled forwarding. If the port is free,
-      // forwarding must be disabled. Confirm that twice, because the port may have been freed just after the
-      // error.
+      // SSH reports the same error for a busy port and for disabled forwarding. Conclude that forwarding is
+      // disabled only if the port is free after two failures in a row. After just one, a busy port may have
+      // been released before the check.
       refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
       return undefined

@@ -211,7 +211,8 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
       Dockerfile: 'FROM registry.lab:5000/web:1.0\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
     })
     expect(formatOperation(await expectDeployed({ replicas: 4 }))).toContain('3 of 3 nodes')
-    // node1 may get no new task, because Swarm still counts its old tasks during the update.
+    // node1 is not checked. Its old tasks still count toward its load during the update, so Swarm may give it
+    // no new task.
     expect([2, 3].map((node) => containersOn(node).length)).not.toContain(0)
   })
 

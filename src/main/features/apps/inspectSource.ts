@@ -76,8 +76,8 @@ export function folderOf(context: BuildContext): AppFolder {
 }
 
 /**
- * Prepares the Docker build context. In a monorepo, the context normally omits the other packages. They are
- * included only if the Dockerfile refers to the app by its path in the monorepo.
+ * Prepares the Docker build context. In a monorepo, this is normally just the app's folder. If the Dockerfile
+ * mentions the app's path, such as `/apps/web`, the whole monorepo is used.
  */
 export async function prepareBuildContext(context: BuildContext, dockerfile: string): Promise<BuildContext> {
   const { appPath } = context

@@ -81,8 +81,8 @@ export function monitorCanaries(
       await run(connectionId, action)
     } catch (error) {
       if (!(error instanceof AppError && error.code === 'data.atRisk')) throw error
-      // The promotion needs a user's confirmation. Setting the canary's traffic to 0% stops further attempts
-      // and shows the reason on the app's page.
+      // Promotion could lose data, so a user must confirm it. Set the canary's traffic to 0%, which stops
+      // further attempts. The app's page shows `why`.
       const why =
         'The new version might not use the app’s current data. Replacing the old version requires your confirmation.'
       await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })

@@ -48,8 +48,8 @@ export interface DeployPlan {
   /** The labels that a preview environment inherits from its parent app. Empty for a regular app. */
   readonly labels: Readonly<Record<string, string>>
   /**
-   * The saved build secrets. A preview environment also gets its parent app's build secrets, unless the
-   * preview is built from a fork.
+   * The saved build secrets. A preview environment inherits those of its parent app. A preview of a fork does
+   * not.
    */
   readonly storedSecrets: Readonly<Record<string, string>>
 }

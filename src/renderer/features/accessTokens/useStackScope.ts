@@ -12,10 +12,7 @@ import { useConnections } from '../../api/clusterHooks.ts'
 export const useStackScope = (): readonly string[] | null =>
   useConnections().list?.[0]?.connection.stacks ?? null
 
-/**
- * If the user's token is limited to certain stacks, returns a message that explains why cluster-wide controls
- * are disabled. Otherwise returns null.
- */
+/** Returns why cluster-wide controls are disabled for a stack-scoped token. Returns null for other tokens. */
 export const useStacksBlock = (): string | null =>
   useStackScope() === null ? null : allStacksRequiredMessage
 
@@ -34,7 +31,6 @@ const allowedRoutes = [
 ]
 const deniedSubroutes = /^\/c\/[^/]+\/(?:services\/new$|storage\/(?:\+|%2B))/i
 
-/** A token that is limited to certain stacks can open the pages in `allowedRoutes`, except `deniedSubroutes`. */
 export const canOpenPage = ({ stacks }: Pick<Connection, 'stacks'>, page: string): boolean =>
   stacks === undefined ||
   (!deniedSubroutes.test(page) &&

@@ -46,8 +46,8 @@ export interface ActionFormProps {
   /** True while the input is being debounced. The last preview stays visible, and submission is delayed. */
   readonly settling?: boolean
   /**
-   * Called when the user clicks "Check again". The callback should remove outdated preconditions from the
-   * action, such as its expected `from` value.
+   * Called when the user clicks "Check again" after a conflict. The callback should remove the action's
+   * `from` field, which holds the outdated value.
    */
   readonly onRecheck?: () => void
   /** The form's fields, or a render function that receives the current preview and error. */
@@ -244,10 +244,7 @@ const withStackFile = (
 export interface RunActions {
   readonly busy: boolean
   readonly error: AppErrorData | null
-  /**
-   * The error heading if there are several actions. It names the target of the rejected action and says how
-   * many actions have already started. Undefined for a single action.
-   */
+  /** The error heading for a bulk action. Undefined for a single action. */
   readonly errorTitle: string | undefined
   readonly run: (actions: readonly ActionInput[]) => void
   readonly reset: () => void

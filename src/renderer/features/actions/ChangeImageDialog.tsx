@@ -28,8 +28,8 @@ const versionOptions = [
 ] as const
 
 /**
- * If the user chose no new image, defaults to the newest build of the service's current tag. The tag is
- * looked up on each run, so that an automation rule cannot downgrade a service that has moved to a newer tag.
+ * If the user chose no new image, selects the newest build of the current tag. An automation rule looks up
+ * that tag on each run. With a fixed tag, the rule would undo later upgrades.
  */
 function withDefaults(action: ChangeImage): ChangeImage {
   if (action.newest === undefined && action.image !== action.from) return action
@@ -54,8 +54,8 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
   ])
   const [firstAction] = baseActions
   const isSingleService = baseActions.length === 1
-  // The actions of a saved automation rule can have different options. To preserve them, `choices` holds only
-  // the options that the user changes.
+  // `choices` holds only the options that the user changes. The other options stay as they are, because a
+  // saved automation rule can set them differently for each service.
   const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
   const form = useFormState({
     initial: { image: firstAction.image, choices: noChoices },

@@ -13,7 +13,7 @@ export interface DataConsent {
   readonly risks: readonly DataRisk[]
   readonly isAccepted: boolean
   readonly setAccepted: (isAccepted: boolean) => void
-  /** True if the user's consent is still missing, because some risks have not been accepted yet. */
+  /** True if there are risks that the user has not accepted yet. */
   readonly isMissing: boolean
   readonly onPinned: (risk: DataRisk) => void
   readonly apply: (action: ActionInput) => ActionInput

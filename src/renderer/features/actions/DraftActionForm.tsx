@@ -12,9 +12,9 @@ export interface DraftActionFormProps extends Omit<
   'actions' | 'keptAs' | 'ruleActions' | 'settling'
 > {
   /**
-   * The action to preview and run, compared by value. Pass undefined while the fields are invalid.
-   * For an action that can be scheduled, set `isReady` to false instead, because the form needs the action's
-   * kind to offer the scheduling options.
+   * The action to preview and run, compared by value. Pass undefined while the fields are invalid. Exception:
+   * if the action can be scheduled, always pass it and use `isReady`. The scheduling options depend on the
+   * action's kind.
    */
   readonly action: ActionInput | undefined
   /** If false, there is no preview and the button is disabled. */

@@ -44,8 +44,8 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
   }).data
   const olderImages =
     service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
-  // The action's `from` field is used to detect concurrent changes, so it must hold the image that was running
-  // when the user made the choice. The form therefore stores the action instead of rebuilding it on each render.
+  // Store the action when the user chooses an image. If it were rebuilt on each render, `from` would always
+  // match the running image, and a change by someone else would go undetected.
   const form = useFormState<{ image: string; actions: readonly [ActionInput] }>({
     initial: { image: '', actions: [action] },
   })

@@ -1,5 +1,5 @@
-// Removes an action's `from` field. That field makes the action fail if someone else has changed the value.
-// Without it, the user can run the action anyway after seeing the conflict.
+// Lets the user run an action despite a conflict. Removes the `from` field, which makes the action fail if
+// someone else has changed the value.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
 export function withoutPreconditions<A extends ActionInput>(

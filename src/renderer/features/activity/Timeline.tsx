@@ -10,8 +10,8 @@ import { buildTimelineRows, type TimelineRow } from './timelineRows.ts'
 import classes from './Timeline.module.css'
 
 /**
- * Entries within this interval of the time in the URL are highlighted. An exact match is not enough, because
- * one change emits events over several seconds.
+ * Entries this close to the time in the URL are highlighted. The window is needed because one change emits
+ * events over several seconds.
  */
 const MATCH_WINDOW_MS = 20_000
 

@@ -179,8 +179,8 @@ function PortMismatchNotice({ app, build }: { readonly app: App; readonly build:
   const deploy = useDeployCommit(port === null ? app : { ...app, port })
   const blocked = useDisabledReason()
   if (port === null || port === app.port) return null
-  // If this build is deployed, changing the port setting is enough. After a rollback, the deployed version
-  // still needs the old port, so offer to redeploy this build with the new port instead.
+  // If this build is live, just change the port setting. If it was rolled back, that change would break the
+  // live version, which uses the old port. Offer to redeploy this build with the new port instead.
   const isLive = currentVersion(app)?.commit === build.commit
   return (
     <div className={classes.notice}>

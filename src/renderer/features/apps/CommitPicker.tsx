@@ -68,8 +68,7 @@ export function getChoices(suggestions: CommitSuggestions | null, query: string)
   const isKnown = matches.some(({ ref, kind }) =>
     kind === 'commit' ? ref.startsWith(searchText) : ref === text,
   )
-  // Also offer the typed text as an option if it looks like a commit hash, or if there are no suggestions
-  // because the repository has not been read.
+  // Offer the typed text itself if it looks like a commit hash, or if the suggestions have not loaded.
   const isUnlisted = !isKnown && (isCommit || suggestions === null)
   return isUnlisted ? [...matches, { ref: text, kind: 'commit', commit: null }] : matches
 }

@@ -65,8 +65,7 @@ function DeployCommitDialog({
       client.apps.look({ ...source, ref: selection?.ref ?? '', type, port }, { signal }),
     enabled: needsInspection,
     retry: false,
-    // The result refers to a build context that the backend keeps for only one hour, so it must go stale
-    // sooner.
+    // Keep this under one hour. After that, the backend discards the build context that the result refers to.
     staleTime: 30 * 60_000,
     gcTime: 0,
   })

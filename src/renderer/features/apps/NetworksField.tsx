@@ -88,5 +88,4 @@ export function getReachableNames(
     .toSorted()
 }
 
-/** Formats names as a list, such as `db and redis`. A long list is truncated. */
 export const formatNames = (names: readonly string[]): string => formatList(names, 8)

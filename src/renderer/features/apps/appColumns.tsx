@@ -26,10 +26,6 @@ export interface AppRow {
   readonly commitStatus: CommitStatus
 }
 
-/**
- * Returns the status to show for an app. A service problem has the highest priority, followed by a running
- * deploy and then a canary. Otherwise, the app has the status of its service.
- */
 export function appStatus({ app, service, isDeploying }: AppRow): LabeledStatus {
   const status = serviceStatus(service)
   if (status.status === 'bad' || status.status === 'warn') return status

@@ -209,8 +209,8 @@ const globalJson = z.object({
 })
 
 /**
- * Chooses the tag of the SDK image. `replaces` is a version in global.json that the image may lack, and that
- * the build must therefore overwrite.
+ * Chooses the tag of the SDK image. If the image may lack the SDK version in global.json, that version is
+ * returned as `replaces`, and the build must overwrite it in the file.
  */
 async function chooseSdkImage(
   { read }: AppFolder,
@@ -221,8 +221,8 @@ async function chooseSdkImage(
   if (sdk === undefined || exact === undefined || release === undefined) return { tag: runtime }
   if (!/patch|disable/i.test(sdk.rollForward))
     return { tag: Number(release) > Number(runtime) ? release : runtime }
-  // Only SDK versions that end in 00, such as 8.0.100, are guaranteed to have an image tag. For other
-  // versions, use the major.minor tag, unless global.json disables roll-forward.
+  // Only SDK versions that end in 00, such as 8.0.100, are guaranteed to have an image tag. Other versions
+  // fall back to a tag such as `8.0`, if global.json allows roll-forward.
   return patch === '00' || /disable/i.test(sdk.rollForward)
     ? { tag: exact }
     : { tag: release, replaces: exact }

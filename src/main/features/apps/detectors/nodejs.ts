@@ -224,7 +224,7 @@ export async function installNodePackages(folder: AppFolder): Promise<string[]> 
   return text === null ? [] : [runInstruction(manager.install, ...manager.caches)]
 }
 
-/** Uses the version in .nvmrc or .node-version, unless it conflicts with `engines` in package.json. */
+/** Prefers the version in .nvmrc or .node-version, if `engines` in package.json allows it. */
 async function detectVersion(
   folders: readonly AppFolder[],
   engines: string | undefined,
@@ -312,8 +312,9 @@ async function detectPackageManager(
   if (pnpmLock !== null || declaredManager?.[1] === 'pnpm') {
     const format = /^lockfileVersion: '?(\d+)/m.exec(pnpmLock ?? '')?.[1]
     const version = versionOf('pnpm') ?? (format === '5' ? '7' : format === '6' ? '8' : '10')
-    // pnpm 10 runs install scripts only for approved packages. A project without an approval list may be
-    // written for pnpm 9, whose lock file looks the same, so allow all its install scripts.
+    // Unlike pnpm 9, pnpm 10 runs install scripts only for approved packages. Their lock files look the same.
+    // If there is no approval list, assume that the project was written for pnpm 9 and allow all install
+    // scripts.
     const hasApprovalList = /BuiltDependencies|allowBuilds/i.test(
       `${JSON.stringify(pnpm)}${await read('pnpm-workspace.yaml')}`,
     )

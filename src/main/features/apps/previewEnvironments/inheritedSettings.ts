@@ -53,7 +53,7 @@ export function environmentOf(
   const labels = labelsOf(spec)
   const record = readAppRecord(labels)
   const names = new Map([...networks.values()].map(({ id, name }) => [id, name]))
-  // Swarmdeck sets the PORT variable for every app, so PORT is inherited only if the user changed its value.
+  // Do not inherit the PORT value that Swarmdeck generated, because the preview gets its own.
   const isUserDefined = ([name, value]: [string, string]): boolean =>
     name !== 'PORT' || value !== String(record?.port)
   const env = Object.fromEntries(Object.entries(variablesOf(spec)).filter(isUserDefined))
@@ -102,9 +102,8 @@ export function inheritEnvironment(
 }
 
 /**
- * Returns the initial labels of a preview. One label marks the service as a preview. The others copy basic
- * auth and custom middlewares from the parent app.
- * @param labels the parent app's labels
+ * Returns the labels that mark a new service as a preview and give it the parent app's basic auth and custom
+ * middlewares. @param labels the parent app's labels
  */
 export function inheritedLabels(
   name: string,

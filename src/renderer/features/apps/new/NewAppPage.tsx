@@ -93,8 +93,8 @@ export function NewAppPage() {
       return client.actions.run({ connectionId: connection.id, action: wanted })
     },
   })
-  // Once the form is submitted, the app's service can appear before this page closes. This flag prevents that
-  // service from being reported as a name conflict.
+  // After submission, the new service can appear before this page closes. Without this flag, the form would
+  // report that the name is taken.
   const isCreating = create.isPending || create.isSuccess
   const validated = useMemo(
     () =>
