@@ -106,8 +106,8 @@ export interface AcceptedAction {
   readonly leftovers?: () => readonly string[]
   /**
    * Called when Swarmdeck quits, after the steps have finished. Reverts any temporary change that a stopped
-   * operation left behind and the user has not undone. @returns a sentence for the audit log, or null if
-   * there was nothing to revert
+   * operation left behind and the user has not undone.
+   * @returns a sentence for the audit log, or null if there was nothing to revert
    */
   readonly revertOnQuit?: (engine: Engine, signal: AbortSignal) => Promise<string | null>
 }

@@ -122,8 +122,8 @@ export async function planAlerts(
 }
 
 /**
- * Copies the alert rules and webhooks to the always-on host. @returns the `triggerIds` whose alert rules are
- * still missing or disabled on the host
+ * Copies the alert rules and webhooks to the always-on host.
+ * @returns the `triggerIds` whose alert rules are still missing or disabled on the host
  */
 export async function moveAlerts(
   { rules, webhooks, triggerIds }: AlertPlan,

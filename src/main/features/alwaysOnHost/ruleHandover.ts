@@ -156,8 +156,8 @@ export class Handovers {
 
   /**
    * Returns the IDs of the clusters whose interrupted rule transfer can be resumed now. Call this after each
-   * check of the always-on host. Do not call it during a transfer. @param error why the host is unreachable,
-   * or null if it responded
+   * check of the always-on host. Do not call it during a transfer.
+   * @param error why the host is unreachable, or null if it responded
    */
   review(error: string | null): string[] {
     const { journal, rules, link } = this.#deps

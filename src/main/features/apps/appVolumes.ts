@@ -81,8 +81,8 @@ const hostnameConstraint = (hostname: string): string => `node.hostname==${hostn
 
 /**
  * Replaces the service's volumes and keeps its other mounts. If the user has set no node constraint, pins the
- * service to the node that holds the data. @param previousHostname the node that Swarmdeck pinned the app to
- * earlier. That pin is removed.
+ * service to the node that holds the data.
+ * @param previousHostname the node that Swarmdeck pinned the app to earlier. That pin is removed.
  */
 export function withVolumes(
   spec: RawSpec,

@@ -3,8 +3,9 @@ import { pinnedImage } from '../../../../shared/imageTags.ts'
 import { lines, type Detect } from './detectorHelpers.ts'
 
 /**
- * @param from the source argument of the COPY instruction for the site's files @param kind `app` means a
- * single-page app. If it has no 404 page, nginx serves index.html for unknown paths.
+ * @param from the source argument of the COPY instruction for the site's files
+ * @param kind `app` means a single-page app. If it has no 404 page, nginx serves index.html for unknown
+ * paths.
  */
 export function nginxStage(from: string, port: number, kind: 'app' | 'pages'): string[] {
   const config = [

@@ -103,7 +103,8 @@ export function inheritEnvironment(
 
 /**
  * Returns the labels that mark a new service as a preview and give it the parent app's basic auth and custom
- * middlewares. @param labels the parent app's labels
+ * middlewares.
+ * @param labels the parent app's labels
  */
 export function inheritedLabels(
   name: string,
