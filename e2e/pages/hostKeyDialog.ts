@@ -23,7 +23,7 @@ export class HostKeyDialog {
   }
 
   get compared(): Locator {
-    return this.root.getByRole('checkbox', { name: 'I compared it' })
+    return this.root.getByRole('checkbox', { name: 'I compared the fingerprints' })
   }
 
   get trust(): Locator {

@@ -332,7 +332,7 @@ it('names relevant unsupported SSH config options in the hint', async () => {
   )
   const refused = await getConnectError(to({ port: 22, hostKeys: server.hostKeys }, { host: 'card' }))
   expect(refused).toMatchObject({ code: 'ssh.authFailed', details: { hop: 0 } })
-  expect(refused.hint).toMatch(/does not support PKCS11Provider, which/)
+  expect(refused.hint).toMatch(/uses PKCS11Provider, which/)
 })
 
 describe('a non-SSH server', () => {
@@ -433,7 +433,7 @@ describe('a server that does not accept keys', () => {
   it('suggests password authentication in a connection test', async () => {
     expect(await getConnectError(to(await serve({ login: password }), auto))).toMatchObject({
       code: 'ssh.authFailed',
-      hint: expect.stringContaining('Choose Password'),
+      hint: expect.stringContaining('Choose “Password”'),
       details: { accepts: ['password'] },
     })
   })

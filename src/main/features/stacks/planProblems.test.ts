@@ -145,7 +145,7 @@ describe('ports', () => {
   it('conflict between ingress and host mode, but not if both use host mode', () => {
     expect(findPortConflicts([port('a', 80, true)], [port('other', 80)])).toHaveLength(1)
     expect(findPortConflicts([port('a', 80)], [port('other', 80, true)])[0]?.message).toContain(
-      'on its nodes',
+      'on the nodes where that service runs',
     )
     expect(findPortConflicts([port('a', 80, true)], [port('other', 80, true)])).toEqual([])
     expect(findPortConflicts([port('a', 80)], [{ service: 'other', port: '80/udp', host: false }])).toEqual(

@@ -130,7 +130,7 @@ function checkAdvertisedAddress({ goneAddress, info }: ClusterState): Finding[] 
     finding({
       severity: 'degraded',
       kind: 'addressGone',
-      text: `${name} still advertises the old address ${old}, which it no longer has`,
+      text: `${name} still advertises its old address, ${old}`,
       remedy: `The other nodes still use that address. Give ${name} its old address back, or advertise ${now} instead by running: ${commandLine}. If you change the advertised address, the other nodes must leave the swarm and rejoin.`,
       link: info === null ? null : { kind: 'node', id: info.nodeId, name },
     }),

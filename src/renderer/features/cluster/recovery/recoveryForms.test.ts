@@ -98,11 +98,7 @@ describe('joining a swarm', () => {
   it.each([
     [{ managers: '' }, 'remoteAddrs', 'Enter the address of a manager.'],
     [{ joinToken: 'SWMTKN-1-abc1…def4' }, 'joinToken', 'This token is masked. Paste the full token.'],
-    [
-      { joinToken: 'SWMTKN-1-abc' },
-      'joinToken',
-      'A join token starts with SWMTKN-1- followed by two more parts.',
-    ],
+    [{ joinToken: 'SWMTKN-1-abc' }, 'joinToken', 'Enter the full join token. It starts with “SWMTKN-1-”.'],
   ])('rejects %o with a field error', (overrides, field, reason) => {
     const result = validateJoinForm({
       ...emptyJoinForm,

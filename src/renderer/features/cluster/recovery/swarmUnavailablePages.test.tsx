@@ -139,7 +139,7 @@ describe('a server that is not in a swarm', () => {
     show('swarm.none')
     await press('Join a swarm…')
     await userEvent.type(await screen.findByLabelText(/Join token/), 'abc')
-    expect(await screen.findByText(/A join token starts with SWMTKN-1-/)).toBeVisible()
+    expect(await screen.findByText(/Enter the full join token/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
   })
 

@@ -78,7 +78,7 @@ export const expectedErrors: Readonly<Record<string, readonly Expected[]>> = {
     ['6:9', 'compose.mount', 'The mount “data::/data” is not valid: there is nothing between two colons.'],
   ],
   mountEmpty: [['6:9', 'compose.mount', 'The mount “” is not valid: it is empty.']],
-  mountNoType: [['6:9', 'compose.missing', 'volumes[0] is missing the required key type.']],
+  mountNoType: [['6:9', 'compose.missing', 'volumes[0] is missing the required key “type”.']],
   nameWithBlank: [['3:3', 'compose.name', 'my web is not a valid name in services.']],
   networkAttach: [['7:5', 'compose.unknownKey', 'Unknown key atachable in networks.front.']],
   networkUndefined: [['5:16', 'compose.undefined', 'The network frontt is not declared in this file.']],
@@ -190,7 +190,7 @@ export const expectedErrors: Readonly<Record<string, readonly Expected[]>> = {
   ulimitFloat: [
     ['5:23', 'compose.type', 'The ulimit “nofile” must be a whole number or have soft and hard values.'],
   ],
-  ulimitHalf: [['6:15', 'compose.missing', 'nofile is missing the required key hard.']],
+  ulimitHalf: [['6:15', 'compose.missing', 'nofile is missing the required key “hard”.']],
   unknownAlias: [['5:13', 'compose.alias', 'There is no anchor &nowhere above this alias.']],
   unknownKey: [['5:5', 'compose.unknownKey', 'Unknown key imagee in services.web.']],
   unknownTop: [['5:1', 'compose.unknownKey', 'Unknown key service in a stack file.']],
