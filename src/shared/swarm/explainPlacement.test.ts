@@ -77,7 +77,7 @@ describe('placementTable', () => {
     expect(rows[0]).toMatchObject({ cells: [null, null, 'in use'], verdict: 'Port in use' })
     expect(remedies).toMatchObject([
       {
-        title: 'Free port 80/tcp on node5',
+        title: 'Free up port 80/tcp on node5',
         detail: 'This port is already published on the node by proxy.',
         button: { does: { open: 'service', name: 'proxy' } },
       },

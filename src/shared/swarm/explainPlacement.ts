@@ -162,7 +162,7 @@ function suggestRemedies(
     const lostNode = allowed[0]?.node.id ?? pinnedNode
     if (allowed.length <= 1 && lostNode !== undefined)
       remedies.push({
-        title: `Restore everything from ${allowed[0]?.node.hostname ?? lostNode}`,
+        title: `Recover the services and data that were on ${allowed[0]?.node.hostname ?? lostNode}`,
         detail:
           'If the node is permanently lost, restore its newest backups on another node and move its services there.',
         button: {
@@ -241,7 +241,7 @@ function suggestRemedies(
         .toLowerCase() ?? 'the port'
     const holders = findServicesUsingPort(service, nodeWithPortConflict.node, services, tasks)
     remedies.push({
-      title: `Free ${label} on ${nodeWithPortConflict.node.hostname}`,
+      title: `Free up ${label} on ${nodeWithPortConflict.node.hostname}`,
       detail: `This port is already published on the node by ${holders.length === 0 ? 'another service' : holders.join(', ')}.`,
       button: openService(holders[0] ?? name),
     })
@@ -268,8 +268,7 @@ function suggestRemedies(
   if (mode.kind === 'replicated' && running > 0 && running < mode.replicas) {
     remedies.push({
       title: `Run ${running} ${running === 1 ? 'replica' : 'replicas'}`,
-      detail:
-        'Lowers the replica count to the number of running replicas. The running replicas are not affected.',
+      detail: 'Keeps only the replicas that are already running. They are not restarted.',
       button: {
         label: `Scale to ${running}…`,
         does: { kind: 'service.scale', service: name, replicas: running, from: mode.replicas },

@@ -141,7 +141,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
             ? null
             : {
                 has: constraintValue(node, constraint) || 'not set',
-                why: `${node.hostname} does not meet ${constraint}`,
+                why: `${node.hostname} does not meet the constraint ${constraint}`,
               },
       }
     }),

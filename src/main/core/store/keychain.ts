@@ -77,7 +77,7 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
   } catch {
     // Any error means that encryption is unavailable.
   }
-  return sessionSecrets(platform === 'linux' ? NO_KEYRING : 'This account’s keychain cannot be used.')
+  return sessionSecrets(platform === 'linux' ? NO_KEYRING : 'Your user account’s keychain cannot be used.')
 }
 
 /**

@@ -102,7 +102,7 @@ export async function stackRemovalPreview(
         : [
             consequence(
               'warn',
-              `${formatNames(registryUsers)} will no longer be able to pull images from this stack’s registry, so tasks can start only on nodes that already have the image.`,
+              `${formatNames(registryUsers)} will lose access to the image registry in this stack. New tasks will start only on nodes that already have the image.`,
               'Running tasks are not affected. Deploy these apps again to copy their images to the nodes.',
             ),
           ]),

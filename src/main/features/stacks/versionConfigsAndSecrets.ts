@@ -56,7 +56,7 @@ export async function versionConfigsAndSecrets(
           'connection.readOnly',
           `${connection.name} is read-only, so the secret ${declaredName} cannot be compared with its file.`,
           {
-            hint: 'Swarm does not reveal a secret’s value, so Swarmdeck must send an update request to check whether the value changed. Use a connection that allows changes.',
+            hint: 'Use a connection that allows changes. Swarm hides secret values, so the only way to compare one is to try to update the secret.',
           },
         )
       const match = await findByContent(engine, versions, Buffer.from(object.data).toString('base64'), signal)

@@ -143,7 +143,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     expect(await copy()).toMatchObject({
       code: 'input.invalid',
       message: `Nothing was copied: data-2 already contains ${name}, which would be overwritten.`,
-      hint: expect.stringContaining('Choose an empty folder for data-2,'),
+      hint: expect.stringContaining('Choose an empty target folder,'),
     })
     expect(readdirSync(to)).toEqual([name])
     expect(readFileSync(join(to, name), 'utf8')).toBe('of others')
@@ -162,7 +162,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
       expect(await copy(...squashed)).toMatchObject({
         code: 'input.invalid',
         message:
-          'Nothing was copied: data has files owned by user 999, group 998, and data-2 cannot preserve that ownership.',
+          'Nothing was copied: data-2 cannot preserve the ownership of the files in data (user 999, group 998).',
         hint: expect.stringMatching(/no_root_squash.*uid=999,gid=998.*manually/),
       })
       expect(readdirSync(to)).toEqual([])

@@ -97,7 +97,7 @@ export function toCopyError(
       `Nothing was copied: ${to} already contains ${name}, which would be overwritten.`,
       {
         field: 'options',
-        hint: `Choose an empty folder for ${to}, or move ${name} out of the folder. If ${name} is left over from an interrupted copy, delete it.`,
+        hint: `Choose an empty target folder, or move “${name}” elsewhere. If an interrupted copy left it behind, you can delete it.`,
       },
     )
   }
@@ -105,7 +105,7 @@ export function toCopyError(
     const [, user = '?', group = '?'] = /(?:^|; )owner ([0-9]+):([0-9]+)/.exec(output) ?? []
     return new AppError(
       'input.invalid',
-      `Nothing was copied: ${from} has files owned by user ${user}, group ${group}, and ${to} cannot preserve that ownership.`,
+      `Nothing was copied: ${to} cannot preserve the ownership of the files in ${from} (user ${user}, group ${group}).`,
       {
         field: 'options',
         hint: `For NFS, export the share with no_root_squash during the copy. For CIFS, add uid=${user},gid=${group} to the options. Or copy the files manually, then migrate without copying.`,

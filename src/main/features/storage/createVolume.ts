@@ -109,7 +109,7 @@ export async function previewCreate(
             consequence(
               'bad',
               `${formatList(nodesWithConflict, 4)} ${nodesWithConflict.length === 1 ? 'has' : 'have'} a volume with this name but different options.`,
-              'The volume cannot be created on a node with this conflict. Other nodes are not affected.',
+              'The new volume cannot be created there. Other nodes are not affected.',
             ),
           ]),
       ...nodeResults.flatMap((each) =>

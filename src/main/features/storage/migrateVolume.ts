@@ -100,7 +100,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
 }
 
 function copyNotChosenError({ volume, name }: MigrateAction, { services }: MigrationPlan): AppError {
-  const hint = `Send "copy": true and an "image" to copy the data, or "copy": false to use ${name} without copying the data.`
+  const hint = `To copy the data, send "copy": true and a helper image in "image". To use ${name} as it is, send "copy": false.`
   const dataRisks = services.map((service): DataRisk => ({
     service: service.name,
     volumes: [volume],

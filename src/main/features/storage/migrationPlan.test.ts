@@ -110,7 +110,7 @@ describe('a share that gets new mount options', () => {
     expect(result.consequences.at(-1)).toMatchObject({
       text: 'data will be removed from node1, node2 and node3 after the migration.',
       detail:
-        'Stopped containers that use the volume will also be removed. The files are stored outside the volume and will be kept.',
+        'Stopped containers that use the volume will also be removed. The files that the volume points to will be kept.',
     })
   })
 

@@ -87,7 +87,10 @@ export async function planMigration(
   const usage = await readVolumeUsage(engine, state, action.volume, tools, signal)
   const ids = [...new Set(usage.services.map(({ id }) => id))]
   if (ids.length === 0 && usage.instances.length === 0)
-    throw new AppError('engine.notFound', `No service mounts ${action.volume} and no reachable node has it.`)
+    throw new AppError(
+      'engine.notFound',
+      `The volume ${action.volume} was not found in any service or on any reachable node.`,
+    )
   if (action.copy === true) assertDataReachable(action, usage, state)
   const copySources = action.copy === true ? selectCopySources(action, usage.instances, requested) : []
   if (copySources.length > 0 && (action.image ?? '') === '')
@@ -166,7 +169,7 @@ function assertDataReachable(
   if (unreachable === undefined) return
   throw new AppError(
     unreachable.error.code,
-    `${volume} is in use on ${unreachable.node.hostname} and cannot be copied from there. ${unreachable.error.message}`,
+    `${volume} cannot be copied, because it is in use on an unreachable node (${unreachable.node.hostname}). ${unreachable.error.message}`,
     { hint: unreachable.error.hint, cause: unreachable.error },
   )
 }

@@ -78,7 +78,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
             localInstances.length === 0 ? 'warn' : 'bad',
             `${volume} will be removed from ${formatList(hostnames)} after the migration.`,
             localInstances.length === 0
-              ? 'Stopped containers that use the volume will also be removed. The files are stored outside the volume and will be kept.'
+              ? 'Stopped containers that use the volume will also be removed. The files that the volume points to will be kept.'
               : 'The volume’s data will be deleted, along with any stopped containers that use the volume.',
           )
         : consequence(

@@ -79,7 +79,7 @@ function describeContents(
           consequence(
             'warn',
             `${formatList(conflictingInstances.map(({ node }) => node.hostname))} ${conflictingInstances.length === 1 ? 'has' : 'have'} a volume named ${name} with different options.`,
-            'On a node that already has the volume, tasks will use the existing volume. Choose another name, or remove that volume first.',
+            'Tasks there will use the existing volume and ignore the new options. Choose another name, or remove that volume first.',
           ),
         ]),
   ]

@@ -256,7 +256,7 @@ function notStartedError(pin: Pin, reason: string, tools: StepTools): AppError {
       hint: `Open ${pin.name} to see the state of its tasks.`,
     })
   return new AppError('operation.failed', message, {
-    hint: `The service’s data is on ${nodeNames(pin.nodes, tools.state().nodes)}, so a temporary constraint prevents the service from starting elsewhere. The constraint will be removed once the service is running. To let the service start elsewhere without that data, run: ${removePinCommand(pin)}`,
+    hint: `A temporary constraint keeps the service with its data on ${nodeNames(pin.nodes, tools.state().nodes)} until it is running again. To let it start on another node without that data, run: ${removePinCommand(pin)}`,
   })
 }
 

@@ -222,7 +222,7 @@ function inUseError(name: string, containers: readonly VolumeContainer[]): AppEr
     `${name} cannot be removed: ${reason} (${names}${containers.length > 3 ? ', …' : ''}).`,
     {
       // The copy runs to completion even if its migration was interrupted, so suggest waiting.
-      ...(isBeingCopied ? { hint: 'Try again when the volume has been copied.' } : {}),
+      ...(isBeingCopied ? { hint: 'Wait for the copy to finish, then try again.' } : {}),
       ...(areAllStoppedTasks
         ? { hint: 'You can force the removal. This also deletes the stopped containers and their logs.' }
         : {}),

@@ -101,7 +101,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
         'hold',
         `${task.name} will be stopped on ${node}.`,
         graceSeconds === null
-          ? `The container will be killed immediately, because ${service.name} restarts tasks only on failure. After a clean exit, Swarm would not replace the task.`
+          ? `The container will be killed immediately. ${service.name} restarts only failed tasks, so Swarm would not replace a task that stopped gracefully.`
           : `The container has ${graceSeconds} s to stop gracefully before it is killed.`,
       ),
       consequence(
@@ -118,7 +118,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
             'warn',
             `${service.name} will be down until the new task starts.`,
             startsFirst
-              ? 'To avoid downtime, restart the service instead. A restart starts the new task before it stops the old task.'
+              ? 'To avoid downtime, restart the service instead. The new task will then start before the old one stops.'
               : '',
           )
         : consequence(
@@ -247,7 +247,10 @@ function watchReplacement({ service, task }: ReplacementPlan, tools: StepTools):
       const reason = newest.error ?? newest.message
       if (failures.length >= MAX_FAILED_TASKS)
         return report('failed', `The new tasks keep failing: ${reason}`)
-      return report('running', `${hostname === undefined ? 'No node yet' : `On ${hostname}`}: ${reason}`)
+      return report(
+        'running',
+        `${hostname === undefined ? 'Waiting for a node' : `On ${hostname}`}: ${reason}`,
+      )
     },
   }
 }

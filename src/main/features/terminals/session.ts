@@ -261,7 +261,7 @@ function parseCommandLine(line: string): readonly string[] {
  */
 function withDisconnectHint(error: AppError, { shell, backend }: ShellRun): AppError {
   if (error.code !== 'link.lost') return error
-  const hint = shell === null ? 'No shell had started yet.' : backend.disconnectHint
+  const hint = shell === null ? 'The connection was lost before the shell started.' : backend.disconnectHint
   return new AppError('link.lost', error.message, { hint, cause: error })
 }
 

@@ -84,7 +84,7 @@ export function createContainerBackend(
           'terminal.tooMany',
           'Too many terminals are open on this connection. The node’s SSH server limits the number of sessions.',
           {
-            hint: 'Close another terminal on this node, or allow stream-local forwarding in the node’s sshd_config. The session limit does not apply to forwarded connections.',
+            hint: 'Close another terminal on this node, or avoid the limit by setting “AllowStreamLocalForwarding yes” in the node’s sshd_config.',
           },
         )
       const exec = await engine.docker.getContainer(container).exec({
@@ -215,6 +215,6 @@ export function createNodeBackend(getHost: HostProvider): TerminalBackend {
     isBusy: async (shell, signal) => (await run(busyScript(shell), signal)) !== '',
     hangUp: async (shell, signal) => void (await run(hangUpScript(shell), signal)),
     disconnectHint:
-      'When the connection drops, the SSH server stops your commands unless they were started with nohup, tmux or screen.',
+      'When the connection drops, the SSH server stops your commands. Only commands started with nohup, tmux or screen keep running.',
   }
 }

@@ -112,7 +112,9 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
             />
           </div>
           {(profiles.data?.length ?? 0) === 0 && (
-            <p className={classes.description}>To migrate to an NFS or CIFS share, save the share first.</p>
+            <p className={classes.description}>
+              To migrate to an NFS or CIFS share, first add it under Storage ▸ Shares.
+            </p>
           )}
           {profile !== null && (
             <TextInput

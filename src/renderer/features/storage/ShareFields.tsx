@@ -82,7 +82,7 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
           <p className={classes.description}>
             {form.retry === 'hard'
               ? 'Applications wait until the server is back, so no data is lost. A waiting container cannot be stopped.'
-              : 'Applications get an error after a timeout, and pending writes may be lost. Use this for read-only workloads, not for databases.'}
+              : 'Applications get an error after a timeout, and pending writes may be lost. Use this option for read-only workloads, not for databases.'}
           </p>
         </>
       ) : (

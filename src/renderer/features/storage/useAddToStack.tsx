@@ -86,7 +86,7 @@ function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackD
         />
         {stack !== newStackValue && (
           <Select
-            label="Mounted by"
+            label="Mount in service"
             placeholder="None"
             data={(stacks.get(stack) ?? []).toSorted()}
             {...form.field('service')}

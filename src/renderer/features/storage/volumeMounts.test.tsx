@@ -38,7 +38,7 @@ it('opens the stack editor with the volume and its mount added', async () => {
   const dialog = within(await screen.findByRole('dialog'))
   await userEvent.click(dialog.getByRole('combobox', { name: 'Stack' }))
   await userEvent.click(await screen.findByRole('option', { name: 'shop' }))
-  await userEvent.click(dialog.getByRole('combobox', { name: 'Mounted by' }))
+  await userEvent.click(dialog.getByRole('combobox', { name: 'Mount in service' }))
   await userEvent.click(await screen.findByRole('option', { name: 'web' }))
   await userEvent.click(dialog.getByRole('button', { name: 'Open the editor' }))
   await waitFor(() => expect(view.path()).toBe('/c/c1/stacks/shop/edit'))

@@ -149,7 +149,7 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
               task.containerId === null ? (
                 <EmptyState title="No files">{task.name} has no container.</EmptyState>
               ) : roleReason !== null ? (
-                <EmptyState title="Files are not shown">{roleReason}.</EmptyState>
+                <EmptyState title="No access to files">{roleReason}.</EmptyState>
               ) : (
                 <FilesPane key={task.id} connectionId={connectionId} task={task} />
               ),
@@ -235,7 +235,7 @@ function Header({ service, task, connectionId }: HeaderProps) {
 function getReplaceDisabledReason(service: Service, task: Task): string | null {
   if (task.phase !== 'running') return 'This task is not running'
   return service.restart === 'none'
-    ? 'Swarm would not start a new task, because the restart condition is “none”'
+    ? 'Swarm would not start a replacement, because the restart condition is “none”'
     : null
 }
 

@@ -98,7 +98,7 @@ export function ExecDialog({ action: initial, ...common }: ExecDialogProps) {
       />
       <Checkbox
         label="Run without a shell"
-        description="For images that have no sh. Variables, pipes and wildcards are not expanded."
+        description="Use this if the image has no shell (sh). Variables, pipes and wildcards are not expanded."
         {...form.checkbox('withoutShell')}
       />
       <Group align="flex-start" grow>

@@ -97,7 +97,7 @@ function Form({ terminal, onDone }: { readonly terminal: Terminal; readonly onDo
       <p className={typography.note}>
         {state.state === 'running'
           ? 'Starting a new shell will stop the current one.'
-          : 'The new shell starts below the previous output.'}
+          : 'The previous output stays visible above the new shell.'}
       </p>
       <Button type="submit" variant="default">
         Start a new shell

@@ -364,7 +364,7 @@ export function describeSelection(topology: Topology, selected: MapItemRef): str
       if (taskCount === 0)
         return selected.kind === 'node' ? 'This node has no tasks.' : 'This zone has no tasks.'
       const where = selected.kind === 'node' ? '' : ` on ${count(nodeIds.length, 'node')}`
-      return `${count(taskCount, 'task')} of ${count(selectedServices.length, 'service')}${where}.`
+      return `${count(taskCount, 'task')} from ${count(selectedServices.length, 'service')}${where}.`
     }
   }
 }

@@ -37,7 +37,7 @@ export function AddClusterMenu({ hasDemo }: { readonly hasDemo: boolean }) {
             By address…
           </Menu.Item>
           <Menu.Item leftSection={<IconDeviceDesktopSearch {...icon} />} onClick={() => setSearching(true)}>
-            Found on this computer…
+            From discovered hosts…
           </Menu.Item>
           <Menu.Item leftSection={<IconServerCog {...icon} />} onClick={() => void setup.start()}>
             Set up a new swarm
@@ -49,7 +49,7 @@ export function AddClusterMenu({ hasDemo }: { readonly hasDemo: boolean }) {
           )}
         </Menu.Dropdown>
       </Menu>
-      <Modal opened={isSearching} onClose={() => setSearching(false)} title="Found on this computer">
+      <Modal opened={isSearching} onClose={() => setSearching(false)} title="Hosts found on this computer">
         <DiscoveredHostList />
       </Modal>
     </>

@@ -54,7 +54,7 @@ export function formatHeadline(summaries: readonly ConnectionSummary[]): string 
   if (unhealthyCount > 0)
     return `${unhealthyCount} of ${all} ${unhealthyCount === 1 ? 'needs' : 'need'} attention`
   if (summaries.every((summary) => statusGroupOf(summary) === 'Healthy'))
-    return summaries.length === 2 ? 'Both clusters are healthy.' : `All ${all} are healthy.`
+    return summaries.length === 2 ? 'Both clusters are healthy.' : `All ${all} clusters are healthy.`
   return `No cluster needs attention: ${formatStatusCounts(summaries)}.`
 }
 

@@ -24,7 +24,7 @@ describe('scheduler errors', () => {
     ],
     [
       'no suitable node (insufficient resources on 3 nodes)',
-      'No node has enough free resources for its reservations',
+      'No node has enough free resources for the service’s reservations',
     ],
     ['no suitable node (host-mode port already in use on 3 nodes)', 'No node has port 8080 free'],
     ['no suitable node (3 nodes not available for new tasks)', 'Every node is drained, paused or down'],
@@ -59,7 +59,7 @@ describe('why a service is unhealthy', () => {
     ],
     [
       'starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: "/nonexistent": stat /nonexistent: no such file or directory: unknown',
-      'Its command /nonexistent is not in the image',
+      'The command “/nonexistent” was not found in the image',
     ],
     [
       'starting container failed: driver failed programming external connectivity on endpoint: Bind for 0.0.0.0:8080 failed: port is already allocated',
@@ -70,7 +70,7 @@ describe('why a service is unhealthy', () => {
     ['something unheard of', 'The task cannot run on alpha: something unheard of'],
     [
       'starting container failed: unable to find user nobody2: no matching entries in passwd file',
-      'The image has no user nobody2',
+      'The image has no user named “nobody2”',
     ],
   ])('explains "%s"', (engine, expected) => {
     const reason = explainServiceState(sampleService({ running: 0 }), [failed(engine)], nodes, now)

@@ -117,7 +117,7 @@ function checkQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], l
       text: 'one more manager failure would break the quorum',
       because: count,
       remedy:
-        'Bring each unreachable manager back online, or promote a worker and then demote the unreachable manager.',
+        'Bring each unreachable manager back online, or replace it: promote a worker, then demote the unreachable manager.',
     }),
   ]
 }
@@ -266,7 +266,7 @@ const checkNameConflicts = memoize(
         kind: 'namesShared',
         text: `in the network ${network}, ${first?.name ?? ''}${more} ${names.length === 1 ? 'resolves' : 'resolve'} to services in more than one stack`,
         because: `requests to ${first?.name ?? ''} may reach ${(first?.services ?? []).join(' or ')}`,
-        remedy: `Use the full service names as addresses, or disconnect one of the services from ${network}.`,
+        remedy: `Connect to each service by its full name (stack_service), or disconnect one of the services from ${network}.`,
       })
     })
   },

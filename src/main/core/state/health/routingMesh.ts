@@ -15,4 +15,4 @@ export const findNodesWithoutMesh = ({ nodes, pressures = [] }: MeshState): stri
 
 export const meshCause = 'the routing mesh needs the kernel module ip_vs, which is missing'
 export const meshRemedy =
-  'Publish the port in host mode, or install and load the module on the affected nodes: modprobe ip_vs'
+  'Publish the port in host mode, or install and load the kernel module on the affected nodes: modprobe ip_vs'

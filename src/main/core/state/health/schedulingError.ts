@@ -58,7 +58,7 @@ function parseObstacle(
   }
   if (part.includes('insufficient resources')) {
     return obstacle(
-      'No node has enough free resources for its reservations',
+      'No node has enough free resources for the service’s reservations',
       'lacks the resources that the service reserves',
       'lack the resources that the service reserves',
     )
@@ -100,9 +100,9 @@ function parseObstacle(
   }
   if (part.includes('volume')) {
     return obstacle(
-      'No node can access its volumes',
-      'cannot access its volumes',
-      'cannot access its volumes',
+      'No node can access the service’s volumes',
+      'cannot access the service’s volumes',
+      'cannot access the service’s volumes',
     )
   }
   return null

@@ -23,7 +23,7 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
   const onNode = node === null ? '' : ` on ${node}`
   if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops the container'
   if (isPullFailure(error)) return `The image cannot be pulled: ${withoutDigest(task.image)}`
-  if (isPoolOverlapError(error)) return `Its network overlaps a local Docker network${onNode}`
+  if (isPoolOverlapError(error)) return `The service’s network overlaps a local Docker network${onNode}`
 
   const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
   if (path !== undefined) return `A bind mount failed: ${path} does not exist${onNode}`
@@ -47,8 +47,8 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
     if (/exec format error/i.test(error))
       return `The executable is built for the wrong CPU architecture${onNode}`
     return command === undefined
-      ? 'Its command is not in the image'
-      : `Its command ${command} is not in the image`
+      ? 'The container’s command was not found in the image'
+      : `The command “${command}” was not found in the image`
   }
   if (/permission denied/i.test(error) && /exec/i.test(error))
     return 'The container’s command is not executable'
@@ -68,7 +68,7 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
 /** Extracts the cause from a container start error. Null for any other error. */
 function describeStartFailure(error: string): string | null {
   const user = /unable to find (user|group) ([^\s:]+)/i.exec(error)
-  if (user !== null) return `The image has no ${user[1]?.toLowerCase()} ${user[2]}`
+  if (user !== null) return `The image has no ${user[1]?.toLowerCase()} named “${user[2]}”`
   const log = /(?:initialize|create) logging driver: (.+)$/is.exec(error)?.[1]
   if (log !== undefined) return `The log driver cannot start (${log.trim()})`
   const sysctl = /sysctl "?([\w./-]+)"?/i.exec(error)?.[1] ?? /open \/proc\/sys\/([\w./-]+)/.exec(error)?.[1]
@@ -127,7 +127,7 @@ function describeExit(task: Task, error: string, onNode: string): string {
 export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): string {
   const error = task.error ?? ''
   if (task.phase === 'complete') {
-    return 'Give the service a command that keeps running. If it should run only once, create a job, or set its restart condition to on-failure.'
+    return 'Give the service a command that keeps running. If it should run only once, create a job, or set its restart condition to “on-failure”.'
   }
   if (/unhealthy container/i.test(error)) {
     return 'Run the health check in the container to see its output, or set a longer start period.'
@@ -149,7 +149,7 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
     return 'The image needs processor features that this node lacks. MongoDB needs AVX or ARMv8.2. Use another node, or give the virtual machine the host’s processor type.'
   }
   if (/non-zero exit \(137\)/.test(error)) {
-    return 'The task may have exceeded its memory limit or the memory of its node. Check its last log lines.'
+    return 'The task may have exceeded its memory limit, or the node may have run out of memory. Check the task’s last log lines.'
   }
   if (/non-zero exit|^$/.test(error)) return 'Check the task’s last log lines to see why it exited.'
   return mountRemedy(error) ?? 'Correct this setting and update the service.'

@@ -57,7 +57,7 @@ export function parsePortainerCatalog(
 function parsePortainerTemplate(input: unknown, id: string, catalog: string, readStack: ReadStack): Template {
   const { type, title, description, categories, env } = entrySchema.parse(input)
   if (![1, 2, 3].includes(type))
-    throw new Error(`The template has type ${type}, which is neither a container nor a stack.`)
+    throw new Error(`Template type ${type} is not supported. Only container and stack templates can be used.`)
   const variables = env ?? []
   const entry = {
     catalogue: catalog,

@@ -43,7 +43,10 @@ export function containerToCompose(
     if (target === undefined) return text
     const name = `PUBLISHED_${target}`
     const value = published || String(Number(target) < 1024 ? 8000 + Number(target) : target)
-    fields.set(name, templateField.parse({ name, label: `Published port for ${target}`, of: 'port', value }))
+    fields.set(
+      name,
+      templateField.parse({ name, label: `Published port (container port ${target})`, of: 'port', value }),
+    )
     return `\${${name}}:${target}${protocol}`
   })
   const volumes: Record<string, object> = {}

@@ -171,7 +171,7 @@ async function cleanUp(move: Move): Promise<void> {
   const { hasAbandonedCopy, volumes, nodes } = move.record
   if (hasAbandonedCopy === true)
     move.warnings.add(
-      `Until the cleanup finishes, the service can run only on ${nodes.source.hostname}, because ${nodes.target.hostname} may have an incomplete copy in ${formatList(volumes.map(({ target }) => target))}`,
+      `Until the cleanup finishes, the service can run only on ${nodes.source.hostname}. The data copied to ${nodes.target.hostname} (${formatList(volumes.map(({ target }) => target))}) may be incomplete`,
     )
 }
 

@@ -104,7 +104,7 @@ export async function planMove(
         const node = await locateService(other, state, context)
         if (node.id !== source.id)
           throw conflictError(
-            `${user.name} uses a different volume on ${node.hostname} that is also named ${volume}.`,
+            `Another volume named ${volume} exists on ${node.hostname}, and the service ${user.name} uses it.`,
             'Give the two volumes different names first.',
           )
         services.set(user.id, describe(other))
@@ -166,7 +166,7 @@ function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterSta
   const database = state.services.get(ID)?.database
   if (database?.mount === null)
     throw conflictError(
-      `${database.folder} is not in a named volume, so stopping ${name} would delete its database.`,
+      `Stopping ${name} would delete its database, because the folder ${database.folder} is not in a named volume.`,
       'Back up the database, and restore it into a new volume on the other node.',
     )
 }

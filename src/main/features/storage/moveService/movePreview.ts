@@ -46,7 +46,7 @@ function describeServices({ services, requested, nodes: { target } }: MovePlan):
     return [
       ...(raw === requested
         ? []
-        : [consequence('warn', `${name} will also move, because it shares a volume that is being moved.`)]),
+        : [consequence('warn', `${name} will also move, because it uses one of the same volumes.`)]),
       consequence(
         replicas === 0 ? 'ok' : 'busy',
         replicas === 0
@@ -68,7 +68,7 @@ function describeServices({ services, requested, nodes: { target } }: MovePlan):
         : [
             consequence(
               'warn',
-              `${name} needs ${formatList(paths)} on ${target.hostname}.`,
+              `${name} mounts ${formatList(paths)}, which must exist on ${target.hostname}.`,
               'Host paths will not be copied.',
             ),
           ]),

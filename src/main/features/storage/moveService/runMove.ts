@@ -211,9 +211,7 @@ async function* startOnTarget(
       if (result?.state === 'converged') continue
       if (result?.state === 'superseded') {
         move.isSuperseded = true
-        move.warnings.add(
-          `Swarmdeck did not check whether ${name} started, because someone else changed the service`,
-        )
+        move.warnings.add(`Someone else changed ${name}, so Swarmdeck did not check whether it started`)
         continue
       }
       reason = result?.detail ?? ''

@@ -365,7 +365,7 @@ async function removeFromNodes(
           signal,
         })
         if (emptyChecks >= cleanChecks) return null
-        return `The empty volume ${testId} remains on ${hostname} because its mount is still in progress. The next test will remove the volume`
+        return `The empty volume ${testId} remains on ${hostname} because the node is still trying to mount it. The next test will remove the volume`
       } catch (error) {
         const reason = signal.aborted ? 'it did not respond in time' : toAppError(error, hostname).message
         return `The empty volume ${testId} remains on ${hostname} because the node cannot be reached: ${reason.replace(/\.$/, '')}`

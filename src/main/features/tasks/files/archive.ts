@@ -129,7 +129,7 @@ export async function listArchive(
     files: await resolveLinks(container, path, [...files.values()], signal),
     self,
     missing: isTruncated
-      ? 'This folder is too large to list completely. The container has no shell, so Swarmdeck must download a whole folder to list it. Enter the path of a subfolder.'
+      ? 'This folder is too large to list completely. Enter the path of a subfolder instead. The container has no shell, so Swarmdeck can list files only by downloading them.'
       : null,
   }
 }

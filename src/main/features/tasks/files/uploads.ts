@@ -99,7 +99,7 @@ export class Uploads {
   async take(id: string, bytes: Uint8Array): Promise<void> {
     const upload = this.#get(id)
     if (bytes.length > upload.remainingBytes)
-      throw new AppError('input.invalid', 'The upload is larger than the declared size of its files.', {
+      throw new AppError('input.invalid', 'The upload contained more data than expected.', {
         hint: 'Upload the files again.',
       })
     this.#resetIdleTimer(id)

@@ -47,7 +47,7 @@ export function DataNodeField({ label, choices, storage = '', value, onChange, e
         !anyNodeHasSpace && choices.length > 0
           ? `No node has ${formatBytes(requiredBytes)} free. The app may run out of space.`
           : hasMostFreeSpace
-            ? `This node has the most free disk space of all ${choices.length} nodes.`
+            ? `Of the ${choices.length} nodes, this one has the most free disk space.`
             : 'The data will be stored on this node.'
       }
       data={choices.map((each) => ({

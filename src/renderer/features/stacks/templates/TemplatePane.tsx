@@ -124,7 +124,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
                 placeholder={
                   template.site.domain === 'needed'
                     ? 'cloud.example.com'
-                    : 'Leave empty to access by port only'
+                    : 'Leave empty to use a port instead of a domain'
                 }
                 description={
                   template.site.domain === 'needed' && form.domain === ''
@@ -287,7 +287,7 @@ function ResourceSummary({
   const { services, volumes, secrets } = creates
   return (
     <section className={classes.creates}>
-      <h3>Will be created</h3>
+      <h3>What will be created</h3>
       <ul>
         <li>
           {pluralize(services.length, 'service')}: {formatList(services)}

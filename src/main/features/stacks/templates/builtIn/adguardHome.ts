@@ -23,7 +23,7 @@ export const adguardHome = defineTemplate({
   checkedAgainst: [{ repository: 'AdguardTeam/AdGuardHome', version: 'v0.107.79' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open the application right after the deploy and finish the setup wizard, keeping ports 3000 and 53. The DNS server runs on the chosen node and accepts queries from anyone, so do not expose its port to the internet.',
+    note: 'Open the application right after the deploy and finish the setup wizard. In the wizard, use port 3000 for the web interface and port 53 for DNS. The DNS server runs on the chosen node and accepts queries from anyone, so do not expose its port to the internet.',
   },
   compose: `services:
   adguard:

@@ -15,7 +15,7 @@ export const gitea = defineTemplate({
   checkedAgainst: [{ repository: 'go-gitea/gitea', version: 'v1.25.4' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open the application right after the deploy, and create the administrator account in the installer. Anyone can register later unless you turn off self-registration there.',
+    note: 'Open the application right after the deploy, and create the administrator account in the installer. To stop strangers from signing up, also turn off self-registration in the installer.',
   },
   compose: `services:
   gitea:

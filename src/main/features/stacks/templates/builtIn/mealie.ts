@@ -15,7 +15,7 @@ export const mealie = defineTemplate({
   isHidden: true,
   firstVisit: {
     access: 'defaultLogin',
-    note: 'Right after the deploy, log in as changeme@example.com with the password MyPassword, and change both.',
+    note: 'Right after the deploy, log in as changeme@example.com with the password “MyPassword”. Then change the email address and the password.',
   },
   compose: `services:
   mealie:

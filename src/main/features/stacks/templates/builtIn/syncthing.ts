@@ -22,7 +22,7 @@ export const syncthing = defineTemplate({
   },
   openIf: {
     applies: ({ files }) => !Object.hasOwn(files, 'admin_password.txt'),
-    note: 'This stack was created without a password. Unless you have set one, anyone can control Syncthing and read its files. Set a password in its settings, or deploy the current template after setting the password in admin_password.txt.',
+    note: 'This stack was created without a password. Until a password is set, anyone can control Syncthing and read its files. Set one in Syncthing’s settings, or enter one in admin_password.txt and deploy the current template.',
   },
   compose: `services:
   syncthing:

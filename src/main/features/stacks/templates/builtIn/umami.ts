@@ -14,7 +14,7 @@ export const umami = defineTemplate({
   checkedAgainst: [{ repository: 'umami-software/umami', version: 'v3.0.3' }],
   firstVisit: {
     access: 'defaultLogin',
-    note: 'Right after the deploy, log in as admin with the password umami, and change the password.',
+    note: 'Right after the deploy, log in as “admin” with the password “umami”. Then change the password.',
   },
   compose: `services:
   umami:

@@ -16,7 +16,7 @@ export const vikunja = defineTemplate({
   // registration. If the template set it, a template update could overwrite their value.
   firstVisit: {
     access: 'open',
-    note: 'Anyone can register. Create your accounts, then add VIKUNJA_SERVICE_ENABLEREGISTRATION: "false" to the environment of the vikunja service in the stack file and deploy again.',
+    note: 'Anyone can register. Create your accounts, then turn off registration: in the stack file, add VIKUNJA_SERVICE_ENABLEREGISTRATION: "false" to the vikunja service’s environment and deploy again.',
   },
   compose: `services:
   vikunja:

@@ -14,7 +14,7 @@ export const wikiJs = defineTemplate({
   checkedAgainst: [{ repository: 'requarks/wiki', version: 'v2.5.314' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open the application right after the deploy and create the administrator account. Guests can read pages until you change the Guests group’s permissions.',
+    note: 'Open the application right after the deploy and create the administrator account. Guests can read pages until you change the permissions of the “Guests” group.',
   },
   compose: `services:
   wiki:
