@@ -126,7 +126,7 @@ async function checkStackWorker({ client }: RunningApp): Promise<void> {
  * Docker daemon, and adds it to the app like a real cluster.
  */
 async function checkEncryptionWorker(app: RunningApp): Promise<void> {
-  const engine = await startDemoEngine({ nodes: 1, services: 12, life: false })
+  const engine = await startDemoEngine({ nodes: 1, services: 12, randomEvents: false })
   try {
     if (process.platform !== 'win32') {
       // The app may run as another user.

@@ -6,7 +6,7 @@ import { startDemoEngine } from '../../src/demo/engine.ts'
 const [count = 1, nodes = 5, services = 12] = process.argv.slice(2).map(Number)
 const engines = await Promise.all(
   Array.from({ length: count }, (_, index) =>
-    startDemoEngine({ nodes, services, seed: index + 1, life: false }),
+    startDemoEngine({ nodes, services, seed: index + 1, randomEvents: false }),
   ),
 )
 process.once('disconnect', () => {

@@ -10,7 +10,7 @@ import { startDemoEngine } from './engine.ts'
 
 let engine: DemoEngine
 beforeAll(async () => {
-  engine = await startDemoEngine({ nodes: 5, services: 12, speed: 10, life: false })
+  engine = await startDemoEngine({ nodes: 5, services: 12, speed: 10, randomEvents: false })
 })
 afterAll(() => engine.close())
 

@@ -19,7 +19,7 @@ export interface DemoEngineOptions {
   /** A multiplier: 2 runs the simulation twice as fast. */
   readonly speed?: number
   /** Whether tasks fail at random. Default: true. */
-  readonly life?: boolean
+  readonly randomEvents?: boolean
 }
 
 export interface DemoEngine {

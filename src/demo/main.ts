@@ -16,7 +16,7 @@ const { values } = parseArgs({
 const engine = await startDemoEngine({
   nodes: Number(values.nodes),
   services: Number(values.services),
-  life: !values.calm,
+  randomEvents: !values.calm,
   ...(values.socket === undefined ? {} : { socketPath: values.socket }),
   ...(values.seed === undefined ? {} : { seed: Number(values.seed) }),
   ...(values.speed === undefined ? {} : { speed: Number(values.speed) }),

@@ -11,7 +11,7 @@ const start = Date.parse('2026-01-01T00:00:00Z')
 
 function startQuietSimulation(nodes = 5, services = 12): Simulation & { later: (seconds: number) => void } {
   let now = start
-  const simulation = startSimulation({ nodes, services, now, life: false })
+  const simulation = startSimulation({ nodes, services, now, randomEvents: false })
   return { ...simulation, later: (seconds) => simulation.advance((now += seconds * 1000)) }
 }
 

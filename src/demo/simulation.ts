@@ -15,7 +15,7 @@ export interface SimulationOptions {
   /** A multiplier: 2 runs the simulation twice as fast. */
   readonly speed?: number
   /** Whether random failures and job runs occur. Turn this off for deterministic tests. Default: true. */
-  readonly life?: boolean
+  readonly randomEvents?: boolean
   /** The time on the simulated clock when `startSimulation` returns, in epoch milliseconds. */
   readonly now: number
 }
@@ -35,7 +35,7 @@ export function startSimulation(options: SimulationOptions): Simulation {
   seedSwarm(cluster, options)
   const orchestrator = new Orchestrator(cluster)
   for (const service of cluster.services.values()) orchestrator.reconcile(service)
-  if (options.life ?? true) scheduleIncidents(cluster, orchestrator, demoIncidents)
+  if (options.randomEvents ?? true) scheduleIncidents(cluster, orchestrator, demoIncidents)
   clock.advance(options.now)
   return { cluster, orchestrator, advance: (now) => clock.advance(now) }
 }

@@ -8,7 +8,7 @@ import { startDemoEngine } from './engine.ts'
 
 let engine: DemoEngine
 beforeEach(async () => {
-  engine = await startDemoEngine({ nodes: 5, services: 3, speed: 20, life: false })
+  engine = await startDemoEngine({ nodes: 5, services: 3, speed: 20, randomEvents: false })
 })
 afterEach(() => engine.close())
 

@@ -109,14 +109,14 @@ export async function createApp(deps: AppDeps): Promise<App> {
     recorder: (id) => (deps.isOneShot ? null : lateBindings.activity.get().activity.recorder(id)),
     goneAddress: findStaleAddress,
   })
-  const { store, clusters, nodeLinks } = core
+  const { store, clusters, nodeConnections } = core
   const run: RunAction = (...args) => lateBindings.operations.get().operations.run(...args)
   const tools: GetTools = (...args) => lateBindings.all.get().tools(...args)
   // Action previews do not retry credentials that a node has rejected. They refresh every few seconds, and
   // each refresh would be another failed login.
   const previewTools: GetTools = (connection, caller) => ({
     ...tools(connection, caller),
-    nodeHost: (nodeId, signal) => nodeLinks.hostUnlessRefused(connection.id, nodeId, signal),
+    nodeHost: (nodeId, signal) => nodeConnections.hostUnlessRefused(connection.id, nodeId, signal),
   })
 
   const activity = createActivityFeature(core, {
@@ -186,7 +186,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     operations: operations.operations,
     alerts: alerts.store,
     metrics: metrics.metrics,
-    commits: stacks.news,
+    commits: stacks.findBranchChanges,
   })
   lateBindings.automation.set(automation)
   const terminals = createTerminalsFeature(core)
@@ -286,8 +286,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
       connection,
       caller,
       clusterState: (signal) => clusters.get(connection.id).feed.synced(signal),
-      nodeHost: (nodeId, signal) => nodeLinks.host(connection.id, nodeId, signal),
-      connectedHost: nodeLinks.pinConnectedHost(connection.id),
+      nodeHost: (nodeId, signal) => nodeConnections.host(connection.id, nodeId, signal),
+      connectedHost: nodeConnections.pinConnectedHost(connection.id),
       socket: socketOf(clusters.connection(connection.id).endpoint),
       ...features.tools(connection, caller),
     }),

@@ -44,7 +44,7 @@ const proxy = createServer((incoming, response) => {
 
 beforeAll(async () => {
   const key = generateKey()
-  demo = await startDemoEngine({ nodes: 1, services: 0, life: false, speed: 100 })
+  demo = await startDemoEngine({ nodes: 1, services: 0, randomEvents: false, speed: 100 })
   host = await testApp({ secrets: keyFileSecrets(key) })
   write('key', `${key}\n`)
   socket = join(host.home, 'proxy.sock')

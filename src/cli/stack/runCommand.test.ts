@@ -17,7 +17,7 @@ let client: Client
 let connectionId: string
 
 beforeAll(async () => {
-  demo = await startDemoEngine({ nodes: 1, services: 0, life: false, speed: 100 })
+  demo = await startDemoEngine({ nodes: 1, services: 0, randomEvents: false, speed: 100 })
   desktop = await testApp({ secrets: keychain })
   client = localClient(contract, desktop.handlers, desktop.context.caller)
   connectionId = (

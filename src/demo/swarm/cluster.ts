@@ -132,7 +132,7 @@ export class Cluster {
   }
 
   /** Returns the slot's tasks that should be running, according to their desired state. */
-  wanted(serviceId: string, slotKey: string): readonly DemoTask[] {
+  desiredTasks(serviceId: string, slotKey: string): readonly DemoTask[] {
     return this.attempts(serviceId, slotKey).filter(shouldBeRunning)
   }
 

@@ -111,7 +111,7 @@ export class Orchestrator {
     const constraints = parseConstraints(service.Spec.TaskTemplate.Placement?.Constraints)
     for (const node of this.#cluster.nodes.values()) {
       const fits = node.Spec.Availability !== 'drain' && satisfies(node, constraints)
-      const tasks = this.#cluster.wanted(service.ID, node.ID)
+      const tasks = this.#cluster.desiredTasks(service.ID, node.ID)
       if (!fits) for (const task of tasks) stopTask(this.#cluster, task, 'shutdown')
       else if (tasks.length === 0 && node.Spec.Availability === 'active' && node.Status.State === 'ready')
         startTask(

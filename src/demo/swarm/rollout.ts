@@ -102,7 +102,7 @@ export class Rollout {
   }
 
   #replace(slotKey: string): void {
-    const oldTasks = this.#cluster.wanted(this.#service.ID, slotKey)
+    const oldTasks = this.#cluster.desiredTasks(this.#service.ID, slotKey)
     const [first] = oldTasks
     const isCurrent = oldTasks.every((old) => !isDirty(this.#cluster, this.#service, old))
     if (!first || isCurrent) return

@@ -4,7 +4,7 @@ import type { AppDeps } from './deps.ts'
 import { openHost } from './hosts/openHost.ts'
 import type { OpenHost } from './hosts/host.ts'
 import type { TransportDeps } from './dockerEndpoints/transportDeps.ts'
-import { AllNodeLinks } from './nodeConnections/nodeConnectionManager.ts'
+import { AllNodeConnections } from './nodeConnections/nodeConnectionManager.ts'
 import { connectNodes } from './nodeConnections/connectNodes.ts'
 import { findPinnedKeys } from './ssh/pinnedKeys.ts'
 import { WorkTracker } from './jobs/runningWork.ts'
@@ -21,7 +21,7 @@ export interface Core {
   readonly transportDeps: TransportDeps
   readonly openHost: OpenHost
   readonly clusters: Clusters
-  readonly nodeLinks: AllNodeLinks
+  readonly nodeConnections: AllNodeConnections
   readonly work: WorkTracker
   readonly wake: WakeDetector
 }
@@ -56,15 +56,17 @@ export async function openCore(
         return startDemoEngine(size)
       }),
   }
-  const lateNodeLinks = lateBinding<AllNodeLinks>('nodeLinks')
-  const clusters = new Clusters(store, transportDeps, lateNodeLinks.get, observers)
+  const lateNodeConnections = lateBinding<AllNodeConnections>('nodeConnections')
+  const clusters = new Clusters(store, transportDeps, lateNodeConnections.get, observers)
   deps.lateSecrets
     ?.then((secrets) => store.secrets.adopt(secrets))
     .then(() => clusters.retryMissingSecrets())
     .catch((error: unknown) => deps.log('error', 'Saved secrets could not be read', { error }))
   const open = openHost(transportDeps)
-  const nodeLinks = lateNodeLinks.set(new AllNodeLinks({ clusters, store, openHost: open, transportDeps }))
-  const stopConnecting = deps.isOneShot ? () => {} : connectNodes(clusters, nodeLinks)
+  const nodeConnections = lateNodeConnections.set(
+    new AllNodeConnections({ clusters, store, openHost: open, transportDeps }),
+  )
+  const stopConnecting = deps.isOneShot ? () => {} : connectNodes(clusters, nodeConnections)
   return {
     deps,
     self: { via: deps.host, user: deps.user },
@@ -72,13 +74,13 @@ export async function openCore(
     transportDeps,
     openHost: open,
     clusters,
-    nodeLinks,
+    nodeConnections,
     work: new WorkTracker(),
     wake,
     close: () => {
       wake.close()
       stopConnecting()
-      return Promise.all([nodeLinks.close(), clusters.close()])
+      return Promise.all([nodeConnections.close(), clusters.close()])
     },
   }
 }

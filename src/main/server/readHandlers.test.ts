@@ -78,11 +78,11 @@ const createClusterHandlers = () =>
 const createNodeHandlers = () =>
   nodesHandlers({
     clusters,
-    nodeLinks: fakeNodeConnections(),
+    nodeConnections: fakeNodeConnections(),
     network: new NetworkMonitor({
       store: createNetworkTestStore(openMemoryDatabase()),
       getState: () => null,
-      nodeLinks: fakeNodeConnections(),
+      nodeConnections: fakeNodeConnections(),
       reportBrokenRoutes: () => {},
       log: () => {},
     }),

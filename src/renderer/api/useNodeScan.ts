@@ -15,7 +15,7 @@ export interface NodeScan<T> {
   readonly reading: T | null
   readonly isReading: boolean
   readonly error: AppErrorData | null
-  readonly again: () => void
+  readonly refresh: () => void
 }
 
 export interface NodeScanOptions<T> {
@@ -37,7 +37,7 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
   const client = useClient()
   const { transportStatus } = useApi()
   const [refreshCount, setRefreshCount] = useState(0)
-  const [state, setState] = useState<Omit<NodeScan<T>, 'again'>>({
+  const [state, setState] = useState<Omit<NodeScan<T>, 'refresh'>>({
     reading: null,
     isReading: true,
     error: null,
@@ -70,7 +70,7 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
     )
     return () => stop.abort()
   }, [client, transportStatus, read, intervalMs, trigger])
-  return { ...state, again: () => setRefreshCount((previous) => previous + 1) }
+  return { ...state, refresh: () => setRefreshCount((previous) => previous + 1) }
 }
 
 /** Keeps the previous result until the next is complete, so that rows do not disappear during a refresh. */

@@ -22,7 +22,7 @@ it('exposes headers, cells and the scroll region to assistive technology', () =>
       columns={[
         { label: 'Name', isRowHeader: true, render: String },
         false,
-        { label: 'Position', unlabelled: true, render: (_, index) => index },
+        { label: 'Position', hideLabel: true, render: (_, index) => index },
         { render: () => 'Remove' },
       ]}
     />,

@@ -8,7 +8,7 @@ export interface SimpleColumn<Row> {
   /** If no column has a label, the table has no header row. */
   readonly label?: ReactNode
   /** If true, the label is visually hidden but available to screen readers. */
-  readonly unlabelled?: boolean
+  readonly hideLabel?: boolean
   readonly tooltip?: string
   readonly render: (row: Row, index: number) => ReactNode
   readonly cellProps?: (
@@ -99,7 +99,10 @@ export function SimpleTable<Row>(props: SimpleTableProps<Row>) {
   )
 }
 
-function renderHeader<Row>({ label, unlabelled, tooltip, align }: SimpleColumn<Row>, index: number) {
+function renderHeader<Row>(
+  { label, hideLabel: unlabelled, tooltip, align }: SimpleColumn<Row>,
+  index: number,
+) {
   // Screen readers would announce an empty `th` as a header without a name.
   if (label === undefined) return <td key={index} className={classes.header} />
   return (

@@ -6,7 +6,7 @@ import { task } from '../model/task.ts'
 import { onConnection } from './cluster.ts'
 import { endpoint, sshHop } from '../model/connection.ts'
 import { everyMinutes, networkState } from '../model/networkTest.ts'
-import { nodeDisk, nodeLink, nodeMachine } from '../model/nodeConnection.ts'
+import { nodeDisk, nodeConnectionInfo, nodeMachine } from '../model/nodeConnection.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { stackIndependent } from './stackAccessRules.ts'
 
@@ -44,27 +44,27 @@ export const nodesContract = {
   /** Sets the interval for automatic tests. 0 turns them off. */
   setNetworkInterval: command(onConnection.extend({ minutes: everyMinutes }), z.void()),
   /** Emits the state of all node connections on every change. Does not test the connections. */
-  watchLinks: stream('latest', onConnection, z.array(nodeLink)),
+  watchLinks: stream('latest', onConnection, z.array(nodeConnectionInfo)),
   /**
    * Finds and saves a working connection method for `node`, or for all nodes by default. Set `ask` if a user
    * is present to respond to SSH login prompts. Without `ask`, a prompt fails the login.
    */
   testLink: command(
     onConnection.extend({ node: z.string().min(1).optional(), ask: z.boolean().optional() }),
-    z.array(nodeLink),
+    z.array(nodeConnectionInfo),
   ),
   /** Responds to the SSH login prompts of a node in the `asking` state. Pass `answers: null` to cancel. */
   answerLink: command(node.extend({ askId: z.string(), answers: z.array(z.string()).nullable() }), z.void()),
   /** Sets a custom endpoint for the node. It is saved only if a test confirms that it reaches this node. */
-  setLink: command(node.extend({ endpoint }), nodeLink, admin),
+  setLink: command(node.extend({ endpoint }), nodeConnectionInfo, admin),
   /**
    * Sets the node's SSH credentials. Tries a direct connection first, and then uses the connected manager as
    * a jump host. The settings are saved only if the connection reaches this node. If the password or
    * passphrase is omitted, the saved one for the account is used.
    */
-  setLogin: command(node.extend({ login: sshHop }), nodeLink, admin),
+  setLogin: command(node.extend({ login: sshHop }), nodeConnectionInfo, admin),
   /**
    * Removes the node's custom connection settings, so that the default connection methods are tried again.
    */
-  clearLink: command(node, nodeLink, admin),
+  clearLink: command(node, nodeConnectionInfo, admin),
 }

@@ -13,7 +13,7 @@ import { endpoint, authPrompt, withoutSecrets } from './connection.ts'
 export const nodeRoute = z.enum(['connection', 'direct', 'throughManager', 'own'])
 export type NodeRoute = z.infer<typeof nodeRoute>
 
-export const nodeLinkState = z.discriminatedUnion('state', [
+export const nodeConnectionState = z.discriminatedUnion('state', [
   /** Not tried since Swarmdeck started. */
   z.object({ state: z.literal('untested') }),
   z.object({ state: z.literal('testing'), step: z.string() }),
@@ -33,9 +33,9 @@ export const nodeLinkState = z.discriminatedUnion('state', [
    */
   z.object({ state: z.literal('failed'), testedAt: z.iso.datetime(), error: appErrorData }),
 ])
-export type NodeLinkState = z.infer<typeof nodeLinkState>
+export type NodeConnectionState = z.infer<typeof nodeConnectionState>
 
-export const nodeLink = z.object({
+export const nodeConnectionInfo = z.object({
   nodeId: z.string(),
   hostname: z.string(),
   /** The connection method that last worked, or the first method to try. Null if no method is available. */
@@ -44,9 +44,9 @@ export const nodeLink = z.object({
   address: z.string(),
   /** The node's custom connection settings, for the edit form. Passwords and passphrases are removed. */
   own: endpoint.transform(withoutSecrets).nullable(),
-  state: nodeLinkState,
+  state: nodeConnectionState,
 })
-export type NodeLink = z.infer<typeof nodeLink>
+export type NodeConnectionInfo = z.infer<typeof nodeConnectionInfo>
 
 /** Docker's disk usage on a node by category, largest first. */
 export const nodeDisk = z.object({

@@ -56,7 +56,12 @@ function decide(
   chosen: Partial<PruneOptions> = {},
   containers: StoppedContainer[] = [],
 ): string {
-  const { goes, stays } = planSpace(space({ containers }), [image(imageOverrides)], options(chosen), now)
+  const { itemsToRemove: goes, itemsToKeep: stays } = planSpace(
+    space({ containers }),
+    [image(imageOverrides)],
+    options(chosen),
+    now,
+  )
   const isImage = ({ kind }: { readonly kind: string }): boolean => kind === 'image'
   return [
     ...goes.filter(isImage).map(({ why }) => `goes: ${why}`),
@@ -132,13 +137,18 @@ describe('a prune plan', () => {
 
   it('follows the options, and includes volumes and standalone containers only if selected', () => {
     const defaultPlan = planSpace(full, [image()], options(), now)
-    expect(names(defaultPlan.goes)).toEqual(['Build cache', 'shop/web:1', 'shop_web.1.abc', 'old_default'])
-    expect(names(defaultPlan.stays)).toEqual(['spare', 'Build cache', 'tool', 'new_default'])
+    expect(names(defaultPlan.itemsToRemove)).toEqual([
+      'Build cache',
+      'shop/web:1',
+      'shop_web.1.abc',
+      'old_default',
+    ])
+    expect(names(defaultPlan.itemsToKeep)).toEqual(['spare', 'Build cache', 'tool', 'new_default'])
     expect(defaultPlan.bytes).toBe(5410)
     const none = { images: 'none', buildCache: false, containers: false, networks: false } as const
-    expect(planSpace(full, [image()], options(none), now).goes).toEqual([])
+    expect(planSpace(full, [image()], options(none), now).itemsToRemove).toEqual([])
     const more = planSpace(full, [], options({ ...none, volumes: true, stopped: true }), now)
-    expect(names(more.goes)).toEqual(['spare', 'tool'])
+    expect(names(more.itemsToRemove)).toEqual(['spare', 'tool'])
   })
 
   it('is formatted as docker commands grouped by node', () => {

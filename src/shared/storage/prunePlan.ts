@@ -38,8 +38,8 @@ export interface SpaceItem {
 export interface SpacePlan {
   readonly nodeId: string
   readonly hostname: string
-  readonly goes: readonly SpaceItem[]
-  readonly stays: readonly SpaceItem[]
+  readonly itemsToRemove: readonly SpaceItem[]
+  readonly itemsToKeep: readonly SpaceItem[]
   /** The total size of the removed items. At least this much space is freed. */
   readonly bytes: number
 }
@@ -79,13 +79,13 @@ export function planSpace(
 ): SpacePlan {
   const removed: SpaceItem[] = []
   const kept: SpaceItem[] = []
-  const put = (item: Omit<SpaceItem, 'why'>, { goes: isRemoved, why }: Decision): void =>
+  const put = (item: Omit<SpaceItem, 'why'>, { isRemoved, why }: Decision): void =>
     void (isRemoved ? removed : kept).push({ ...item, why })
 
   const removedIds = new Set<string>()
   for (const container of space.containers) {
     const decision = decideContainer(container, options, now)
-    if (decision.goes) removedIds.add(container.id)
+    if (decision.isRemoved) removedIds.add(container.id)
     put({ kind: 'container', id: container.id, name: container.name, bytes: container.sizeBytes }, decision)
   }
   const keptContainers = new Map(
@@ -133,18 +133,18 @@ export function planSpace(
   return {
     nodeId: space.nodeId,
     hostname: space.hostname,
-    goes: removed.sort(largestFirst),
-    stays: kept.sort(largestFirst),
+    itemsToRemove: removed.sort(largestFirst),
+    itemsToKeep: kept.sort(largestFirst),
     bytes: removed.reduce((sum, each) => sum + each.bytes, 0),
   }
 }
 
 interface Decision {
-  readonly goes: boolean
+  readonly isRemoved: boolean
   readonly why: string
 }
-const remove = (why: string): Decision => ({ goes: true, why })
-const keep = (why: string): Decision => ({ goes: false, why })
+const remove = (why: string): Decision => ({ isRemoved: true, why })
+const keep = (why: string): Decision => ({ isRemoved: false, why })
 
 function decideContainer(
   { service, endedAt }: StoppedContainer,
@@ -215,7 +215,7 @@ function formatAge(at: string | null, now: number): string {
 
 /** The docker commands that carry out the plans, grouped by node. */
 export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
-  plans.flatMap(({ hostname, goes: removed }) => {
+  plans.flatMap(({ hostname, itemsToRemove: removed }) => {
     const ofKind = (kind: SpaceKind): SpaceItem[] => removed.filter((each) => each.kind === kind)
     const line = (words: readonly string[], names: readonly string[]): string[] =>
       names.length === 0 ? [] : [shellLine(['docker', ...words, ...names])]

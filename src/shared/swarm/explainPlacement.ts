@@ -261,7 +261,7 @@ function suggestRemedies(
           ? openService(holders[0]?.name ?? name)
           : {
               label: left === 0 ? 'Remove reservation…' : `Reserve ${format(left)}…`,
-              does: edit({ field, from: shortage.wanted, to: left === 0 ? null : left }),
+              does: edit({ field, from: shortage.requested, to: left === 0 ? null : left }),
             },
     })
   }
@@ -310,7 +310,7 @@ interface Reservation {
 interface Shortage {
   /** The reservation setting. Null for generic resources, which cannot be edited. */
   readonly field: 'reservations.memoryBytes' | 'reservations.nanoCpus' | null
-  readonly wanted: number
+  readonly requested: number
   readonly free: number
   /** When a lower reservation is suggested, it is rounded down to a multiple of this amount. */
   readonly step: number
@@ -330,7 +330,7 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
     getAmount: (needs: Service['needs']) => number,
   ): Shortage => ({
     field,
-    wanted: getAmount(needs),
+    requested: getAmount(needs),
     free: total - reserved,
     step,
     format,
@@ -370,7 +370,7 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
         (each) => each.generic[kind] ?? 0,
       ),
     ),
-  ].find(({ wanted, free }) => wanted > free)
+  ].find(({ requested: wanted, free }) => wanted > free)
 }
 
 /** For example, `On this node, db reserves 3 GiB and cache 512 MiB. ` */

@@ -12,16 +12,16 @@ it.each([
   ['a link', '\u001B]8;;http://a.test\u0007here\u001B]8;;\u0007', 'here'],
   ['text after a cursor move', `one two${esc}5Gsix`, 'one six'],
 ])('shows %s', (_, raw, text) => {
-  expect(renderTerminalLine(raw)).toEqual({ text, colours: [] })
+  expect(renderTerminalLine(raw)).toEqual({ text, colors: [] })
 })
 
 it('separates colors from the text', () => {
   expect(renderTerminalLine(`${esc}32mok${esc}0m, ${esc}1;91mbad${esc}39m`)).toEqual({
     text: 'ok, bad',
-    colours: [0, 2, 2, 4, 7, 9],
+    colors: [0, 2, 2, 4, 7, 9],
   })
   expect(renderTerminalLine(`${esc}38;5;3ma${esc}38;5;200mb${esc}38;2;1;2;3mc${esc}48;5;31md`)).toEqual({
     text: 'abcd',
-    colours: [0, 1, 3],
+    colors: [0, 1, 3],
   })
 })

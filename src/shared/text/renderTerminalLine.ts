@@ -4,7 +4,7 @@
 export interface TerminalLine {
   readonly text: string
   /** A flat list with three numbers per colored range: start offset, end offset, and ANSI color (0 to 15). */
-  readonly colours: readonly number[]
+  readonly colors: readonly number[]
 }
 
 const noColors: readonly number[] = []
@@ -13,7 +13,7 @@ const tokenPattern =
   /\u001B\[([0-?]*)[ -/]*([@-~])|\u001B\][^\u0007\u001B]*(?:\u0007|\u001B\\)|\u001B[@-_]|\r|\u0008|[^\u001B\r\u0008]+/g
 
 export function renderTerminalLine(raw: string): TerminalLine {
-  if (!/[\u001B\r\u0008]/.test(raw)) return { text: raw, colours: noColors }
+  if (!/[\u001B\r\u0008]/.test(raw)) return { text: raw, colors: noColors }
   let text = ''
   /** The color of each character as a hex digit, or a space for none. */
   let charColors = ''
@@ -41,7 +41,7 @@ export function renderTerminalLine(raw: string): TerminalLine {
     index + run.length,
     Number.parseInt(digit, 16),
   ])
-  return { text, colours: colors }
+  return { text, colors }
 }
 
 /** Applies an ANSI color sequence (SGR). Only the 16 basic colors are supported. Others reset the color. */

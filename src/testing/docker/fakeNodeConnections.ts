@@ -1,12 +1,12 @@
 // Fakes the connections to a cluster's nodes. It returns the hosts that the test provides and saves nothing.
 import { AppError } from '../../shared/errors.ts'
-import type { NodeLink } from '../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../shared/model/nodeConnection.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
-import type { KnownNode, NodeLinks } from '../../main/core/nodeConnections/nodeConnections.ts'
+import type { KnownNode, NodeConnections } from '../../main/core/nodeConnections/nodeConnections.ts'
 
-export interface FakeNodeLinks extends NodeLinks {
+export interface FakeNodeConnections extends NodeConnections {
   /** The arguments of each `remember` call, in order. */
-  readonly remembered: ReadonlyArray<Parameters<NodeLinks['remember']>>
+  readonly remembered: ReadonlyArray<Parameters<NodeConnections['remember']>>
 }
 
 /**
@@ -16,14 +16,14 @@ export interface FakeNodeLinks extends NodeLinks {
 export function fakeNodeConnections(
   nodes: Readonly<Record<string, Host | AppError>> = {},
   options: { connected?: Host; known?: readonly KnownNode[] } = {},
-): FakeNodeLinks {
-  const remembered: Array<Parameters<NodeLinks['remember']>> = []
+): FakeNodeConnections {
+  const remembered: Array<Parameters<NodeConnections['remember']>> = []
   const getHost = async (nodeId: string): Promise<Host> => {
     const host = nodes[nodeId] ?? new AppError('nodeLink.none', `How ${nodeId} is reached is not known.`)
     if (host instanceof AppError) throw host
     return host
   }
-  const link = async (nodeId: string): Promise<NodeLink> => {
+  const link = async (nodeId: string): Promise<NodeConnectionInfo> => {
     const testedAt = '2026-01-31T10:00:00.000Z'
     const base = { nodeId, hostname: nodeId, own: null }
     try {
@@ -45,7 +45,7 @@ export function fakeNodeConnections(
     if (options.connected) return options.connected
     throw new AppError('connection.notConnected', 'Nothing is connected.')
   }
-  const all = (): Promise<NodeLink[]> => Promise.all(Object.keys(nodes).map(link))
+  const all = (): Promise<NodeConnectionInfo[]> => Promise.all(Object.keys(nodes).map(link))
   return {
     remembered,
     host: (_, nodeId) => getHost(nodeId),

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import { endpoint, type Endpoint } from '../../shared/model/connection.ts'
-import type { NodeLink } from '../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../shared/model/nodeConnection.ts'
 import type { Engine } from '../../main/core/docker/engine.ts'
 import type { EndpointSecrets } from '../../main/core/store/endpointSecrets.ts'
 import { hostAddress } from '../../main/core/hosts/address.ts'
@@ -15,7 +15,7 @@ import { openStore, type Store } from '../../main/core/store/store.ts'
 import { emptyClusterState, type ClusterState } from '../../main/core/state/clusterState.ts'
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../engine/fakeEngine.ts'
 import { connected, sampleInfo, sampleNode } from '../state/samples.ts'
-import { AllNodeLinks } from '../../main/core/nodeConnections/nodeConnectionManager.ts'
+import { AllNodeConnections } from '../../main/core/nodeConnections/nodeConnectionManager.ts'
 import type { CurrentRoute } from '../../main/core/nodeConnections/nodeRoutes.ts'
 
 export const never = new AbortController().signal
@@ -46,7 +46,7 @@ export function createClusterState(...names: string[]): ClusterState {
 
 /** Tests can change the mutable fields at any time, and can call `notifyChange` to trigger the listeners. */
 export interface ThreeNodes {
-  readonly links: AllNodeLinks
+  readonly links: AllNodeConnections
   readonly store: Store
   readonly folder: string
   readonly engines: ReadonlyMap<string, FakeEngine>
@@ -62,7 +62,7 @@ export interface ThreeNodes {
   route: Pick<CurrentRoute, 'endpoint' | 'secrets' | 'parked'> & Partial<CurrentRoute>
   snapshot: ClusterState | null
   notifyChange(): Promise<void>
-  testNode(node: string): Promise<NodeLink>
+  testNode(node: string): Promise<NodeConnectionInfo>
   /** Returns the addresses of the opened hosts. */
   addresses(): string[]
   /** Simulates a restart of Swarmdeck. */
@@ -128,8 +128,8 @@ export async function createThreeNodes(): Promise<ThreeNodes> {
   let links = startLinks()
   return fixture
 
-  function startLinks(): AllNodeLinks {
-    return new AllNodeLinks({
+  function startLinks(): AllNodeConnections {
+    return new AllNodeConnections({
       store,
       transportDeps: localDeps(folder),
       clusters: {

@@ -81,7 +81,7 @@ export class LabProbes {
   }
 
   /** Tests the connectivity between the servers. Returns the final result for each source, target and port. */
-  async reach(
+  async testPorts(
     machines: readonly ProbeServer[],
     onProbe: (probe: ReachProbe) => void = () => {},
     signal = neverAborted,
@@ -91,7 +91,7 @@ export class LabProbes {
       last.set(`${probe.from} ${probe.to} ${probe.port}`, probe)
       onProbe(probe)
     }
-    await this.probes.reach(machines, { dataPathPort: 4789 }, record, signal)
+    await this.probes.testPorts(machines, { dataPathPort: 4789 }, record, signal)
     return [...last.values()]
   }
 

@@ -9,7 +9,7 @@ import { actionRegistry } from '../actions/runAction.ts'
 import { toolsWith } from '../actions/actionDepsFixture.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'
-import { AllNodeLinks } from '../../main/core/nodeConnections/nodeConnectionManager.ts'
+import { AllNodeConnections } from '../../main/core/nodeConnections/nodeConnectionManager.ts'
 import { Clusters } from '../../main/core/state/clusters.ts'
 import { Operations } from '../../main/features/operations/operations.ts'
 import { WorkTracker } from '../../main/core/jobs/runningWork.ts'
@@ -21,7 +21,7 @@ import { SetupManager } from '../../main/features/setup/setupManager.ts'
 
 export interface SetupInstance extends SetupApp {
   readonly clusters: Clusters
-  readonly nodeLinks: AllNodeLinks
+  readonly nodeConnections: AllNodeConnections
   end(): Promise<void>
 }
 
@@ -47,7 +47,7 @@ export async function startSetupInstance(
   const transportDeps = { ...localDeps(folder), dataDir }
   const clusters = new Clusters(store, transportDeps)
   const open = openHost(transportDeps)
-  const nodeLinks = new AllNodeLinks({ clusters, store, openHost: open, transportDeps })
+  const nodeConnections = new AllNodeConnections({ clusters, store, openHost: open, transportDeps })
   const setups = new SetupManager({
     table: setupTable(store.database, () => {}),
     secrets: store.secrets,
@@ -56,7 +56,7 @@ export async function startSetupInstance(
     openHost: open,
     probes: createProbes({ now: Date.now }),
     clusters,
-    nodeLinks,
+    nodeConnections,
   })
   const operations = new Operations({
     clusters,
@@ -74,14 +74,14 @@ export async function startSetupInstance(
     setups,
     operations,
     clusters,
-    nodeLinks,
+    nodeConnections,
     store,
     isDead: () => isEnded,
     end: async () => {
       isEnded = true
       operations.close()
       await setups.close()
-      await Promise.all([nodeLinks.close(), clusters.close()])
+      await Promise.all([nodeConnections.close(), clusters.close()])
       store.close()
     },
   }

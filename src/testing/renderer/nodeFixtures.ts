@@ -1,5 +1,5 @@
 // Test factories for node connections and host details.
-import type { NodeLink, NodeMachine } from '../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo, NodeMachine } from '../../shared/model/nodeConnection.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 
@@ -11,7 +11,7 @@ export const ready = {
   root: 'root',
 } as const
 
-export const nodeLink = (overrides: Partial<NodeLink> = {}): NodeLink => ({
+export const nodeConnectionInfo = (overrides: Partial<NodeConnectionInfo> = {}): NodeConnectionInfo => ({
   nodeId: 'n4',
   hostname: 'node4',
   way: 'direct',

@@ -189,7 +189,7 @@ async function openFakeApp(
         return { facts: healthyFacts(name, address), findings: [] }
       }),
     clusters,
-    nodeLinks: links,
+    nodeConnections: links,
     electionMs: 0,
     gossipMs: options.gossipMs ?? 0,
   })

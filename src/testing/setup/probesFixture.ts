@@ -56,7 +56,7 @@ export function fakeProbes(
       return found
     },
     compare: () => new Map(),
-    reach: async (machines, _, onProbe, signal) => {
+    testPorts: async (machines, _, onProbe, signal) => {
       calls.push('reach')
       lastProbed = machines
       for (const from of machines) {

@@ -17,11 +17,11 @@ export class FakeConnection {
   engine(): Engine {
     return this.#engine
   }
-  become(state: LinkState): void {
+  setState(state: LinkState): void {
     this.state = state
     for (const listener of this.#listeners) listener(state)
   }
   connect(): void {
-    this.become({ ...connected })
+    this.setState({ ...connected })
   }
 }

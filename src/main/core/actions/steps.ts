@@ -47,7 +47,7 @@ export interface Step {
    */
   readonly always?: boolean
   /** If true, an error in this step stops all other steps. By default, only dependent steps are skipped. */
-  readonly halts?: boolean
+  readonly abortsAllOnError?: boolean
   /**
    * Checks whether the step is already done, for example by an earlier run. Returns a short description if it
    * is, and null otherwise.
@@ -162,7 +162,7 @@ async function runStep(tracker: StepTracker, index: number, tools: StepTools): P
     tracker.mark(index, 'failed', reason)
     tracker.blockDependents(index)
     if (tracker.end === null || !('error' in tracker.end)) tracker.end = { error }
-    if (step.halts === true) tracker.halt()
+    if (step.abortsAllOnError === true) tracker.halt()
     await tracker.report({ detail: reason, log: [`${step.title} failed: ${reason}`] })
   } finally {
     limit.end()

@@ -70,7 +70,7 @@ function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | n
   const context = {
     files,
     lookup: variables.lookup,
-    lookupGiven: variables.lookupGiven,
+    lookupWithoutDotEnv: variables.lookupWithoutDotEnv,
     onPassThrough: (name: string, place: ComposeLocation) => variables.recordUse(name, null, place),
     problems,
   }

@@ -26,7 +26,7 @@ function createFakeConnection(state: LinkState) {
       if (this.state.state === 'connected') return engine
       throw lost
     },
-    become(next: LinkState) {
+    setState(next: LinkState) {
       this.state = next
       for (const listener of listeners) listener(next)
     },
@@ -55,9 +55,11 @@ it('waits for the connection to recover after a Docker restart', async () => {
   const connection = createFakeConnection(reconnecting(ago(200)))
   const result = waitUntilReady(connection, never)
   await vi.advanceTimersByTimeAsync(1500)
-  connection.become(reconnecting(connection.state.state === 'reconnecting' ? connection.state.since : '', 2))
+  connection.setState(
+    reconnecting(connection.state.state === 'reconnecting' ? connection.state.since : '', 2),
+  )
   await vi.advanceTimersByTimeAsync(1500)
-  connection.become(connected())
+  connection.setState(connected())
   expect(await result).toBe(engine)
   expect(connection.listeners.size).toBe(0)
 })

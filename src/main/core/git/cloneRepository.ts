@@ -17,7 +17,7 @@ export interface GitLocation {
   /** A folder or file in the repository. Empty for the root. */
   readonly path: string
   /** If true, submodules and Git LFS files are also fetched. */
-  readonly whole?: boolean
+  readonly withSubmodulesAndLfs?: boolean
 }
 
 /** Matches refs such as `refs/pull/12/head`, which `git clone` does not accept. */
@@ -52,7 +52,7 @@ export async function withClone<T>(
     const limit = AbortSignal.any([signal, AbortSignal.timeout(CLONE_TIMEOUT_MS)])
     const clone = join(folder, 'clone')
     // Skip the Git LFS downloads during checkout, because `fetchSubmodulesAndLfs` fetches those files later.
-    const env: RunOptions['env'] = location.whole === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
+    const env: RunOptions['env'] = location.withSubmodulesAndLfs === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
     const run = {
       folder,
       deps,
@@ -84,7 +84,8 @@ export async function withClone<T>(
     }
     const root = await realpath(clone)
     const inClone: Git = (args, options) => runGit(['-C', clone, ...args], { ...run, ...options })
-    const submodules = location.whole === true ? await fetchSubmodulesAndLfs(root, inputUrl, inClone) : []
+    const submodules =
+      location.withSubmodulesAndLfs === true ? await fetchSubmodulesAndLfs(root, inputUrl, inClone) : []
     const merged = mergeGitIndexes([await readGitIndex(root, inClone), ...submodules])
     const index = isPlain && process.platform === 'win32' ? { ...merged, executables: null } : merged
     const target = await resolveLinks(resolve(root, location.path), index)

@@ -35,7 +35,7 @@ function createRepository(name: string, files: Readonly<Record<string, string>>)
 }
 const read = (url: string, path: string, gitEnv = env): Promise<string> =>
   withClone(
-    { url, ref: '', path: '', whole: true },
+    { url, ref: '', path: '', withSubmodulesAndLfs: true },
     { env: gitEnv },
     new AbortController().signal,
     async (at) => readFileSync(join(at, path), 'utf8'),

@@ -75,7 +75,7 @@ test('a stack gets LF line endings and the content behind symbolic links', async
 
 test('a build gets symbolic links and executable bits from the index, also in submodules', async () => {
   const { entries } = await withClone(
-    { url, ref: '', path: '', whole: true },
+    { url, ref: '', path: '', withSubmodulesAndLfs: true },
     { env },
     signal,
     (path, _root, _git, index) => contextFromFolder(path, signal, { index }),

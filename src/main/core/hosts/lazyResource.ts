@@ -7,7 +7,7 @@
 export class LazyResource<T> {
   readonly #open: (signal: AbortSignal) => Promise<T>
   readonly #discard: (resource: T) => void
-  #value: { readonly it: T } | null = null
+  #value: { readonly resource: T } | null = null
   #pending: { readonly promise: Promise<T>; readonly stop: AbortController; waiting: number } | null = null
 
   /** @param discard closes the resource if all callers aborted before it finished opening */
@@ -17,12 +17,12 @@ export class LazyResource<T> {
   }
 
   get current(): T | null {
-    return this.#value?.it ?? null
+    return this.#value?.resource ?? null
   }
 
   async get(signal: AbortSignal): Promise<T> {
     signal.throwIfAborted()
-    if (this.#value) return this.#value.it
+    if (this.#value) return this.#value.resource
     const pending = (this.#pending ??= this.#startOpening())
     pending.waiting += 1
     let onAbort: () => void = () => {}
@@ -50,13 +50,13 @@ export class LazyResource<T> {
     const { current } = this
     this.#pending?.stop.abort(new Error('replaced'))
     this.#pending = null
-    this.#value = { it: resource }
+    this.#value = { resource }
     return current
   }
 
   /** Drops the resource if it is still the current one, so that the next caller reopens it. */
   invalidate(resource: T): void {
-    if (this.#value?.it === resource) this.#value = null
+    if (this.#value?.resource === resource) this.#value = null
   }
 
   /** Cancels any pending attempt and returns the resource that was open. */
@@ -72,7 +72,7 @@ export class LazyResource<T> {
     const stop = new AbortController()
     const promise = this.#open(stop.signal).then((resource) => {
       if (stop.signal.aborted) this.#discard(resource)
-      else this.#value = { it: resource }
+      else this.#value = { resource }
       if (this.#pending?.stop === stop) this.#pending = null
       return resource
     })

@@ -15,7 +15,7 @@ beforeAll(startFastClock)
 let demo: DemoEngine
 let engine: Engine
 beforeAll(async () => {
-  demo = await startDemoEngine({ nodes: 5, services: 12, speed: 20, life: false })
+  demo = await startDemoEngine({ nodes: 5, services: 12, speed: 20, randomEvents: false })
   const docker = new Dockerode({ socketPath: demo.socketPath })
   engine = { docker, apiVersion: '1.51', engineVersion: '28.5' }
 })

@@ -2,7 +2,7 @@
 // direct SSH or SSH through a manager.
 import { AppError } from '../../../shared/errors.ts'
 import { isLive, type Endpoint, type SshHop, type UnusableManager } from '../../../shared/model/connection.ts'
-import type { NodeLink, NodeLinkState } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo, NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
 import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -22,7 +22,7 @@ import {
   type NodesSnapshot,
   type FallbackManager,
 } from './nodeConnections.ts'
-import type { LinkRow, NodeLinkTable } from './nodeConnectionTable.ts'
+import type { NodeConnectionRow, NodeConnectionTable } from './nodeConnectionTable.ts'
 import { NodeRoutes, type CurrentRoute } from './nodeRoutes.ts'
 import type { RouteCandidate } from './routeCandidates.ts'
 import { NodeConnection } from './nodeConnection.ts'
@@ -30,9 +30,9 @@ import { connectToNode, type ReachNodeDeps } from './connectToNode.ts'
 import { fillMissingSecrets, CustomRoutes } from './customRoutes.ts'
 import { simulatedHost } from './simulatedHost.ts'
 
-export interface ClusterNodeLinksDeps {
+export interface ClusterNodeConnectionsDeps {
   readonly connectionId: string
-  readonly table: NodeLinkTable
+  readonly table: NodeConnectionTable
   readonly secrets: Secrets
   readonly openHost: OpenHost
   readonly transportDeps: TransportDeps
@@ -56,7 +56,7 @@ const BACKGROUND_TEST_TIMEOUT_MS = 60_000
  */
 const INCONCLUSIVE_AUTH_RETRY_MS = 60_000
 
-type FailedState = Extract<NodeLinkState, { state: 'failed' }>
+type FailedState = Extract<NodeConnectionState, { state: 'failed' }>
 
 const areCredentialsRejected = ({ error, testedAt }: FailedState): boolean =>
   (error.code === 'ssh.authFailed' &&
@@ -70,8 +70,8 @@ function assertActiveManager(name: string, { state, manager }: SwarmMembership):
   throw new AppError('swarm.notManager', `${name} is not currently an active manager.`)
 }
 
-export class ClusterNodeLinks {
-  readonly #deps: ClusterNodeLinksDeps
+export class ClusterNodeConnections {
+  readonly #deps: ClusterNodeConnectionsDeps
   readonly #knownNodes: KnownNodes
   readonly #customRoutes: CustomRoutes
   readonly #routes: NodeRoutes
@@ -84,7 +84,7 @@ export class ClusterNodeLinks {
   /** Nodes that were not ready in the last snapshot. */
   #notReady: ReadonlySet<string> = new Set()
 
-  constructor(deps: ClusterNodeLinksDeps) {
+  constructor(deps: ClusterNodeConnectionsDeps) {
     this.#deps = deps
     this.#knownNodes = new KnownNodes(deps.connectionId, deps.table)
     this.#customRoutes = new CustomRoutes(deps.connectionId, this.#knownNodes, deps.secrets)
@@ -126,11 +126,11 @@ export class ClusterNodeLinks {
   }
 
   /** Sorted by hostname. */
-  links(): Promise<NodeLink[]> {
+  links(): Promise<NodeConnectionInfo[]> {
     return this.#describe(this.#knownNodes.all())
   }
 
-  async link(node: string): Promise<NodeLink> {
+  async link(node: string): Promise<NodeConnectionInfo> {
     const row = this.#knownNodes.get(node)
     const [link] = await this.#describe([row])
     if (!link) throw new AppError('internal', `No connection details are available for ${row.hostname}.`)
@@ -158,7 +158,7 @@ export class ClusterNodeLinks {
    * Returns the managers available for failover: all known managers, except the manager that the connection
    * settings point to.
    */
-  otherManagers(): readonly LinkRow[] {
+  otherManagers(): readonly NodeConnectionRow[] {
     const saved = this.#getSavedNodeId()
     return this.#knownNodes.all().filter(({ manager, nodeId }) => manager && nodeId !== saved)
   }
@@ -212,7 +212,7 @@ export class ClusterNodeLinks {
    * that worked last time. Returns null if the manager has neither. Does not verify the node ID, because that
    * check takes 20 s if the swarm has no leader.
    */
-  async #tryKnownRoute(row: LinkRow, signal: AbortSignal): Promise<RouteCandidate | null> {
+  async #tryKnownRoute(row: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate | null> {
     const way = (await this.#routes.getCandidates(row)).find(
       (each) => each.way === 'own' || (each.way === row.way && each.way !== 'connection'),
     )
@@ -234,7 +234,7 @@ export class ClusterNodeLinks {
     }
   }
 
-  async #findNewRoute({ nodeId, hostname }: LinkRow, signal: AbortSignal): Promise<RouteCandidate> {
+  async #findNewRoute({ nodeId, hostname }: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate> {
     const host = await this.hostUnlessRefused(nodeId, signal)
     assertActiveManager(hostname, await readMembership(await host.engine(signal), signal))
     const way = this.#nodes.get(nodeId)?.candidate
@@ -268,7 +268,11 @@ export class ClusterNodeLinks {
     return this.#cachedSavedHost
   }
 
-  async test(node: string | undefined, signal: AbortSignal, canPrompt: boolean): Promise<NodeLink[]> {
+  async test(
+    node: string | undefined,
+    signal: AbortSignal,
+    canPrompt: boolean,
+  ): Promise<NodeConnectionInfo[]> {
     this.#assertNotDisconnected()
     const rows = node === undefined ? this.#knownNodes.all() : [this.#knownNodes.get(node)]
     await Promise.all(
@@ -329,7 +333,7 @@ export class ClusterNodeLinks {
    * Tests and saves a custom endpoint for a node. If a secret is omitted, the saved secret for the same SSH
    * account is used.
    */
-  async set(name: string, input: Endpoint, signal: AbortSignal): Promise<NodeLink> {
+  async set(name: string, input: Endpoint, signal: AbortSignal): Promise<NodeConnectionInfo> {
     const row = this.#knownNodes.get(name)
     const { endpoint, ...enteredSecrets } = splitEndpoint(input)
     const before = this.#customRoutes.get(row)
@@ -356,7 +360,7 @@ export class ClusterNodeLinks {
    * Like `set`, but takes an SSH host and account instead of an endpoint. Tries direct SSH first, then SSH
    * through the manager.
    */
-  async setLogin(name: string, input: SshHop, signal: AbortSignal): Promise<NodeLink> {
+  async setLogin(name: string, input: SshHop, signal: AbortSignal): Promise<NodeConnectionInfo> {
     const row = this.#knownNodes.get(name)
     if (this.#simulatedNodeIds.has(row.nodeId))
       throw new AppError(
@@ -389,7 +393,7 @@ export class ClusterNodeLinks {
     return this.link(row.nodeId)
   }
 
-  async clear(node: string): Promise<NodeLink> {
+  async clear(node: string): Promise<NodeConnectionInfo> {
     const row = this.#knownNodes.get(node)
     this.#customRoutes.forget(row)
     await this.#getNodeConnection(row.nodeId).drop()
@@ -398,7 +402,7 @@ export class ClusterNodeLinks {
 
   async remember(node: KnownNode, custom: { endpoint: Endpoint; secrets: EndpointSecrets }): Promise<void> {
     const { endpoint } = splitEndpoint(custom.endpoint)
-    const row: LinkRow = { ...node, way: 'own', own: endpoint, seenAt: '' }
+    const row: NodeConnectionRow = { ...node, way: 'own', own: endpoint, seenAt: '' }
     await this.#customRoutes.save(row, { endpoint, secrets: custom.secrets })
     await this.#nodes.get(node.nodeId)?.drop()
     this.#notify()
@@ -409,7 +413,7 @@ export class ClusterNodeLinks {
     await this.#dropAll()
   }
 
-  #describe(rows: readonly LinkRow[]): Promise<NodeLink[]> {
+  #describe(rows: readonly NodeConnectionRow[]): Promise<NodeConnectionInfo[]> {
     return this.#routes.describe(rows, (nodeId) => this.#nodes.get(nodeId))
   }
 

@@ -1,11 +1,11 @@
 // Connects to a cluster's nodes automatically whenever the cluster connects or reconnects.
 import { isLive } from '../../../shared/model/connection.ts'
-import type { AllNodeLinks, LinkedClusters } from './nodeConnectionManager.ts'
+import type { AllNodeConnections, LinkedClusters } from './nodeConnectionManager.ts'
 
 /** Returns a function that stops watching. */
 export function connectNodes(
   clusters: Pick<LinkedClusters, 'all' | 'snapshot' | 'onChange'>,
-  links: Pick<AllNodeLinks, 'connectAll'>,
+  links: Pick<AllNodeConnections, 'connectAll'>,
 ): () => void {
   /**
    * The time at which each cluster last connected. A new time means that the cluster has reconnected, so

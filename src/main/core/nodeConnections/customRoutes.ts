@@ -5,7 +5,7 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hopsOf, canReuseSecret, findStaleSecretHops } from '../store/endpointSecrets.ts'
 import { owners, type Secrets } from '../store/secrets.ts'
 import type { KnownNodes } from './knownNodes.ts'
-import type { LinkRow } from './nodeConnectionTable.ts'
+import type { NodeConnectionRow } from './nodeConnectionTable.ts'
 
 export interface EndpointWithSecrets {
   readonly endpoint: Endpoint
@@ -23,21 +23,21 @@ export class CustomRoutes {
     this.#secrets = secrets
   }
 
-  get({ nodeId, own }: LinkRow): EndpointWithSecrets | null {
+  get({ nodeId, own }: NodeConnectionRow): EndpointWithSecrets | null {
     return own === null
       ? null
       : { endpoint: own, secrets: this.#secrets.forEndpoint(this.#owner(nodeId), own) }
   }
 
   /** `endpoint` is stored unencrypted, so it must not contain secrets. */
-  async save(row: LinkRow, { endpoint, secrets }: EndpointWithSecrets): Promise<void> {
+  async save(row: NodeConnectionRow, { endpoint, secrets }: EndpointWithSecrets): Promise<void> {
     const owner = this.#owner(row.nodeId)
     this.#knownNodes.put({ ...row, own: endpoint, way: 'own', seenAt: new Date().toISOString() })
     this.#secrets.forgetAll(owner)
     await this.#secrets.saveAll(owner, secrets)
   }
 
-  forget(row: LinkRow): void {
+  forget(row: NodeConnectionRow): void {
     this.#knownNodes.put({ ...row, own: null, way: row.way === 'own' ? null : row.way })
     this.forgetSecrets(row.nodeId)
   }

@@ -3,34 +3,34 @@ import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeRoute } from '../../../shared/model/nodeConnection.ts'
-import type { LinkRow, NodeLinkTable } from './nodeConnectionTable.ts'
+import type { NodeConnectionRow, NodeConnectionTable } from './nodeConnectionTable.ts'
 
 /** How long a node that was added during setup may take to appear in the swarm's node list. */
 const NEW_NODE_GRACE_MS = 60_000
 
 export class KnownNodes {
   readonly #connectionId: string
-  readonly #table: NodeLinkTable
-  readonly #rows: Map<string, LinkRow>
+  readonly #table: NodeConnectionTable
+  readonly #rows: Map<string, NodeConnectionRow>
   #lastNodes: ReadonlyMap<string, SwarmNode> | null = null
 
-  constructor(connectionId: string, table: NodeLinkTable) {
+  constructor(connectionId: string, table: NodeConnectionTable) {
     this.#connectionId = connectionId
     this.#table = table
     this.#rows = new Map(table.list(connectionId).map((row) => [row.nodeId, row]))
   }
 
   /** Sorted by hostname. */
-  all(): readonly LinkRow[] {
+  all(): readonly NodeConnectionRow[] {
     return [...this.#rows.values()].sort(byHostname)
   }
 
-  find(nodeId: string): LinkRow | null {
+  find(nodeId: string): NodeConnectionRow | null {
     return this.#rows.get(nodeId) ?? null
   }
 
   /** Finds a node by ID or hostname. Throws AppError `engine.notFound` unless exactly one node matches. */
-  get(node: string): LinkRow {
+  get(node: string): NodeConnectionRow {
     const row = this.#rows.get(node)
     if (row) return row
     const matches = this.all().filter(({ hostname }) => hostname === node)
@@ -43,7 +43,7 @@ export class KnownNodes {
     return this.all().find(({ way }) => way === 'connection')?.nodeId ?? null
   }
 
-  put(row: LinkRow): void {
+  put(row: NodeConnectionRow): void {
     this.#table.put(this.#connectionId, [row])
     this.#rows.set(row.nodeId, row)
   }
@@ -71,7 +71,7 @@ export class KnownNodes {
     const now = new Date()
     const changed = [...nodes.values()].flatMap((node) => {
       const before = this.#rows.get(node.id)
-      const row: LinkRow = {
+      const row: NodeConnectionRow = {
         nodeId: node.id,
         hostname: node.hostname || (before?.hostname ?? ''),
         address: getNodeAddress(node) || (before?.address ?? ''),
@@ -107,5 +107,5 @@ export function getNodeAddress(node: Pick<SwarmNode, 'address' | 'manager'>): st
   return address
 }
 
-const byHostname = (one: LinkRow, other: LinkRow): number =>
+const byHostname = (one: NodeConnectionRow, other: NodeConnectionRow): number =>
   byName(one.hostname, other.hostname) || (one.nodeId < other.nodeId ? -1 : 1)

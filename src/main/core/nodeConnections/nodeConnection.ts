@@ -2,7 +2,7 @@
 // manager, and uses the first route that works. If that route fails later, all routes are tried again.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import type { NodeLinkState } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { PromptUser, AuthPrompt } from '../dockerEndpoints/transportDeps.ts'
 import type { Host } from '../hosts/host.ts'
@@ -30,7 +30,7 @@ export class NodeConnection {
   readonly #nodeId: string
   readonly #deps: NodeConnectionDeps
   readonly #connection: LazyResource<ReachedNode>
-  #state: NodeLinkState = { state: 'untested' }
+  #state: NodeConnectionState = { state: 'untested' }
   #confirmedAt = 0
   /** Previous connections that are still in use. */
   readonly #draining = new Set<ReachedNode>()
@@ -51,7 +51,7 @@ export class NodeConnection {
     )
   }
 
-  get state(): NodeLinkState {
+  get state(): NodeConnectionState {
     return this.#state
   }
 
@@ -229,7 +229,7 @@ export class NodeConnection {
     this.#setState({ state: 'failed', testedAt: new Date().toISOString(), error: error.toData() })
   }
 
-  #setState(state: NodeLinkState): void {
+  #setState(state: NodeConnectionState): void {
     this.#state = state
     this.#deps.onChange()
   }

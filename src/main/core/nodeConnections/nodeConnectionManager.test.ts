@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { sampleNode } from '../../../testing/state/samples.ts'
 import { connectNodes } from './connectNodes.ts'
 import {
@@ -144,7 +144,7 @@ it('retries a node when the swarm reports it as ready again', async () => {
 })
 
 describe('a node that prompts for a one-time code', () => {
-  const waitForState = async (expected: string): Promise<NodeLink['state']> => {
+  const waitForState = async (expected: string): Promise<NodeConnectionInfo['state']> => {
     for await (const [, second] of fixture.links.watch(id, never))
       if (second?.state.state === expected) return second.state
     throw new Error('the watch ended early')

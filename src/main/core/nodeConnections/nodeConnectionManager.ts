@@ -1,17 +1,17 @@
 // Manages the node connections of all clusters.
 import { isDeepStrictEqual } from 'node:util'
 import { watchChanges } from '../jobs/watchChanges.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
 import type { Store } from '../store/store.ts'
-import { ClusterNodeLinks } from './clusterNodeConnections.ts'
-import type { KnownNode, NodeLinks, NodesSnapshot, FallbackManager } from './nodeConnections.ts'
+import { ClusterNodeConnections } from './clusterNodeConnections.ts'
+import type { KnownNode, NodeConnections, NodesSnapshot, FallbackManager } from './nodeConnections.ts'
 import type { CurrentRoute } from './nodeRoutes.ts'
-import { createNodeLinkTable, type NodeLinkTable } from './nodeConnectionTable.ts'
+import { createNodeConnectionTable, type NodeConnectionTable } from './nodeConnectionTable.ts'
 
 export interface LinkedClusters {
   all(): ReadonlyArray<{ readonly id: string }>
@@ -21,13 +21,13 @@ export interface LinkedClusters {
   onChange(listener: () => void): () => void
 }
 
-export class AllNodeLinks implements NodeLinks {
+export class AllNodeConnections implements NodeConnections {
   readonly #clusters: LinkedClusters
   readonly #store: Pick<Store, 'database' | 'secrets'>
   readonly #openHost: OpenHost
   readonly #transportDeps: TransportDeps
-  readonly #table: NodeLinkTable
-  readonly #byConnection = new Map<string, ClusterNodeLinks>()
+  readonly #table: NodeConnectionTable
+  readonly #byConnection = new Map<string, ClusterNodeConnections>()
   readonly #stopListening: () => void
 
   constructor(deps: {
@@ -40,7 +40,7 @@ export class AllNodeLinks implements NodeLinks {
     this.#store = deps.store
     this.#openHost = deps.openHost
     this.#transportDeps = deps.transportDeps
-    this.#table = createNodeLinkTable(deps.store.database)
+    this.#table = createNodeConnectionTable(deps.store.database)
     this.#stopListening = deps.clusters.onChange(() => this.#sync())
   }
 
@@ -90,9 +90,9 @@ export class AllNodeLinks implements NodeLinks {
     return this.#getLinks(connectionId).savedName()
   }
 
-  async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NodeLink[]> {
+  async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NodeConnectionInfo[]> {
     const links = this.#getLinks(connectionId)
-    let previous: NodeLink[] | null = null
+    let previous: NodeConnectionInfo[] | null = null
     for await (const _ of watchChanges((listener) => links.onChange(listener), signal, 100)) {
       const current = await links.links()
       if (previous !== null && isDeepStrictEqual(current, previous)) continue
@@ -106,7 +106,7 @@ export class AllNodeLinks implements NodeLinks {
     nodeId: string | undefined,
     signal: AbortSignal,
     canPrompt = false,
-  ): Promise<NodeLink[]> {
+  ): Promise<NodeConnectionInfo[]> {
     return this.#getLinks(connectionId).test(nodeId, signal, canPrompt)
   }
 
@@ -127,7 +127,7 @@ export class AllNodeLinks implements NodeLinks {
     nodeId: string,
     endpoint: Endpoint,
     signal: AbortSignal,
-  ): Promise<NodeLink> {
+  ): Promise<NodeConnectionInfo> {
     return this.#getLinks(connectionId).set(nodeId, endpoint, signal)
   }
 
@@ -136,11 +136,11 @@ export class AllNodeLinks implements NodeLinks {
     nodeId: string,
     login: SshHop,
     signal: AbortSignal,
-  ): Promise<NodeLink> {
+  ): Promise<NodeConnectionInfo> {
     return this.#getLinks(connectionId).setLogin(nodeId, login, signal)
   }
 
-  async clear(connectionId: string, nodeId: string): Promise<NodeLink> {
+  async clear(connectionId: string, nodeId: string): Promise<NodeConnectionInfo> {
     return this.#getLinks(connectionId).clear(nodeId)
   }
 
@@ -174,12 +174,12 @@ export class AllNodeLinks implements NodeLinks {
   }
 
   /** Throws AppError `connection.notFound` if the cluster connection does not exist. */
-  #getLinks(connectionId: string): ClusterNodeLinks {
+  #getLinks(connectionId: string): ClusterNodeConnections {
     this.#clusters.route(connectionId)
     const existing = this.#byConnection.get(connectionId)
     if (existing) return existing
     const clusters = this.#clusters
-    const links = new ClusterNodeLinks({
+    const links = new ClusterNodeConnections({
       connectionId,
       table: this.#table,
       secrets: this.#store.secrets,

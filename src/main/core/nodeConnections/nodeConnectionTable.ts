@@ -6,7 +6,7 @@ import { nodeRoute, type NodeRoute } from '../../../shared/model/nodeConnection.
 import { withStoreErrors } from '../store/database.ts'
 import type { KnownNode } from './nodeConnections.ts'
 
-export interface LinkRow extends KnownNode {
+export interface NodeConnectionRow extends KnownNode {
   /** The connection method that last reached this node, or null if none has. */
   readonly way: NodeRoute | null
   /** The custom endpoint for this node, without secrets. */
@@ -16,11 +16,11 @@ export interface LinkRow extends KnownNode {
 }
 
 /** All functions throw AppError `store.failed` on SQLite errors. */
-export interface NodeLinkTable {
-  list(connectionId: string): LinkRow[]
+export interface NodeConnectionTable {
+  list(connectionId: string): NodeConnectionRow[]
   /** Looks up a node's hostname across all connections. Returns null if unknown. */
   readonly nameOf: (nodeId: string) => string | null
-  put(connectionId: string, rows: readonly LinkRow[]): void
+  put(connectionId: string, rows: readonly NodeConnectionRow[]): void
   remove(connectionId: string, nodeIds: readonly string[]): void
   /**
    * Forgets which connection method reached each node, but keeps custom endpoints. Call this after the
@@ -39,7 +39,7 @@ const row = z.object({
   seen_at: z.string(),
 })
 
-export function createNodeLinkTable(database: DatabaseSync): NodeLinkTable {
+export function createNodeConnectionTable(database: DatabaseSync): NodeConnectionTable {
   const inTransaction = (operation: string, work: () => void): void =>
     withStoreErrors(operation, () => {
       database.exec('BEGIN IMMEDIATE')
@@ -98,7 +98,7 @@ export function createNodeLinkTable(database: DatabaseSync): NodeLinkTable {
   }
 }
 
-function readRow(value: unknown): LinkRow {
+function readRow(value: unknown): NodeConnectionRow {
   const each = row.parse(value)
   // Keep the node even if its endpoint cannot be parsed. A newer Swarmdeck release may have stored it.
   const own = each.own === null ? null : endpoint.safeParse(JSON.parse(each.own))

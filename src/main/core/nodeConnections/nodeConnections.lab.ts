@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
@@ -46,14 +46,14 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
     await app.handlers.connections.connect({ id: connectionId }, context)
     await app.handlers.cluster.statistics({ connectionId }, context)
   }
-  const test = async (node?: string): Promise<NodeLink[]> => {
+  const test = async (node?: string): Promise<NodeConnectionInfo[]> => {
     const found = await app.handlers.nodes.testLink(
       { connectionId, ...(node === undefined ? {} : { node }) },
       context,
     )
     return found.map((link) => link)
   }
-  const testNode = async (node: string): Promise<NodeLink> => (await test(node))[0]!
+  const testNode = async (node: string): Promise<NodeConnectionInfo> => (await test(node))[0]!
   /** Runs `work` while node3 accepts SSH only from other nodes, not from this computer. */
   async function withNode3Firewalled(work: () => Promise<void>): Promise<void> {
     const rule = [

@@ -2,7 +2,7 @@
 // A route is one method of connecting to a node, such as direct SSH or SSH through a manager.
 import type { Endpoint, LinkState, SshHop, UnusableManager } from '../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { Host } from '../hosts/host.ts'
 
@@ -45,7 +45,7 @@ export class NoFallbackManagerError extends Error {
   }
 }
 
-export interface NodeLinks {
+export interface NodeConnections {
   /**
    * Connects to a node and returns its host. The host is shared, so the caller must not close it.
    *
@@ -75,7 +75,7 @@ export interface NodeLinks {
    * Yields the list of node connections immediately and after each change, until `signal` aborts. It does not
    * test the connections.
    */
-  watch(connectionId: string, signal: AbortSignal): AsyncIterable<NodeLink[]>
+  watch(connectionId: string, signal: AbortSignal): AsyncIterable<NodeConnectionInfo[]>
   /**
    * Tests the connection to one node, or to all nodes if `nodeId` is undefined. Failures are returned, not
    * thrown.
@@ -86,14 +86,24 @@ export interface NodeLinks {
     nodeId: string | undefined,
     signal: AbortSignal,
     canPrompt?: boolean,
-  ): Promise<NodeLink[]>
+  ): Promise<NodeConnectionInfo[]>
   /** Responds to a node's pending SSH login prompt. Pass null as `answers` to cancel the login. */
   answer(connectionId: string, nodeId: string, askId: string, answers: readonly string[] | null): void
   /** Saves a custom endpoint and its secrets, after verifying that the endpoint reaches the right node. */
-  set(connectionId: string, nodeId: string, endpoint: Endpoint, signal: AbortSignal): Promise<NodeLink>
+  set(
+    connectionId: string,
+    nodeId: string,
+    endpoint: Endpoint,
+    signal: AbortSignal,
+  ): Promise<NodeConnectionInfo>
   /** Like `set`, but takes an SSH host and account. Tries direct SSH first, then SSH through the manager. */
-  setLogin(connectionId: string, nodeId: string, login: SshHop, signal: AbortSignal): Promise<NodeLink>
-  clear(connectionId: string, nodeId: string): Promise<NodeLink>
+  setLogin(
+    connectionId: string,
+    nodeId: string,
+    login: SshHop,
+    signal: AbortSignal,
+  ): Promise<NodeConnectionInfo>
+  clear(connectionId: string, nodeId: string): Promise<NodeConnectionInfo>
   /** Saves the endpoint that was used to set up a server, so that the new node can be reached immediately. */
   remember(
     connectionId: string,

@@ -2,7 +2,7 @@
 // and describes them for the UI.
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { getOsUsername } from '../ssh/sshConfig.ts'
 import { resolveSshRoute } from '../ssh/sshRoute.ts'
@@ -10,7 +10,7 @@ import { getCustomIdentityFiles } from '../ssh/sshSettings.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
 import type { FallbackManager } from './nodeConnections.ts'
-import type { LinkRow } from './nodeConnectionTable.ts'
+import type { NodeConnectionRow } from './nodeConnectionTable.ts'
 import type { NodeConnection } from './nodeConnection.ts'
 import type { CustomRoutes } from './customRoutes.ts'
 import {
@@ -62,7 +62,7 @@ export class NodeRoutes {
    * Returns the connection methods to try for a node, in order. Throws AppError `nodeLink.none`
    * if there are none.
    */
-  async getCandidates(row: LinkRow): Promise<readonly RouteCandidate[]> {
+  async getCandidates(row: NodeConnectionRow): Promise<readonly RouteCandidate[]> {
     const routes = this.#deriveRoutes(row, await this.#getConnectionRoute())
     if (routes.length === 0) throw createNoRouteError(row, this.#deps.route().endpoint)
     return routes
@@ -78,9 +78,9 @@ export class NodeRoutes {
 
   /** @param getNodeConnection returns the connection object for a node, if one has been created */
   async describe(
-    rows: readonly LinkRow[],
+    rows: readonly NodeConnectionRow[],
     getNodeConnection: (nodeId: string) => NodeConnection | undefined,
-  ): Promise<NodeLink[]> {
+  ): Promise<NodeConnectionInfo[]> {
     const connection = await this.#getConnectionRoute()
     return rows.map((row) => {
       const node = getNodeConnection(row.nodeId)
@@ -98,7 +98,7 @@ export class NodeRoutes {
     })
   }
 
-  #deriveRoutes(row: LinkRow, connection: ConnectionRoute): readonly RouteCandidate[] {
+  #deriveRoutes(row: NodeConnectionRow, connection: ConnectionRoute): readonly RouteCandidate[] {
     const { address, way: remembered, nodeId } = row
     const { customRoutes, connected } = this.#deps
     return getRouteCandidates(
@@ -121,7 +121,7 @@ export class NodeRoutes {
 
 const keyOf = ({ endpoint, secrets }: CurrentRoute): string => JSON.stringify([endpoint, secrets])
 
-function createNoRouteError({ hostname }: LinkRow, { kind }: Endpoint): AppError {
+function createNoRouteError({ hostname }: NodeConnectionRow, { kind }: Endpoint): AppError {
   const name = hostname === '' ? 'this node' : hostname
   if (kind === 'tls')
     return new AppError(

@@ -11,7 +11,7 @@ import { requestJson } from '../docker/readRequests.ts'
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'
 import { list, parseRecord, text } from '../docker/fieldSchemas.ts'
 import { readNodeCertificate } from './nodeCertificate.ts'
-import type { NodeLinks } from './nodeConnections.ts'
+import type { NodeConnections } from './nodeConnections.ts'
 
 const tlsInfo = z.object({ TrustRoot: text, CertIssuerPublicKey: text }).nullish()
 const nodesRecord = list(
@@ -61,7 +61,7 @@ export async function* watchCertificates(
   connectionId: string,
   deps: {
     readonly engine: (signal: AbortSignal) => Promise<Engine>
-    readonly links: Pick<NodeLinks, 'hostUnlessRefused'>
+    readonly links: Pick<NodeConnections, 'hostUnlessRefused'>
     readonly intervals?: Partial<typeof defaultIntervals>
   },
   signal: AbortSignal,
@@ -111,7 +111,7 @@ export async function* watchCertificates(
 async function readCertificate(
   connectionId: string,
   nodeId: string,
-  links: Pick<NodeLinks, 'hostUnlessRefused'>,
+  links: Pick<NodeConnections, 'hostUnlessRefused'>,
   slots: Semaphore,
   signal: AbortSignal,
 ): Promise<ReadResult> {

@@ -64,15 +64,15 @@ function parseListedKey(key: ListedKey): ParsedKey[] {
 export async function matchAgentKeys(
   files: readonly string[],
   found: FoundAgent | NoAgent,
-): Promise<{ readonly held: readonly ParsedKey[]; readonly others: readonly string[] }> {
-  if (found.agent === null) return { held: [], others: files }
+): Promise<{ readonly agentKeys: readonly ParsedKey[]; readonly others: readonly string[] }> {
+  if (found.agent === null) return { agentKeys: [], others: files }
   const held = new Map<string, ParsedKey>()
   for (const file of files) {
     const publicKey = await readPublicKey(file)
     const key = found.keys.find((each) => publicKey?.equals(each.getPublicSSH()) === true)
     if (key !== undefined) held.set(file, key)
   }
-  return { held: [...new Set(held.values())], others: files.filter((each) => !held.has(each)) }
+  return { agentKeys: [...new Set(held.values())], others: files.filter((each) => !held.has(each)) }
 }
 
 /**

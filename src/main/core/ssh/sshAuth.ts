@@ -42,14 +42,14 @@ export interface SystemSshFallback {
   /** `user@host` as the user entered it. */
   readonly name: string
   /** Descriptions of the credentials, for error messages. */
-  readonly proofs: readonly string[]
+  readonly credentialLabels: readonly string[]
   readonly settings: SshSettings
   readonly ask: PromptUser | null
   /**
    * Whether ssh may prompt for a second factor. True only if the server requires a key first. Otherwise ssh
    * could ask for a password and log in without the key.
    */
-  readonly asksNext: boolean
+  readonly allowsPrompts: boolean
 }
 
 interface SshCredential {
@@ -83,7 +83,7 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
       if (found.agent === null)
         throw new AppError('ssh.agentMissing', `No SSH agent is available: ${found.reason}.`)
       if (found.keys.length === 0) throw new AppError('ssh.agentMissing', 'The SSH agent has no usable keys.')
-      const { held } = await matchAgentKeys(context.settings.identityFiles, found)
+      const { agentKeys: held } = await matchAgentKeys(context.settings.identityFiles, found)
       const others =
         context.settings.identitiesOnly && held.length > 0
           ? []
@@ -103,7 +103,7 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
         if (!(error instanceof AppError)) throw error
         // Like ssh, accept a public key file if the agent holds the private key.
         const found = await findAgent(context.settings.identityAgent, context.deps)
-        const { held } = await matchAgentKeys([path], found)
+        const { agentKeys: held } = await matchAgentKeys([path], found)
         if (held.length > 0)
           return createLogin(hop, singleKeyContext, toAgentCredentials(username, found, held))
         if (error.code !== 'ssh.keyUnsupported') throw error
@@ -144,7 +144,7 @@ async function prepareAutoLogin(hop: SshHop, context: LoginContext): Promise<Log
   const credentials: SshCredential[] = []
   const problems: KeyProblem[] = []
   const found = await findAgent(settings.identityAgent, deps)
-  const { held, others } = await matchAgentKeys(settings.identityFiles, found)
+  const { agentKeys: held, others } = await matchAgentKeys(settings.identityFiles, found)
   const configuredFiles = getCustomIdentityFiles(settings, deps.homeDir)
   const offerAgent = (keys: readonly ParsedKey[]): void => {
     credentials.push(...toAgentCredentials(hop.user, found, keys))
@@ -303,10 +303,10 @@ function createLogin(
         ? null
         : {
             name: hopName(hop),
-            proofs: found,
+            credentialLabels: found,
             settings: context.settings,
             ask: context.ask,
-            asksNext: !accepts.includes('keyboard-interactive'),
+            allowsPrompts: !accepts.includes('keyboard-interactive'),
           }
     return fallback
   }

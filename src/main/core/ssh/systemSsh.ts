@@ -74,14 +74,14 @@ export interface SystemLogin {
   /** The host key that was just verified. ssh is configured to accept only this key. */
   readonly hostKey: HostKey
   /** Labels of the credentials, for use in error messages. See `findSystemSshCredentials`. */
-  readonly proofs: readonly string[]
+  readonly credentialLabels: readonly string[]
   /** Null if the user cannot be prompted. */
   readonly ask: PromptUser | null
   /**
    * Whether ssh may prompt for a second factor. True only if the server requires a key first. Otherwise ssh
    * could ask for a password and log in without the key.
    */
-  readonly asksNext: boolean
+  readonly allowsPrompts: boolean
 }
 
 /**
@@ -97,10 +97,14 @@ export async function logInWithSystemSsh(
   signal: AbortSignal,
 ): Promise<HopClient> {
   const createError = (code: 'ssh.authFailed' | 'ssh.keyUnsupported', reason: string): AppError =>
-    new AppError(code, `Cannot log in to ${login.name} with ${login.proofs.join(' and ')}: ${reason}.`, {
-      hint: 'Run ssh -v in a terminal for details. If the key has a passphrase, first add it to the SSH agent with ssh-add.',
-      details: { hop: login.index },
-    })
+    new AppError(
+      code,
+      `Cannot log in to ${login.name} with ${login.credentialLabels.join(' and ')}: ${reason}.`,
+      {
+        hint: 'Run ssh -v in a terminal for details. If the key has a passphrase, first add it to the SSH agent with ssh-add.',
+        details: { hop: login.index },
+      },
+    )
   if (deps.platform === 'win32')
     throw createError('ssh.keyUnsupported', 'ssh on Windows cannot share its connection with other programs')
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-'))
@@ -118,7 +122,7 @@ export async function logInWithSystemSsh(
     const port = typeof address === 'object' && address ? address.port : 0
     const args = [...control, ...masterOptions(login, knownHosts), '-p', String(port), '--', '127.0.0.1']
     const env = withAgent(login.settings.identityAgent ?? DEFAULT_AGENT, deps.env)
-    const askpass = login.ask && login.asksNext ? await createAskpass(folder, deps) : null
+    const askpass = login.ask && login.allowsPrompts ? await createAskpass(folder, deps) : null
     const master = startProcess(['ssh', ...args], { env: { ...env, ...askpass?.env } })
     master.stdin.end()
     const canceled = new AbortController()
@@ -207,7 +211,10 @@ async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpa
   }
 }
 
-const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHosts: string): string[] => [
+const masterOptions = (
+  { user, settings, ask, allowsPrompts: asksNext }: SystemLogin,
+  knownHosts: string,
+): string[] => [
   '-MNT',
   '-l',
   user,

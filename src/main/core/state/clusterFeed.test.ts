@@ -223,7 +223,7 @@ describe('the cluster feed', () => {
     } as const
     const since = new Date().toISOString()
     const outage = { since, lastLiveAt: since, attempt: 1, nextTryAt: null, error }
-    link.become({ state: 'reconnecting', ...outage })
+    link.setState({ state: 'reconnecting', ...outage })
     await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'link.lost' })
     expect(feed.state.services.size).toBe(1)
     await eventually(() => expect(changes.at(-1)?.link).toMatchObject({ state: 'reconnecting' }))

@@ -41,7 +41,7 @@ export interface FeedConnection {
    * Called if the connected manager is locked or may be restarting, so that the connection can fail over to
    * another manager.
    */
-  doubt?(error: AppError): void
+  requestFailover?(error: AppError): void
 }
 
 /** Retry interval for a cluster that cannot be read. */
@@ -426,9 +426,9 @@ export class ClusterFeed {
   /** Whether the error could be a temporary result of Docker restarting on a manager. */
   #mayBeRestarting(problem: AppError): boolean {
     if (!this.#wasManager) return false
-    if (problem.code === 'swarm.locked') this.#connection.doubt?.(problem)
+    if (problem.code === 'swarm.locked') this.#connection.requestFailover?.(problem)
     if (!mayIndicateRestart(problem)) return false
-    this.#connection.doubt?.(problem)
+    this.#connection.requestFailover?.(problem)
     this.#restartingSince ??= performance.now()
     // Use a shorter grace period before the first sync. Docker has only just accepted the connection, so it
     // cannot be shutting down. At worst it is still starting, which takes less time than a full restart.

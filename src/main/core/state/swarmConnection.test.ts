@@ -27,12 +27,12 @@ class FakeLink implements ManagerConnection {
     // A stub is enough, because the tests only compare engines by identity.
     this.fakeEngine = Object.create({ engineVersion: host })
   }
-  become(state: LinkState): void {
+  setState(state: LinkState): void {
     this.state = state
     for (const listener of this.listeners) listener(state)
   }
   up(): void {
-    this.become({
+    this.setState({
       state: 'connected',
       since: now(),
       via: 'ssh-stream',
@@ -42,7 +42,7 @@ class FakeLink implements ManagerConnection {
     })
   }
   lost(lastLiveAt = now()): void {
-    this.become({
+    this.setState({
       state: 'reconnecting',
       since: now(),
       lastLiveAt,
@@ -57,10 +57,10 @@ class FakeLink implements ManagerConnection {
   }
   connect(): void {
     if (this.isReachable) this.up()
-    else this.become({ state: 'failed', since: now(), lastLiveAt: null, nextTryAt: now(), error: silence })
+    else this.setState({ state: 'failed', since: now(), lastLiveAt: null, nextTryAt: now(), error: silence })
   }
   retryNow = (): void => this.connect()
-  disconnect = async (): Promise<void> => this.become({ state: 'idle' })
+  disconnect = async (): Promise<void> => this.setState({ state: 'idle' })
   engine = (): Engine => this.fakeEngine
   answer = (): void => {}
   close = async (): Promise<void> => void (this.closed = true)
@@ -196,7 +196,7 @@ test('fails over if the saved manager is down from the start, and again if the f
 
 test('does not fail over after an authentication failure or a manual disconnect', async () => {
   const error = new AppError('ssh.authFailed', 'Wrong password.').toData()
-  saved().become({ state: 'failed', since: now(), lastLiveAt: null, nextTryAt: null, error })
+  saved().setState({ state: 'failed', since: now(), lastLiveAt: null, nextTryAt: null, error })
   await advance(60)
   expect(links).toHaveLength(1)
   saved().lost()
@@ -211,17 +211,17 @@ test('immediately leaves a manager that cannot read the swarm, but lets the user
   savedError = locked
   link.connect()
   couldLead = false
-  link.doubt(locked)
+  link.requestFailover(locked)
   await advance(0)
   expect(inUse(), 'one of two managers is not a quorum').toBe('saved')
   couldLead = true
-  link.doubt(locked)
+  link.requestFailover(locked)
   await advance(0)
   expect(link.state).toMatchObject({
     failover: { to: 'node2', answers: true, error: { code: 'swarm.locked' } },
   })
   link.retryNow()
-  link.doubt(locked)
+  link.requestFailover(locked)
   await advance(10)
   expect(inUse()).toBe('saved')
 })
@@ -237,7 +237,7 @@ test('returns to the saved manager if the fallback cannot read the swarm either'
   saved().up()
   await advance(3)
   expect(inUse()).toBe('saved')
-  link.doubt(locked)
+  link.requestFailover(locked)
   await advance(60)
   expect(inUse()).toBe('saved')
 })
@@ -246,7 +246,7 @@ test('reports "not part of a swarm" as a restart, unless the error persists', as
   const left = new AppError('swarm.none', 'node1 is not part of a swarm.')
   savedError = left
   link.connect()
-  link.doubt(left)
+  link.requestFailover(left)
   await advance(10)
   expect(link.state).toMatchObject({ failover: { to: 'node2', error: { code: 'docker.notRunning' } } })
   await advance(10)

@@ -149,7 +149,7 @@ export class SwarmConnection {
   }
 
   /** Starts a failover if possible. Call this if the saved manager responds but is restarting or locked. */
-  doubt(error: AppError): void {
+  requestFailover(error: AppError): void {
     if (this.#isSavedForced || this.#fallback !== null || this.#search !== null) return
     if (this.#saved.state.state !== 'connected' || !this.#deps.others.couldLead()) return
     this.#setSavedError(error.toData())

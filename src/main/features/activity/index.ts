@@ -14,7 +14,7 @@ interface ActivityFeatureDeps {
 }
 
 export function createActivityFeature(
-  { store, clusters, nodeLinks, deps }: Core,
+  { store, clusters, nodeConnections, deps }: Core,
   { recordOomKill }: ActivityFeatureDeps,
 ) {
   const activityStore = createActivityStore(store.database)
@@ -28,8 +28,8 @@ export function createActivityFeature(
         : activityStore,
     swarmOf: (id) => store.swarms.get(id),
     containerEnd: async (id, taskId, signal) => {
-      const host = nodeLinks.hostUnlessRefused.bind(nodeLinks)
-      const exit = await readContainerExit({ clusters, nodeLinks: { host } }, id, taskId, signal)
+      const host = nodeConnections.hostUnlessRefused.bind(nodeConnections)
+      const exit = await readContainerExit({ clusters, nodeConnections: { host } }, id, taskId, signal)
       // Do not record OOM kills in the demo, because its container exits are simulated.
       if (exit.outOfMemory && !clusters.connection(id).demo) {
         const age = clusterTime(clusters.snapshot(id)?.info ?? null, Date.now()) - exit.endedAt

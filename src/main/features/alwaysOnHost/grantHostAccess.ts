@@ -16,7 +16,7 @@ import type { RemoteHost } from './remoteHost.ts'
 import type { DestinationMatch } from './matchDestinations.ts'
 import type { StackDeps } from './moveStacks.ts'
 
-export type AccessDeps = Pick<Core, 'transportDeps' | 'openHost' | 'nodeLinks'> &
+export type AccessDeps = Pick<Core, 'transportDeps' | 'openHost' | 'nodeConnections'> &
   Pick<StackDeps, 'store' | 'clusters'>
 
 /** Appends a key to the user's authorized_keys, unless it is already there. */
@@ -178,7 +178,7 @@ export async function authorizeAlwaysOnKey(
   route: readonly RouteHop[],
   secrets: EndpointSecrets,
   { key, name }: RemoteHost,
-  { clusters, openHost, nodeLinks }: AccessDeps,
+  { clusters, openHost, nodeConnections }: AccessDeps,
   signal: AbortSignal,
 ): Promise<string[]> {
   if (key === null || endpoint.kind !== 'ssh') return []
@@ -210,7 +210,7 @@ export async function authorizeAlwaysOnKey(
     .catch(() => null)
   const nodeTargets = [...(state?.nodes.values() ?? [])].map((node) => ({
     where: node.hostname,
-    reach: async () => authorize(await nodeLinks.host(id, node.id, signal)),
+    reach: async () => authorize(await nodeConnections.host(id, node.id, signal)),
   }))
   const problems = await Promise.all(
     [...routeTargets, ...nodeTargets].map(({ where, reach: connectAndAuthorize }) =>

@@ -123,7 +123,7 @@ export async function planMove(
       const why = getStayReason(rule)
       return why === null ? [] : [{ name: rule.name, why }]
     }),
-    stacks: [...stacks.ahead.keys()],
+    stacks: [...stacks.outdatedOnHost.keys()],
     gitLogins: [...stacks.gitLogins],
     registryLogins: [...stacks.registryLogins],
     destinations: findMissingDestinations(rules, destinations).map((each) => each.remoteName),

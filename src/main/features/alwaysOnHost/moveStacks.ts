@@ -31,7 +31,7 @@ export interface PlannedStacks {
    */
   readonly repositories: ReadonlyMap<string, string>
   /** For each stack that is outdated on the always-on host, the start time of the host's newest revision. */
-  readonly ahead: ReadonlyMap<string, string>
+  readonly outdatedOnHost: ReadonlyMap<string, string>
   /** Git servers whose credentials are stored locally but not on the always-on host. */
   readonly gitLogins: readonly string[]
   readonly registryLogins: readonly string[]
@@ -77,7 +77,7 @@ export async function planStacks(
     swarmId,
     newest,
     repositories,
-    ahead: outdatedOnHost,
+    outdatedOnHost,
     gitLogins: [...new Set(urls.flatMap((url) => gitServerOf(url) ?? []))].filter(
       (server) =>
         store.secrets.get(owners.gitServer(server)) !== null &&
@@ -121,7 +121,7 @@ export function findBranchTrackingProblem(
  * are copied first, because a rule on the host may deploy a revision as soon as it arrives.
  */
 export async function moveStacks(
-  { swarmId, ahead: outdatedOnHost, gitLogins, registryLogins }: PlannedStacks,
+  { swarmId, outdatedOnHost, gitLogins, registryLogins }: PlannedStacks,
   connectionId: string,
   { client }: RemoteHost,
   { store, stacks, savedCredentials }: StackDeps,

@@ -25,7 +25,7 @@ const withAttachments = (spec: RawSpec, networks: readonly Attachment[]): RawSpe
 type NetworkRef = Pick<Network, 'id' | 'name'>
 
 export interface ResolvedNetworks {
-  readonly wanted: readonly NetworkRef[]
+  readonly desired: readonly NetworkRef[]
   /** Every network that a service can join. */
   readonly all: readonly NetworkRef[]
 }
@@ -60,7 +60,7 @@ export async function findNetworks(
             ]
     throw new AppError('input.invalid', message, { field: 'networks', hint })
   })
-  return { wanted, all }
+  return { desired: wanted, all }
 }
 
 /**
@@ -69,7 +69,7 @@ export async function findNetworks(
  */
 export function withNetworks(
   spec: RawSpec,
-  { wanted, all }: ResolvedNetworks,
+  { desired: wanted, all }: ResolvedNetworks,
   proxyNetwork: string | null,
 ): RawSpec {
   const current = attachmentsOf(spec)

@@ -95,14 +95,14 @@ it('a local volume pins the app to its node until it is removed, and bind mounts
       ContainerSpec: { ...first.TaskTemplate.ContainerSpec, Mounts: [bind] },
     },
   })
-  const volumes = { wanted: [{ path: '/data', volume: { name: 'uploads', ...local } }], pinnedTo: 'node2' }
+  const volumes = { desired: [{ path: '/data', volume: { name: 'uploads', ...local } }], pinnedTo: 'node2' }
   const pinned = withSettings(before, settings, record, { ...resources, volumes })
   expect(pinned.TaskTemplate).toMatchObject({
     ContainerSpec: { Mounts: [bind, { Type: 'volume', Source: 'uploads', Target: '/data' }] },
     Placement: { Constraints: [expect.stringContaining('swarmdeck'), 'node.hostname==node2'] },
   })
   const kept = readAppRecord(labelsOf(pinned)) ?? record
-  const free = withSettings(pinned, settings, kept, { ...resources, volumes: { wanted: [], pinnedTo: '' } })
+  const free = withSettings(pinned, settings, kept, { ...resources, volumes: { desired: [], pinnedTo: '' } })
   expect(free.TaskTemplate).toMatchObject({
     ContainerSpec: { Mounts: [bind] },
     Placement: { Constraints: [expect.stringContaining('swarmdeck')] },
@@ -111,12 +111,16 @@ it('a local volume pins the app to its node until it is removed, and bind mounts
 
 it("attaches the listed networks, keeps aliases and always keeps Traefik's network", () => {
   const all = ['traefik', 'shop_backend', 'mail'].map((name) => ({ id: `${name}-id`, name }))
-  const joinNetworks = (spec: RawSpec, names: readonly string[], wanted: Partial<Settings> = {}): RawSpec => {
-    const networks = { all, wanted: all.filter(({ name }) => names.includes(name)) }
+  const joinNetworks = (
+    spec: RawSpec,
+    names: readonly string[],
+    desired: Partial<Settings> = {},
+  ): RawSpec => {
+    const networks = { all, desired: all.filter(({ name }) => names.includes(name)) }
     const proxy = parseProxyConfig(
       parseTraefikArgs(['--providers.swarm.network=traefik', '--entryPoints.web.address=:80']),
     )
-    return withSettings(spec, { ...settings, ...wanted }, record, {
+    return withSettings(spec, { ...settings, ...desired }, record, {
       ...resources,
       proxy,
       network: 'traefik-id',

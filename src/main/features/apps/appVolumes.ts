@@ -11,7 +11,7 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { mountAt, mountedSpec, mountsOf, resolveVolumeOptions, type VolumeSpec } from '../storage/index.ts'
 
 export interface ResolvedVolumes {
-  readonly wanted: ReadonlyArray<{ readonly path: string; readonly volume: VolumeSpec }>
+  readonly desired: ReadonlyArray<{ readonly path: string; readonly volume: VolumeSpec }>
   /** Hostname of the node that the app must stay on. Empty if it has no local volumes. */
   readonly pinnedTo: string
 }
@@ -63,7 +63,7 @@ export async function findVolumes(
   const keepsVolume = volumes.some(({ name }) => service?.data.localVolumes.includes(name))
   const pinnedNode = service && keepsVolume ? findPinnedNode(service, state.nodes.values()) : null
   return {
-    wanted: found.map(({ path, volume }) => ({ path, volume })),
+    desired: found.map(({ path, volume }) => ({ path, volume })),
     pinnedTo: nodesByLocalVolume.length === 0 ? '' : (pinnedNode?.hostname ?? targetHost),
   }
 }
@@ -86,7 +86,7 @@ const hostnameConstraint = (hostname: string): string => `node.hostname==${hostn
  */
 export function withVolumes(
   spec: RawSpec,
-  { wanted, pinnedTo }: ResolvedVolumes,
+  { desired: wanted, pinnedTo }: ResolvedVolumes,
   previousHostname: string,
   isVersionConstraint: (constraint: string) => boolean,
 ): RawSpec {

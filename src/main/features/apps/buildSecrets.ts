@@ -46,12 +46,12 @@ const mergeSecrets = (
 export interface BuildSecretsInput {
   readonly dockerfile: string
   /** The values that the user entered. If undefined, the stored values are used. */
-  readonly given: Readonly<Record<string, string>> | undefined
+  readonly entered: Readonly<Record<string, string>> | undefined
   readonly stored: Readonly<Record<string, string>>
 }
 
 /** `missing` lists the secrets that the Dockerfile uses but that have no value. */
-export function resolveBuildSecrets({ dockerfile, given: entered, stored }: BuildSecretsInput): {
+export function resolveBuildSecrets({ dockerfile, entered, stored }: BuildSecretsInput): {
   readonly secrets: Record<string, string>
   readonly missing: readonly string[]
 } {

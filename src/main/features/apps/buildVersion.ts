@@ -59,7 +59,7 @@ export async function buildVersion(
   const context = await prepareBuildContext(tools.context(action.context), dockerfile)
   const { secrets, missing } = resolveBuildSecrets({
     dockerfile,
-    given: action.buildSecrets,
+    entered: action.buildSecrets,
     stored: storedSecrets,
   })
   assertSecretsSaved(missing, currentRecord?.buildSecrets ?? [])

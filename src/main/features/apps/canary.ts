@@ -87,7 +87,7 @@ interface CanaryOptions {
   readonly app: string
   readonly version: AppVersion
   /** Takes the spec of the app's live service and returns a spec that runs the new version. */
-  readonly wanted: (live: RawSpec) => RawSpec
+  readonly buildSpec: (live: RawSpec) => RawSpec
   /** The X-Registry-Auth header for the image. */
   readonly registryAuth: string | undefined
   readonly check: NewVersion['check']
@@ -99,7 +99,7 @@ interface CanaryOptions {
 export async function* runCanary(
   stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
-  { app, version, wanted: applyVersion, registryAuth, check }: CanaryOptions,
+  { app, version, buildSpec: applyVersion, registryAuth, check }: CanaryOptions,
   stopSignal: AbortSignal,
 ): AsyncGenerator<StepProgress, Exclude<StartResult, { state: 'superseded' }>> {
   const engine = await stepTools.engine(stopSignal)
@@ -169,7 +169,7 @@ export async function startCanary(
   const start: Step = {
     title: `Start ${version.commit} as a canary`,
     async *run(stepTools, stopSignal) {
-      const next = { app, version, wanted: applyVersion, registryAuth, check: record }
+      const next = { app, version, buildSpec: applyVersion, registryAuth, check: record }
       const startResult = yield* runCanary(stepTools, tools, next, stopSignal)
       if (startResult.state === 'failed') throw startResult.error
       return startResult.state === 'stopped'

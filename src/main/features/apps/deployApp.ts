@@ -88,7 +88,7 @@ export async function deployApp(
     async *run(stepTools, stopSignal) {
       const [version] = buildAppRecord(built(), deployInfo, null).versions
       if (version === undefined) throw new AppError('internal', 'The deploy did not produce a version.')
-      const next = { app, version, wanted: buildSpec, registryAuth, check }
+      const next = { app, version, buildSpec, registryAuth, check }
       const startResult = yield* runCanary(stepTools, tools, next, stopSignal)
       if (startResult.state === 'stopped') return startResult
       ;({ finding: portProblem } = startResult)
@@ -170,7 +170,12 @@ export async function deployApp(
         app,
         services.filter((each) => each !== null),
       )
-      const failedHosts = await pruneVersions(stepEngine, tools, { app, kept: retainedVersions }, stopSignal)
+      const failedHosts = await pruneVersions(
+        stepEngine,
+        tools,
+        { app, retained: retainedVersions },
+        stopSignal,
+      )
       return {
         state: 'done',
         detail: failedHosts.length === 0 ? 'Done' : `Could not clean up ${formatList(failedHosts)}`,
@@ -200,7 +205,7 @@ export async function deployApp(
             subject: action.subject,
             by,
             node: plan.builder.node.hostname,
-            listensOn: () => portProblem?.instead ?? null,
+            listensOn: () => portProblem?.actualPort ?? null,
             wasInterrupted: () => isShutdown(stopSignal),
           },
           runSteps(

@@ -213,7 +213,10 @@ describe('a repository', () => {
     }
     const root = { paths: new Set(Object.keys(files)), read: async (path: string) => files[path] ?? null }
     const place = 'apps/site/'
-    const { dockerfile } = await detectApp({ ...subfolderOf(root, place), workspace: { ...root, place } })
+    const { dockerfile } = await detectApp({
+      ...subfolderOf(root, place),
+      workspace: { ...root, appFolder: place },
+    })
     expect(dockerfile).toContain(`COPY . .
 RUN --mount=type=cache,target=/root/.local/share/pnpm/store pnpm install --frozen-lockfile --config.dangerouslyAllowAllBuilds=true --filter site... --filter .
 RUN cd packages/base && pnpm run build

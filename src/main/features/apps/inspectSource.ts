@@ -34,7 +34,7 @@ export const inspectSource = (
   git: GitDeps,
   signal: AbortSignal,
 ): Promise<InspectedSource> =>
-  withClone({ ...source, whole: true }, git, signal, async (folder, root, _git, index) => {
+  withClone({ ...source, withSubmodulesAndLfs: true }, git, signal, async (folder, root, _git, index) => {
     const read = async (from: string, alwaysInclude: readonly string[]): Promise<BuildContext> => {
       const whole = await contextFromFolder(from, signal, {
         dockerfile: 'Dockerfile',
@@ -72,7 +72,7 @@ export function folderOf(context: BuildContext): AppFolder {
   }
   return appPath === undefined
     ? whole
-    : { ...subfolderOf(whole, appPath), workspace: { ...whole, place: appPath } }
+    : { ...subfolderOf(whole, appPath), workspace: { ...whole, appFolder: appPath } }
 }
 
 /**

@@ -43,7 +43,7 @@ export async function previewDeploy(
   const stored = plan.storedSecrets
   const { missing } = resolveBuildSecrets({
     dockerfile: action.dockerfile,
-    given: action.buildSecrets,
+    entered: action.buildSecrets,
     stored,
   })
   const pinnedTo = resources.volumes?.pinnedTo ?? record?.pinnedTo ?? ''
@@ -164,7 +164,7 @@ export async function previewDeploy(
           ]),
       ...describeJoinedNetworks(
         app,
-        resources.networks?.wanted.filter(({ id }) => !existing?.networks.includes(id)) ?? [],
+        resources.networks?.desired.filter(({ id }) => !existing?.networks.includes(id)) ?? [],
       ),
       ...(pinnedTo === '' ? [] : [createSingleNodeWarning(app, pinnedTo)]),
       domains.length > 0
@@ -221,7 +221,7 @@ function toEquivalentCommands({
   const published = action.publishedPort === undefined ? '' : `${action.publishedPort}:`
   const networks = [
     resources.proxy?.network ?? '',
-    ...(resources.networks?.wanted ?? []).map(({ name }) => name),
+    ...(resources.networks?.desired ?? []).map(({ name }) => name),
   ]
   const { domains = [] } = action.address ?? {}
   const address = { ...noAddress, ...action.address, domains }

@@ -61,7 +61,7 @@ const CONCURRENCY = 4
 export async function pruneVersions(
   engine: Engine,
   tools: ActionTools,
-  { app, kept: retained }: { readonly app: string; readonly kept: RetainedVersions },
+  { app, retained }: { readonly app: string; readonly retained: RetainedVersions },
   signal: AbortSignal,
 ): Promise<string[]> {
   const failedHosts: string[] = []

@@ -133,7 +133,7 @@ function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[]
       const failedHosts = await pruneVersions(
         await stepTools.engine(stopSignal),
         tools,
-        { app, kept },
+        { app, retained: kept },
         stopSignal,
       )
       tools.appStore.forget(tools.connection.id, app)

@@ -72,7 +72,7 @@ it('removes a canary that listens on the wrong port and reports both ports', asy
   const options = {
     app: 'shop',
     version,
-    wanted: () => live,
+    buildSpec: () => live,
     registryAuth: undefined,
     check: { port: 8080, healthCheck: undefined },
   }
@@ -92,7 +92,7 @@ it('removes a canary that listens on the wrong port and reports both ports', asy
   await until(() => finished.signal.aborted)
   expect(await starting).toMatchObject({
     state: 'failed',
-    finding: { instead: 80 },
+    finding: { actualPort: 80 },
     error: {
       message: 'Nothing is listening on port 8080. The container is listening on 80.',
       hint: 'Set the app’s port to 80.',

@@ -94,7 +94,7 @@ function describePendingCheck(check: NewVersion['check']): string {
   return `${describeFailedCheck(check)} ${isPath(healthCheck) ? 'yet' : 'so far'}`
 }
 
-const portHint = ({ instead }: PortProblem): string =>
-  instead === null
+const portHint = ({ actualPort }: PortProblem): string =>
+  actualPort === null
     ? 'Set the port that the app listens on. If the app does not serve requests, leave the health check empty.'
-    : `Set the app’s port to ${instead}.`
+    : `Set the app’s port to ${actualPort}.`

@@ -167,7 +167,7 @@ export interface PortProblem {
    * The port that the app listens on instead of the expected port. Null if there is no such port or there are
    * several.
    */
-  readonly instead: number | null
+  readonly actualPort: number | null
 }
 
 /** Returns null if the app listens on the expected port or its ports are unknown. */
@@ -176,14 +176,14 @@ export function diagnosePort(found: readonly Listener[] | null, port: number): P
   if (found.some((each) => each.port === port))
     return {
       text: `The app listens only on 127.0.0.1:${port}, so requests cannot reach it. Configure the app to listen on 0.0.0.0`,
-      instead: null,
+      actualPort: null,
     }
   const others = found.filter(({ isLocal }) => !isLocal).map((each) => each.port)
   const [only] = others
   return only === undefined
-    ? { text: `Nothing is listening on port ${port}`, instead: null }
+    ? { text: `Nothing is listening on port ${port}`, actualPort: null }
     : {
         text: `Nothing is listening on port ${port}. The container is listening on ${others.join(', ')}`,
-        instead: others.length === 1 ? only : null,
+        actualPort: others.length === 1 ? only : null,
       }
 }

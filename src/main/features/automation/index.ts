@@ -42,10 +42,10 @@ const DAY_MS = 24 * 3_600_000
 const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
 export function createAutomationFeature(
-  { deps, store, clusters, nodeLinks, self, work }: Core,
+  { deps, store, clusters, nodeConnections, self, work }: Core,
   { operations, alerts, metrics, commits }: AutomationFeatureDeps,
 ) {
-  const jobs = jobRuns({ clusters, nodeLinks })
+  const jobs = jobRuns({ clusters, nodeConnections })
   const ruleStore = createRuleStore(store.database)
   const automationDeps: AutomationDeps = {
     ruleStore,

@@ -38,7 +38,7 @@ async function pruneJobContainers(node: Engine, serviceId: string, signal: Abort
   return old.length
 }
 
-export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLinks'>) {
+export function jobRuns({ clusters, nodeConnections }: Pick<Core, 'clusters' | 'nodeConnections'>) {
   const jobOf = (connectionId: string, action: Action): Service | null => {
     if (action.kind !== 'service.restart') return null
     const state = clusters.snapshot(connectionId)
@@ -58,7 +58,7 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       const tasks = await readTasks(engine, { service: [job.id], '_up-to-date': ['true'] }, names, signal)
       const counts = await Promise.all(
         [...new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []))].map(async (nodeId) => {
-          const host = await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal)
+          const host = await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal)
           return pruneJobContainers(await host.engine(signal), job.id, signal)
         }),
       )

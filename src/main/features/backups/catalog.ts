@@ -177,7 +177,7 @@ export function openCatalog(
   const disposers = [
     clusters.onChange(claimLegacy),
     destinationStore.onChange(claimLegacy),
-    publishCoverage({ clusters, destinationStore, store: backupStore, serves }),
+    publishCoverage({ clusters, destinationStore, store: backupStore, usesStore: serves }),
   ]
   return {
     extendTools,

@@ -91,7 +91,7 @@ interface CoverageDeps {
   readonly destinationStore: Pick<DestinationStore, 'onChange'>
   readonly store: Pick<BackupStore, 'listCached'>
   /** Returns true if the connection's backups are kept in `store`. */
-  readonly serves: (connection: { readonly demo: boolean }) => boolean
+  readonly usesStore: (connection: { readonly demo: boolean }) => boolean
 }
 
 /** Recomputes coverage whenever services, tasks or backups change. Returns a function that unsubscribes. */
@@ -99,7 +99,7 @@ export function publishCoverage({
   clusters,
   destinationStore: records,
   store,
-  serves,
+  usesStore: serves,
 }: CoverageDeps): () => void {
   const lastRuns = new Map<string, { inputs: readonly unknown[]; dataNodes: DataNodes }>()
   const update = (): void => {

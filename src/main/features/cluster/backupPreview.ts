@@ -79,14 +79,14 @@ export async function backupPreview(
       ),
     ],
     confirm: `Back up ${name}`,
-    destructive: tasks.length > 0 || standalone.length > 0 || !remaining.holds,
+    destructive: tasks.length > 0 || standalone.length > 0 || !remaining.keepsQuorum,
     typedName: null,
     note: 'If you stop the backup, Docker will be restarted.',
   }
 }
 
 function quorumConsequence({ hostname: name, manager }: SwarmNode, remaining: RemainingQuorum): Consequence {
-  const { managers, answering, needed, holds } = remaining
+  const { managers, reachable: answering, needed, keepsQuorum: holds } = remaining
   if (managers === 1) {
     return consequence(
       'bad',

@@ -6,9 +6,9 @@ import { isAvailableManager, quorumOf } from '../nodes/index.ts'
 export interface RemainingQuorum {
   readonly managers: number
   /** The number of other managers that are reachable. */
-  readonly answering: number
+  readonly reachable: number
   readonly needed: number
-  readonly holds: boolean
+  readonly keepsQuorum: boolean
 }
 
 /** Computes the quorum while node `id` is stopped. That node still counts toward the total number of managers. */
@@ -16,7 +16,7 @@ export function quorumWithout(nodes: Iterable<SwarmNode>, id: string): Remaining
   const all = [...nodes]
   const { managers, needed } = quorumOf(all)
   const answering = all.filter((node) => node.id !== id && isAvailableManager(node)).length
-  return { managers, answering, needed, holds: answering >= needed }
+  return { managers, reachable: answering, needed, keepsQuorum: answering >= needed }
 }
 
 /**
@@ -37,12 +37,12 @@ export function assertCanBackUp(node: SwarmNode, remaining: RemainingQuorum, con
       hint: 'Choose a reachable manager.',
     })
   }
-  if (remaining.holds || consent) return
+  if (remaining.keepsQuorum || consent) return
   throw new AppError(
     'swarm.quorumAtRisk',
     remaining.managers === 1
       ? `${name} is the only manager, so the swarm cannot be changed while Docker is stopped.`
-      : `Without ${name}, ${remaining.answering} of ${remaining.managers} managers would be reachable, but quorum requires ${remaining.needed}.`,
+      : `Without ${name}, ${remaining.reachable} of ${remaining.managers} managers would be reachable, but quorum requires ${remaining.needed}.`,
     {
       hint: 'Add managers or bring offline managers back first. To back up anyway, set “consent” to true. The swarm will then reject changes for a few seconds.',
       details: { ...remaining },

@@ -76,7 +76,7 @@ export function backupSteps(
       const quorumText =
         remaining.managers === 1
           ? 'the only manager'
-          : `${remaining.answering} of ${remaining.managers} managers will stay up`
+          : `${remaining.reachable} of ${remaining.managers} managers will stay up`
       return { state: 'done', detail: `${formatPreciseBytes(stateBytes)} to copy; ${quorumText}` }
     },
   }
@@ -180,7 +180,8 @@ export function backupSteps(
     name,
     host,
     stopped: () => (wasStopped ? nodeInfo : null),
-    mayStop: async (tools, signal) => context.consent || (await readRemainingQuorum(tools, signal)).holds,
+    mayStop: async (tools, signal) =>
+      context.consent || (await readRemainingQuorum(tools, signal)).keepsQuorum,
   })
   const steps = [
     check,

@@ -20,7 +20,7 @@ export async function forceNew(
     tools,
   )
   return {
-    target: { kind: 'cluster', id: survivor.standing.swarmId, name: tools.connection.name },
+    target: { kind: 'cluster', id: survivor.membership.swarmId, name: tools.connection.name },
     follow: {
       kind: 'steps',
       run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal),

@@ -16,7 +16,7 @@ export async function forceNewClusterPreview(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const survivor = await readSurvivor(engine, action, tools, signal)
-  const { standing, key, outside } = survivor
+  const { membership: standing, key, outside } = survivor
   const { name } = standing
   const { advertise } = addressesOf(survivor, action.advertiseAddr)
   const lostManagerAddresses = standing.managers

@@ -29,7 +29,7 @@ const START_TIMEOUT_MS = 3 * 60_000
 
 /** Keeps the previous listen and advertise addresses unless a different address is requested. */
 export function addressesOf(
-  { standing, machine }: Pick<SurvivingManager, 'standing' | 'machine'>,
+  { membership: standing, machine }: Pick<SurvivingManager, 'membership' | 'machine'>,
   requested: string | undefined,
 ): Pick<NewClusterOptions, 'advertise' | 'listen' | 'dataPath'> {
   const saved = machine?.saved ?? { listen: '', advertise: '', dataPath: '' }
@@ -44,7 +44,7 @@ export function forceNewClusterSteps(
   }: { readonly survivor: SurvivingManager; readonly advertise: string | undefined },
   { connectedHost }: Pick<ActionTools, 'connectedHost'>,
 ): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
-  const { standing, machine, key, outside } = survivor
+  const { membership: standing, machine, key, outside } = survivor
   const { name } = standing
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await connectedHost(signal)).engine(signal)

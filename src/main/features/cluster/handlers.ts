@@ -2,7 +2,7 @@ import type { Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
-import type { NodeLinks } from '../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import { watchCertificates } from '../../core/nodeConnections/watchCertificates.ts'
 import { assertAddressCurrent } from './recovery/staleAddress.ts'
 import { readRecovery } from './recovery/diagnoseQuorum.ts'
@@ -15,16 +15,16 @@ import type { ClusterTools } from './clusterTools.ts'
 export interface SwarmHandlerDeps
   extends Pick<ClusterTools, 'unlockKeys' | 'backups' | 'backupKeys'>, Pick<BackupHandlerDeps, 'audit'> {
   readonly clusters: Clusters
-  readonly nodeLinks: NodeLinks
+  readonly nodeConnections: NodeConnections
 }
 
 export function swarmHandlers(deps: SwarmHandlerDeps): Handlers['swarm'] {
-  const { clusters, nodeLinks, unlockKeys, backups } = deps
+  const { clusters, nodeConnections, unlockKeys, backups } = deps
   return {
     standing: async ({ connectionId }, { signal }) =>
       readSwarmRole(await clusters.engine(connectionId, signal), signal),
     addresses: async ({ connectionId }, { signal }) =>
-      readServerAddresses(await nodeLinks.connectedHost(connectionId, signal), signal),
+      readServerAddresses(await nodeConnections.connectedHost(connectionId, signal), signal),
     details: async ({ connectionId }, { signal }) => {
       const [details, outdatedAddress] = await Promise.all([
         readSwarmDetails(await clusters.engine(connectionId, signal), unlockKeys, signal),
@@ -51,15 +51,15 @@ export function swarmHandlers(deps: SwarmHandlerDeps): Handlers['swarm'] {
     },
     certificates: ({ connectionId }, { signal }) => {
       const engine = (requestSignal: AbortSignal) => clusters.engine(connectionId, requestSignal)
-      return watchCertificates(connectionId, { engine, links: nodeLinks }, signal)
+      return watchCertificates(connectionId, { engine, links: nodeConnections }, signal)
     },
     recovery: async ({ connectionId }, { signal }) => {
       const engine = await clusters.engine(connectionId, signal)
       const { id, name } = clusters.connection(connectionId)
-      return readRecovery({ connection: { id, name }, engine, nodeLinks, unlockKeys, backups }, signal)
+      return readRecovery({ connection: { id, name }, engine, nodeConnections, unlockKeys, backups }, signal)
     },
     knownManagers: async ({ connectionId }) =>
-      nodeLinks
+      nodeConnections
         .known(connectionId)
         .filter(({ manager, connected }) => manager && connected !== true)
         .map(({ nodeId, hostname, address }) => ({ nodeId, name: hostname, address })),

@@ -1,6 +1,6 @@
 // Swarm membership, settings, keys and Raft backups.
 import { join } from 'node:path'
-import { createNodeLinkTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
+import { createNodeConnectionTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { createFileBackups } from './backups/fileBackupStore.ts'
@@ -25,8 +25,11 @@ export { formatUtcTime } from './recovery/recoveryContext.ts'
 export { restart } from './restartEngine.ts'
 export { readUnlockKey } from './unlockKey.ts'
 
-export function createClusterFeature({ deps, store, clusters, nodeLinks }: Core) {
-  const backups = createFileBackups(join(deps.dataDir, 'backups'), createNodeLinkTable(store.database).nameOf)
+export function createClusterFeature({ deps, store, clusters, nodeConnections }: Core) {
+  const backups = createFileBackups(
+    join(deps.dataDir, 'backups'),
+    createNodeConnectionTable(store.database).nameOf,
+  )
   const { unlockKeys, backupKeys } = createUnlockKeyStore({
     secrets: store.secrets,
     backups,
@@ -39,9 +42,9 @@ export function createClusterFeature({ deps, store, clusters, nodeLinks }: Core)
       ...tools,
       ...stores,
       findManagerWithLeader: (engine, signal) =>
-        findManagerWithLeader({ connection: tools.connection, engine, nodeLinks, unlockKeys }, signal),
+        findManagerWithLeader({ connection: tools.connection, engine, nodeConnections, unlockKeys }, signal),
       otherConnections: (swarmId) => clusters.findOtherConnections(tools.connection.id, swarmId),
     })),
-    handlers: { swarm: swarmHandlers({ ...stores, clusters, nodeLinks, audit: store.audit }) },
+    handlers: { swarm: swarmHandlers({ ...stores, clusters, nodeConnections, audit: store.audit }) },
   }
 }

@@ -14,7 +14,7 @@ import type { ClusterTools } from './clusterTools.ts'
 export type ForceNewAction = ActionOf<'swarm.forceNew'>
 
 export interface SurvivingManager {
-  readonly standing: SwarmMembership
+  readonly membership: SwarmMembership
   readonly machine: RaftNodeInfo
   /** The unlock key. Null if autolock is off. */
   readonly key: string | null
@@ -76,7 +76,7 @@ export async function readSurvivor(
   // restart is needed, Docker must start outside the swarm. A restart is needed if the manager has already
   // dropped out, or to decrypt its node key (autolock).
   const outside = machine.expired && (!manager || machine.locked)
-  if (!machine.locked) return { standing: membership, machine, key: null, outside }
+  if (!machine.locked) return { membership, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)
   const key = action.key ?? (swarmId === null ? null : unlockKeys.current(swarmId))
   if (key === null) {
@@ -85,7 +85,7 @@ export async function readSurvivor(
       hint: 'Enter the key that you saved from “docker swarm unlock-key”. The key cannot be retrieved without quorum.',
     })
   }
-  return { standing: membership, machine, key, outside }
+  return { membership, machine, key, outside }
 }
 
 const notManagerError = (name: string): AppError =>

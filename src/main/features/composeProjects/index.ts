@@ -8,7 +8,7 @@ import type { ProjectBundle } from './projectBundle.ts'
 import type { ProjectTools } from './projectTools.ts'
 import { standaloneActions } from './actions.ts'
 
-export function createStandaloneFeature({ clusters, nodeLinks }: Core) {
+export function createStandaloneFeature({ clusters, nodeConnections }: Core) {
   const projects = new ExpiringStore<ProjectBundle>({ label: 'project' })
   return {
     actions: bindTools(standaloneActions, (tools): ProjectTools => ({
@@ -19,7 +19,7 @@ export function createStandaloneFeature({ clusters, nodeLinks }: Core) {
       standalone: standaloneHandlers({
         clusters,
         projects,
-        connectedHost: (id, signal) => nodeLinks.connectedHost(id, signal),
+        connectedHost: (id, signal) => nodeConnections.connectedHost(id, signal),
         socketOf: (id) => socketOf(clusters.connection(id).endpoint),
       }),
     },

@@ -13,7 +13,7 @@ import { discoverEndpoints } from '../../core/docker/discoverEndpoints.ts'
 import { trustHostKey } from '../../core/ssh/hostKeys.ts'
 import { listKeyFiles } from '../../core/ssh/keyFiles.ts'
 import type { TransportDeps } from '../../core/dockerEndpoints/transportDeps.ts'
-import type { NodeLinks } from '../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { Metrics } from '../metrics/index.ts'
 import type { Operations } from '../operations/index.ts'
 import type { Terminals } from '../terminals/index.ts'
@@ -25,7 +25,7 @@ export interface HandlerDeps {
   readonly terminals: Pick<Terminals, 'hangUpAll'>
   readonly audit: AuditLog
   readonly transportDeps: TransportDeps
-  readonly nodeLinks: Pick<NodeLinks, 'retryUntrusted'>
+  readonly nodeConnections: Pick<NodeConnections, 'retryUntrusted'>
   readonly metrics: Pick<Metrics, 'forget' | 'fullestDisk'>
   readonly troubleSince: UnhealthySince
 }
@@ -36,7 +36,7 @@ export function connectionsHandlers({
   terminals,
   audit,
   transportDeps,
-  nodeLinks,
+  nodeConnections,
   metrics,
   troubleSince,
 }: HandlerDeps): Handlers['connections'] {
@@ -100,7 +100,7 @@ export function connectionsHandlers({
       await trustHostKey(key, transportDeps)
       recordAudit(caller, 'connection.trustHostKey', null, `${key.host}:${key.port}`, `trusted its host key`)
       clusters.retryUntrusted()
-      nodeLinks.retryUntrusted()
+      nodeConnections.retryUntrusted()
     },
     found: () => discoverEndpoints(transportDeps, (endpoint) => clusters.savedAs(endpoint)),
     configuredUsers: ({ hosts }) => configuredUsers(hosts, transportDeps),

@@ -38,7 +38,7 @@ const bySeverity = (a: Finding, b: Finding): number =>
   byName(a.title, b.title)
 
 export function exposureHandlers(
-  { clusters, nodeLinks, store, work }: Core,
+  { clusters, nodeConnections, store, work }: Core,
   { operations }: ExposureDeps,
 ): Handlers['exposure'] {
   const cache = new WeakMap<object, { readonly key: string; readonly checks: NodeChecks }>()
@@ -60,7 +60,7 @@ export function exposureHandlers(
     let entry = cache.get(feed)
     if (entry?.key !== key) {
       const checks = new NodeChecks(
-        (nodeId, deadline) => nodeLinks.hostUnlessRefused(id, nodeId, deadline),
+        (nodeId, deadline) => nodeConnections.hostUnlessRefused(id, nodeId, deadline),
         state.info?.dataPathPort || DEFAULT_DATA_PATH_PORT,
         work.signal,
       )
@@ -74,7 +74,7 @@ export function exposureHandlers(
   async function startDueChecks(id: string, signal: AbortSignal): Promise<void> {
     const { nodes, checks } = await openCluster(id, signal)
     if (nodes.length > MAX_AUTOMATIC_NODES || !nodes.some((node) => checks.isDue(node.id))) return
-    for (const link of await firstOf(nodeLinks.watch(id, signal)))
+    for (const link of await firstOf(nodeConnections.watch(id, signal)))
       if ((link.state.state === 'ready' || clusters.connection(id).demo) && checks.isDue(link.nodeId))
         void checks.check(link.nodeId)
   }

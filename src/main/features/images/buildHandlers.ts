@@ -31,10 +31,15 @@ export function buildsHandlers({ contexts, git }: BuildHandlerDeps): Handlers['b
       case 'folder':
         return contextFromFolder(expandPath(origin.path), signal, { dockerfile })
       case 'git':
-        return withClone({ ...origin, whole: true }, git, signal, async (path, _root, _git, index) => {
-          const context = await contextFromFolder(path, signal, { dockerfile, index })
-          return loadIntoMemory(withoutFolder('.git', context))
-        })
+        return withClone(
+          { ...origin, withSubmodulesAndLfs: true },
+          git,
+          signal,
+          async (path, _root, _git, index) => {
+            const context = await contextFromFolder(path, signal, { dockerfile, index })
+            return loadIntoMemory(withoutFolder('.git', context))
+          },
+        )
       default:
         return assertNever(origin)
     }

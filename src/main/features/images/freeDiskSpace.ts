@@ -24,13 +24,13 @@ export async function previewFreeSpace(
   const bytes = plans.reduce((sum, plan) => sum + plan.bytes, 0)
   const targetLabel = nodes.length === 1 ? (nodes[0]?.hostname ?? '') : pluralize(nodes.length, 'node')
   const failedNodes = inventory.nodes.filter(({ state }) => state === 'failed')
-  const volumes = plans.flatMap(({ goes }) => goes.filter(({ kind }) => kind === 'volume'))
+  const volumes = plans.flatMap(({ itemsToRemove: goes }) => goes.filter(({ kind }) => kind === 'volume'))
   return {
     subject: targetLabel,
     title: `Free ${formatPreciseBytes(bytes)} on ${targetLabel}?`,
     intro: 'No running task needs these items. Removed images will be pulled again when needed.',
     consequences: [
-      ...plans.map(({ hostname, goes, bytes: nodeBytes }) =>
+      ...plans.map(({ hostname, itemsToRemove: goes, bytes: nodeBytes }) =>
         consequence(
           goes.length === 0 ? 'idle' : 'ok',
           goes.length === 0

@@ -72,7 +72,7 @@ async function cleanNode(
   const keptNames: string[] = []
   // Remove containers first, because they keep images, networks and volumes in use.
   for (const kind of ['container', 'image', 'network', 'volume', 'buildCache'] as const) {
-    for (const item of plan?.goes.filter((each) => each.kind === kind) ?? []) {
+    for (const item of plan?.itemsToRemove.filter((each) => each.kind === kind) ?? []) {
       signal.throwIfAborted()
       try {
         removed.push({ ...item, bytes: await remove(engine, item, signal) })

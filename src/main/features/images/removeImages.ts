@@ -34,12 +34,12 @@ function planRemovals(inventory: ImageInventory, action: RemoveImagesAction): Sp
   return planNodes(inventory, removalOptions, Date.now()).map((plan) => {
     const nodeCopies = copies.filter(({ nodeId }) => nodeId === plan.nodeId)
     const ids = new Set(nodeCopies.map(({ id }) => id))
-    const itemsToKeep = plan.stays.filter(({ kind, id }) => kind === 'image' && ids.has(id))
+    const itemsToKeep = plan.itemsToKeep.filter(({ kind, id }) => kind === 'image' && ids.has(id))
     const keptImages = new Set(itemsToKeep.map(({ id }) => id))
     const stoppedContainerIds = new Set(
       nodeCopies.filter(({ id }) => !keptImages.has(id)).flatMap((each) => each.endedContainers),
     )
-    const itemsToRemove = plan.goes.filter(({ kind, id }) =>
+    const itemsToRemove = plan.itemsToRemove.filter(({ kind, id }) =>
       kind === 'image' ? ids.has(id) : stoppedContainerIds.has(id),
     )
     return {
@@ -62,16 +62,14 @@ export async function previewRemoval(
   const subject =
     action.images.length === 1 ? (action.images[0]?.name ?? '') : pluralize(action.images.length, 'image')
   const hostnames = (group: readonly SpacePlan[]): string => formatList(group.map(({ hostname }) => hostname))
-  const affected = plans.filter(({ goes: itemsToRemove }) =>
-    itemsToRemove.some(({ kind }) => kind === 'image'),
-  )
-  const stopped = plans.flatMap(({ goes: itemsToRemove }) =>
+  const affected = plans.filter(({ itemsToRemove }) => itemsToRemove.some(({ kind }) => kind === 'image'))
+  const stopped = plans.flatMap(({ itemsToRemove }) =>
     itemsToRemove.filter(({ kind }) => kind === 'container'),
   )
   const localOnlyImages = rows.filter(({ id, on }) => {
     const isRemoved = on.some((each) =>
       affected.some(
-        ({ nodeId, goes: itemsToRemove }) =>
+        ({ nodeId, itemsToRemove }) =>
           nodeId === each.nodeId && itemsToRemove.some((item) => item.id === each.id),
       ),
     )
@@ -122,7 +120,7 @@ export async function previewRemoval(
 
 /** Explains why images are kept: one line for each combination of image and reason, with the affected nodes. */
 function keptImages(plans: readonly SpacePlan[]): Consequence[] {
-  const all = plans.flatMap(({ hostname, stays: itemsToKeep }) =>
+  const all = plans.flatMap(({ hostname, itemsToKeep }) =>
     itemsToKeep.map(({ name, why }) => ({ name, why, hostname })),
   )
   return [...Map.groupBy(all, ({ name, why }) => `${name} ${why}`).values()].flatMap((group) => {

@@ -2,6 +2,6 @@
 import type { Core } from '../../core/core.ts'
 import { logsHandlers } from './handlers.ts'
 
-export function createLogsFeature({ clusters, nodeLinks }: Core) {
-  return { handlers: { logs: logsHandlers(clusters, nodeLinks) } }
+export function createLogsFeature({ clusters, nodeConnections }: Core) {
+  return { handlers: { logs: logsHandlers(clusters, nodeConnections) } }
 }

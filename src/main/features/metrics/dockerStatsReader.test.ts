@@ -21,7 +21,7 @@ const { signal } = new AbortController()
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'swarmdeck-stats-'))
-  engine = await startDemoEngine({ nodes: 1, services: 12, life: false })
+  engine = await startDemoEngine({ nodes: 1, services: 12, randomEvents: false })
   host = openHost(localDeps(folder))({ kind: 'local', socket: engine.socketPath }, { hops: [] })
 })
 afterEach(async () => {

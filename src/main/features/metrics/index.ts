@@ -19,7 +19,7 @@ interface MetricsFeatureDeps {
 }
 
 export function createMetricsFeature(
-  { deps, store, clusters, nodeLinks }: Core,
+  { deps, store, clusters, nodeConnections }: Core,
   { activity }: MetricsFeatureDeps,
 ) {
   const history = openHistory(deps.dataDir, deps.log)
@@ -33,7 +33,7 @@ export function createMetricsFeature(
       const state = clusters.fullSnapshot(id)
       return isLive(state) ? state : null
     },
-    nodeLinks,
+    nodeConnections,
     audit: store.audit,
     activity,
     history,
@@ -49,7 +49,7 @@ export function createMetricsFeature(
       ids
         .filter((id) => store.swarms.get(id) !== null && !clusters.route(id).parked)
         .sort(metrics.byLastViewed),
-      (id) => nodeLinks.known(id).length,
+      (id) => nodeConnections.known(id).length,
     )
   }
   return {

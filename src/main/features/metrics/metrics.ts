@@ -7,7 +7,7 @@ import type { Activity } from '../activity/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import type { NodeLinks } from '../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { inspectService } from '../../core/state/read/services.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
@@ -40,7 +40,7 @@ export interface MetricsDeps {
    * disconnected or its tasks are still loading. Never opens a connection.
    */
   readonly currentState: (connectionId: string) => ClusterState | null
-  readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
+  readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused'>
   readonly audit: Pick<AuditLog, 'list'>
   readonly activity: Pick<Activity, 'list' | 'exitsSince'>
   readonly history: History
@@ -212,14 +212,14 @@ export class Metrics {
     range: HistoryRange,
     signal: AbortSignal,
   ): Promise<Charts> {
-    const { history, nodeLinks } = this.#deps
+    const { history, nodeConnections } = this.#deps
     const simulated = [...nodes.values()].find(
       ({ engineLabels }) => engineLabels['swarmdeck.demo'] === 'true',
     )
     if (simulated !== undefined)
       await this.#loadDemoHistory(
         connectionId,
-        await nodeLinks.hostUnlessRefused(connectionId, simulated.id, signal),
+        await nodeConnections.hostUnlessRefused(connectionId, simulated.id, signal),
       )
     return buildCharts(await history.read(connectionId, subject, range), subject, cores)
   }
@@ -247,14 +247,14 @@ export class Metrics {
   #getCollector(connectionId: string): ClusterCollector {
     const existing = this.#collectors.get(connectionId)
     if (existing) return existing
-    const { waitForState, currentState, nodeLinks, history, setPressures } = this.#deps
+    const { waitForState, currentState, nodeConnections, history, setPressures } = this.#deps
     const pressures = new PressureMonitor()
     const hosts = new HostMonitor((nodeId, signal) =>
-      nodeLinks.hostUnlessRefused(connectionId, nodeId, signal),
+      nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
     )
     const disks = new DiskAnalyzer({
       read: async (nodeId, signal) =>
-        readNodeDiskUsage(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),
+        readNodeDiskUsage(await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal), signal),
       lastHour: async (nodeId) => {
         const { times, disk } = await this.#readCharts(
           connectionId,
@@ -286,7 +286,7 @@ export class Metrics {
       connect: (signal) => waitForState(connectionId, signal),
       clusterState: () => currentState(connectionId),
       open: async (nodeId, signal) =>
-        openReader(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),
+        openReader(await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal), signal),
       onRound: (metrics, state) => {
         const to = Date.parse(metrics.at)
         const from =

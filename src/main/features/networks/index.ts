@@ -4,10 +4,10 @@ import { networkActions } from './actions.ts'
 
 export { createNetwork, removeNetwork } from './networkActions.ts'
 
-export function createNetworksFeature({ clusters, nodeLinks }: Core) {
+export function createNetworksFeature({ clusters, nodeConnections }: Core) {
   const networks = networksHandlers(
     clusters,
-    (connectionId) => (nodeId, signal) => nodeLinks.hostUnlessRefused(connectionId, nodeId, signal),
+    (connectionId) => (nodeId, signal) => nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
   )
   return { handlers: { networks }, actions: networkActions }
 }

@@ -18,7 +18,7 @@ interface NodeUpdatesDeps {
 }
 
 export function createNodeUpdatesFeature(
-  { clusters, nodeLinks, work }: Core,
+  { clusters, nodeConnections, work }: Core,
   { testNetwork }: NodeUpdatesDeps,
 ) {
   const caches = new Map<string, UpdateCache>()
@@ -27,7 +27,7 @@ export function createNodeUpdatesFeature(
 
   function getServer(connectionId: string, node: SwarmNode, connect: 'host' | 'hostUnlessRefused'): Server {
     if (!isSimulated(node))
-      return createSshServer(node, (signal) => nodeLinks[connect](connectionId, node.id, signal))
+      return createSshServer(node, (signal) => nodeConnections[connect](connectionId, node.id, signal))
     const key = `${connectionId} ${node.id}`
     const server = demoServers.get(key) ?? createDemoServer(node)
     demoServers.set(key, server)

@@ -81,7 +81,7 @@ export function findQuorumProblem(
 ): string | null {
   if (node.manager === null) return null
   const { managers, needed } = quorumOf(all)
-  const { answering } = quorumOf(all.filter(({ id }) => id !== node.id))
+  const { reachable: answering } = quorumOf(all.filter(({ id }) => id !== node.id))
   const required = managers < 3 && acceptQuorumLoss === true ? managers - 1 : needed
   return answering >= required
     ? null

@@ -26,7 +26,7 @@ const never = new AbortController().signal
 let demo: DemoEngine
 let engine: Engine
 beforeAll(async () => {
-  demo = await startDemoEngine({ nodes: 5, services: 12, speed: 20, life: false })
+  demo = await startDemoEngine({ nodes: 5, services: 12, speed: 20, randomEvents: false })
   engine = engineAt(demo.socketPath, '1.51', '28.5')
 })
 afterAll(() => demo.close())

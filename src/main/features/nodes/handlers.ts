@@ -1,8 +1,8 @@
 // API handlers for nodes. Node data is read from Docker on every request, not from a cache. Changes to the
 // way Swarmdeck connects to a node are written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
-import type { NodeLinks } from '../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import { readNodeDiskUsage } from '../../core/nodeConnections/readNodeDiskUsage.ts'
 import { readSystemDetails } from '../../core/nodeConnections/readSystemDetails.ts'
 import { runInSlices } from '../../core/jobs/runInSlices.ts'
@@ -17,18 +17,18 @@ export interface NodesDeps {
   readonly clusters: ClusterReader
   /** The name of a connection, for the audit log. */
   readonly getConnectionName: (connectionId: string) => string
-  readonly nodeLinks: NodeLinks
+  readonly nodeConnections: NodeConnections
   readonly network: Pick<NetworkMonitor, 'state' | 'watch' | 'setInterval' | 'test'>
   readonly audit: Pick<AuditLog, 'add'>
 }
 
 export function nodesHandlers(deps: NodesDeps): Handlers['nodes'] {
-  const { clusters, nodeLinks: links, network } = deps
+  const { clusters, nodeConnections: links, network } = deps
   const recordAudit = (
     caller: Caller,
     connectionId: string,
     what: string,
-    link: NodeLink,
+    link: NodeConnectionInfo,
     text: string,
   ): void => {
     const location = {

@@ -67,13 +67,13 @@ interface NodesFeatureDeps {
 }
 
 export function createNodesFeature(
-  { deps, store, clusters, nodeLinks }: Core,
+  { deps, store, clusters, nodeConnections }: Core,
   { watched: getMonitoredIds }: NodesFeatureDeps,
 ) {
   const network = new NetworkMonitor({
     store: createNetworkTestStore(store.database),
     getState: (id) => clusters.snapshot(id),
-    nodeLinks,
+    nodeConnections,
     reportBrokenRoutes: (id, broken) => clusters.setBrokenRoutes(id, broken),
     log: deps.log,
   })
@@ -89,7 +89,13 @@ export function createNodesFeature(
       },
     })),
     handlers: {
-      nodes: nodesHandlers({ clusters, nodeLinks, network, getConnectionName: nameOf, audit: store.audit }),
+      nodes: nodesHandlers({
+        clusters,
+        nodeConnections,
+        network,
+        getConnectionName: nameOf,
+        audit: store.audit,
+      }),
     },
     close: network.start(() => clusters.all().map(({ id }) => id), getMonitoredIds),
   }

@@ -90,7 +90,7 @@ function quorumFindings(
   quorumLost: boolean,
 ): FailureFinding[] {
   if (node.manager === null) return []
-  const { managers, answering, needed } = quorumOf(nodes.values())
+  const { managers, reachable: answering, needed } = quorumOf(nodes.values())
   const remaining = answering - 1
   if (quorumLost) {
     return [

@@ -25,7 +25,7 @@ test.each([
   [5, 3, 2],
 ])('%i managers need a quorum of %i and tolerate %i failures', (count, needed, lost) => {
   const quorum = quorumOf(managers(count))
-  expect(quorum).toEqual({ managers: count, answering: count, needed })
+  expect(quorum).toEqual({ managers: count, reachable: count, needed })
   expect(faultToleranceOf(quorum)).toBe(lost)
 })
 
@@ -55,7 +55,7 @@ test('refuses to demote the last manager, even with force', () => {
 
 test('does not count a manager that is reachable but not ready', () => {
   const lagging = [manager('node1'), manager('node2'), manager('node3', { state: 'unknown' })]
-  expect(quorumOf(lagging).answering).toBe(2)
+  expect(quorumOf(lagging).reachable).toBe(2)
   expect(demotionError(lagging, 'id-node2')).toMatch(/^swarm.quorumAtRisk/)
 })
 

@@ -6,7 +6,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 
 export interface Quorum {
   readonly managers: number
-  readonly answering: number
+  readonly reachable: number
   /** The number of managers that must be available for a quorum, which is a majority. */
   readonly needed: number
 }
@@ -40,13 +40,13 @@ export function quorumOf(nodes: Iterable<SwarmNode>): Quorum {
   const managers = [...nodes].filter(({ manager }) => manager !== null)
   return {
     managers: managers.length,
-    answering: managers.filter(isAvailableManager).length,
+    reachable: managers.filter(isAvailableManager).length,
     needed: majority(managers.length),
   }
 }
 
 /** How many more managers can fail before the quorum is lost. */
-export const faultToleranceOf = ({ answering, needed }: Quorum): number => answering - needed
+export const faultToleranceOf = ({ reachable: answering, needed }: Quorum): number => answering - needed
 
 export function simulateDemotion(nodes: Iterable<SwarmNode>, id: string): Demotion {
   const all = [...nodes]
@@ -87,13 +87,13 @@ export function guardQuorum(
   const isUnknown = unavailable.every(({ state }) => state === 'unknown')
   throw new AppError(
     'swarm.quorumAtRisk',
-    `${operation} would break the quorum: ${after.answering} of the ${after.managers} remaining managers ` +
-      `${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed.`,
+    `${operation} would break the quorum: ${after.reachable} of the ${after.managers} remaining managers ` +
+      `${after.reachable === 1 ? 'is' : 'are'} available, but ${after.needed} are needed.`,
     {
       hint: isUnknown
         ? `Wait until ${names} ${unavailable.length === 1 ? 'is' : 'are'} ready again.`
         : `Bring ${names} back online first, or promote another node. Forcing the change may leave the swarm unable to accept any changes.`,
-      details: { ...forcible, managers: after.managers, answering: after.answering, needed: after.needed },
+      details: { ...forcible, managers: after.managers, answering: after.reachable, needed: after.needed },
     },
   )
 }

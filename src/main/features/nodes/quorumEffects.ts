@@ -18,7 +18,7 @@ export function describeQuorumAfterDemotion({
       consequence(
         'bad',
         'The swarm may lose its quorum.',
-        `Only ${after.answering} of the remaining ${pluralize(after.managers, 'manager')} ${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed. ` +
+        `Only ${after.reachable} of the remaining ${pluralize(after.managers, 'manager')} ${after.reachable === 1 ? 'is' : 'are'} available, but ${after.needed} are needed. ` +
           `The swarm would accept no changes until ${names} ${isSingle ? 'is' : 'are'} back. Running tasks are not affected.`,
       ),
     ]
@@ -58,7 +58,7 @@ const describeEvenCount = ({ managers }: Quorum): string =>
 export function describeQuorumAfterPromotion(node: SwarmNode, nodes: Iterable<SwarmNode>): Consequence[] {
   const before = quorumOf(nodes)
   const managers = before.managers + 1
-  const after = { managers, answering: before.answering + 1, needed: majority(managers) }
+  const after = { managers, reachable: before.reachable + 1, needed: majority(managers) }
   const tolerance = faultToleranceOf(after)
   const even = managers % 2 === 0
   const toleranceText = tolerance <= 0 ? 'no manager failures' : pluralize(tolerance, 'manager failure')

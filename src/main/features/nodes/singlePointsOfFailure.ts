@@ -123,7 +123,7 @@ function findCriticalManagers(
 ): SinglePoint[] {
   const critical = all.filter((node) => breaksQuorum(nodes, node))
   if (critical.length === 0) return []
-  const { managers, answering } = quorumOf(all)
+  const { managers, reachable: answering } = quorumOf(all)
   const names = formatList(critical.map(nameOf))
   const text =
     managers === 1

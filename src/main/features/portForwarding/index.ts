@@ -6,8 +6,8 @@ import { forwardsHandlers } from './handlers.ts'
 
 export { listenOnPreferredPort } from './portForwards.ts'
 
-export function createForwardsFeature({ store, clusters, nodeLinks }: Core) {
-  const forwards = new PortForwards({ clusters, nodeLinks, audit: store.audit })
+export function createForwardsFeature({ store, clusters, nodeConnections }: Core) {
+  const forwards = new PortForwards({ clusters, nodeConnections, audit: store.audit })
   return {
     find: (id: string) => {
       const forward = forwards.find(id)

@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { PortForward } from '../../../shared/model/portForward.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import type { NodeLinks } from '../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { SessionRegistry, type SessionRegistryDeps } from '../../core/state/sessionRegistry.ts'
@@ -18,7 +18,7 @@ export interface PortForwardsDeps extends SessionRegistryDeps {
   readonly clusters: SessionRegistryDeps['clusters'] & {
     get(id: string): { readonly feed: { synced(signal: AbortSignal): Promise<ClusterState> } }
   }
-  readonly nodeLinks: Pick<NodeLinks, 'host'>
+  readonly nodeConnections: Pick<NodeConnections, 'host'>
 }
 
 interface ActiveForward {
@@ -52,7 +52,7 @@ export class PortForwards {
 
   async ports(connectionId: string, taskId: string, signal: AbortSignal): Promise<number[]> {
     const task = await this.#findRunningTask(connectionId, taskId, null, signal)
-    const host = await this.#deps.nodeLinks.host(connectionId, task.nodeId ?? '', signal)
+    const host = await this.#deps.nodeConnections.host(connectionId, task.nodeId ?? '', signal)
     return readExposedPorts(await host.engine(signal), task.containerId ?? '', signal)
   }
 
@@ -120,7 +120,7 @@ export class PortForwards {
   }
 
   async #connect(connectionId: string, task: Task, port: number, signal: AbortSignal) {
-    const host = await this.#deps.nodeLinks.host(connectionId, task.nodeId ?? '', signal)
+    const host = await this.#deps.nodeConnections.host(connectionId, task.nodeId ?? '', signal)
     if (host.connect === undefined)
       throw new AppError(
         'host.noShell',

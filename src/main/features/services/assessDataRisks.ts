@@ -88,7 +88,7 @@ async function assess(
   tasks: readonly MountedTask[],
   deps: AssessmentDeps,
 ): Promise<Assessment | null> {
-  const isWaiting = tasks.some(({ isWanted, nodeId }) => isWanted && nodeId === '')
+  const isWaiting = tasks.some(({ shouldRun, nodeId }) => shouldRun && nodeId === '')
   const change = { ...requestedChange, placesWaitingTask: isWaiting && changesConstraints(requestedChange) }
   const savedLocation = deps.lastLocation(change.id)
   const found =

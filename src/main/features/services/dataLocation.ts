@@ -23,7 +23,7 @@ const taskRecord = z
     nodeId: raw.NodeID,
     slot: raw.Slot ?? raw.NodeID,
     createdMs: Date.parse(raw.CreatedAt),
-    isWanted: raw.DesiredState === 'running' || raw.DesiredState === 'ready',
+    shouldRun: raw.DesiredState === 'running' || raw.DesiredState === 'ready',
     state: raw.Status?.State ?? 'new',
     error: raw.Status?.Err ?? '',
     hasContainer: (raw.Status?.ContainerStatus?.ContainerID ?? '') !== '',
@@ -62,7 +62,7 @@ const hasRun = ({ state, hasContainer, error }: MountedTask): boolean =>
  * @returns null if no task is known to have run
  */
 export function locateData(tasks: readonly MountedTask[]): DataLocation | null {
-  const wantedSlots = new Set(tasks.filter(({ isWanted }) => isWanted).map(({ slot }) => slot))
+  const wantedSlots = new Set(tasks.filter(({ shouldRun }) => shouldRun).map(({ slot }) => slot))
   const oldestFirst = tasks
     .filter((task) => hasRun(task) && (wantedSlots.size === 0 || wantedSlots.has(task.slot)))
     .toSorted((a, b) => a.createdMs - b.createdMs)

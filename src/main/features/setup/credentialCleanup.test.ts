@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest'
-import { createNodeLinkTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
+import { createNodeConnectionTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
 import { owners } from '../../core/store/secrets.ts'
 import {
   createCheckedDraft,
@@ -33,7 +33,7 @@ const storedSecret = (id: string, machineId: string | null) =>
 
 /** Stores the node connections as the real implementation would. */
 async function saveLinks(user = 'ops'): Promise<void> {
-  const table = createNodeLinkTable(app.store.database)
+  const table = createNodeConnectionTable(app.store.database)
   for (const [connectionId, node, { endpoint, secrets }] of app.links.remembered) {
     const own = endpoint.kind === 'ssh' ? { ...endpoint, user } : endpoint
     table.put(connectionId, [{ ...node, way: 'own', own, seenAt: '' }])

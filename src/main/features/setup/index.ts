@@ -14,7 +14,7 @@ interface SetupFeatureDeps {
 }
 
 export function createSetupFeature(
-  { deps, store, openHost, clusters, nodeLinks }: Core,
+  { deps, store, openHost, clusters, nodeConnections }: Core,
   { run }: SetupFeatureDeps,
 ) {
   const setups = new SetupManager({
@@ -25,7 +25,7 @@ export function createSetupFeature(
     openHost,
     probes: createProbes({ now: Date.now }),
     clusters,
-    nodeLinks,
+    nodeConnections,
   })
   return {
     actions: bindTools(setupActions, (tools): SetupTools => ({

@@ -29,7 +29,7 @@ describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
     // Trust node2's host key by saving a node connection. The cluster connection already trusts node1's key.
     const nodeId = await lab.exec('node2', 'docker', 'info', '--format', '{{.Swarm.NodeID}}')
     await swarmdeck.clusters.get(connectionId).feed.synced(signal)
-    await swarmdeck.nodeLinks.set(connectionId, nodeId.trim(), lab.ssh('node2'), signal)
+    await swarmdeck.nodeConnections.set(connectionId, nodeId.trim(), lab.ssh('node2'), signal)
   })
   afterAll(async () => {
     await swarmdeck.end()
@@ -49,7 +49,7 @@ describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
     expect([done.operation.state, failedSteps(done.operation)]).toEqual(['converged', []])
     expect(await names()).toBe('node1 ReadyLeader, node2 Ready, node3 Ready, node4 ReadyReachable')
     expect(findStep(done, 'Test the network').detail).toContain('12 of 12')
-    const links = await swarmdeck.nodeLinks.test(connectionId, undefined, signal)
+    const links = await swarmdeck.nodeConnections.test(connectionId, undefined, signal)
     expect(links.map(({ hostname, state }) => `${hostname} ${state.state}`).sort()).toEqual([
       'node1 ready',
       'node2 ready',

@@ -147,10 +147,10 @@ export class SetupChecks {
   async #readExistingSwarm(signal: AbortSignal): Promise<ExistingSwarm | null> {
     const { kind, connectionId, scene: spec } = this.#state.document
     if (kind === 'new' || connectionId === null) return null
-    const { clusters, nodeLinks, probes } = this.#deps
+    const { clusters, nodeConnections, probes } = this.#deps
     const addedNodeIds = new Set(Object.values(spec?.nodeIds ?? {}))
     const memberHost = (nodeId: string, each: AbortSignal): Promise<Host> =>
-      nodeLinks.host(connectionId, nodeId, each)
+      nodeConnections.host(connectionId, nodeId, each)
     return readExistingSwarm(
       await clusters.engine(connectionId, signal),
       addedNodeIds,

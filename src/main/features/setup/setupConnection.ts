@@ -33,13 +33,13 @@ export async function saveConnection(
  * rejects.
  */
 export async function releaseConnection(
-  { clusters, nodeLinks, log }: SetupDeps,
+  { clusters, nodeConnections, log }: SetupDeps,
   { connection, name }: RunSpec,
 ): Promise<void> {
   if (connection === null) return
   const { id, added, nameBefore } = connection
   try {
-    await nodeLinks.forget(id)
+    await nodeConnections.forget(id)
     if (added) await clusters.remove(id)
     else if (nameBefore !== undefined && clusters.connection(id).name === name)
       await clusters.update(id, { name: nameBefore })

@@ -4,7 +4,7 @@ import type { Connection } from '../../../shared/model/connection.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { Log } from '../../core/deps.ts'
 import type { OpenHost } from '../../core/hosts/host.ts'
-import type { NodeLinks } from '../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Secrets } from '../../core/store/secrets.ts'
 import type { Probes } from './probe/probes.ts'
@@ -31,7 +31,7 @@ export interface SetupDeps {
     | 'savedAs'
     | 'findOtherConnections'
   >
-  readonly nodeLinks: Pick<NodeLinks, 'host' | 'remember' | 'clear' | 'forget' | 'test'>
+  readonly nodeConnections: Pick<NodeConnections, 'host' | 'remember' | 'clear' | 'forget' | 'test'>
   readonly run: (connectionId: string, action: Action, caller: Caller) => Promise<Operation>
   /** How long to wait for managers to elect a leader. Defaults to 45 s. */
   readonly electionMs?: number

@@ -255,7 +255,7 @@ export class SetupRunner implements MachineSetup {
   }
 
   #runTools(): RunTools {
-    const { clusters, nodeLinks, secrets, electionMs = 45_000, gossipMs = 75_000 } = this.#deps
+    const { clusters, nodeConnections, secrets, electionMs = 45_000, gossipMs = 75_000 } = this.#deps
     const connectionId = (): string => {
       const id = this.#state.document.connectionId
       if (id === null) throw new AppError('connection.notFound', 'The swarm is not saved as a connection.')
@@ -271,19 +271,19 @@ export class SetupRunner implements MachineSetup {
         this.#checks.hosts.drop((each) => each === machineId)
       },
       connectedEngine: (signal) => clusters.engine(connectionId(), signal),
-      memberHost: (nodeId, signal) => nodeLinks.host(connectionId(), nodeId, signal),
-      saveNodeLink: async ({ id, name, address, role }, nodeId) => {
+      memberHost: (nodeId, signal) => nodeConnections.host(connectionId(), nodeId, signal),
+      saveNodeConnection: async ({ id, name, address, role }, nodeId) => {
         const connection = connectionId()
         const node = { nodeId, hostname: name, address, manager: role === 'manager' }
-        await nodeLinks.remember(connection, node, this.#state.routeTo(id))
+        await nodeConnections.remember(connection, node, this.#state.routeTo(id))
         if (this.#state.document.scene?.first === id) clusters.connect(connection)
         // Test the connection to the node in the background, so that its status is already known when the user
         // opens the cluster.
-        void nodeLinks
+        void nodeConnections
           .test(connection, nodeId, AbortSignal.timeout(NODE_CONNECTION_TEST_TIMEOUT_MS))
           .catch(() => {})
       },
-      forget: async (nodeId) => void (await nodeLinks.clear(connectionId(), nodeId)),
+      forget: async (nodeId) => void (await nodeConnections.clear(connectionId(), nodeId)),
       unlockKeys: {
         save: (key) => secrets.save(owner, 0, key),
         forget: () => secrets.forgetAll(owner),

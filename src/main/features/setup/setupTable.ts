@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { Log } from '../../core/deps.ts'
-import { createNodeLinkTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
+import { createNodeConnectionTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { setupDocument, type SetupDocument } from './setupDocument.ts'
 
@@ -37,7 +37,7 @@ export function setupTable(database: DatabaseSync, log: Log): SetupTable {
     documentCache.set(id, { text, document: read.data ?? null })
     return read.data ?? null
   }
-  const links = createNodeLinkTable(database)
+  const links = createNodeConnectionTable(database)
   const find = (id: string): SetupDocument => {
     const found = database.prepare('SELECT id, document FROM setups WHERE id = ?').get(id)
     const document = found === undefined ? null : parse(found)

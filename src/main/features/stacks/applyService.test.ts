@@ -30,7 +30,7 @@ async function update(concurrentUpdates: ReadonlyArray<readonly [number, Json]>,
     if (query.get('version') === String(version)) return { body: { Warnings: null } }
     return { status: 500, body: { message: 'rpc error: code = Unknown desc = update out of sequence' } }
   })
-  const wanted = {
+  const desired = {
     key: 'web',
     name: 'shop_web',
     spec: spec(image),
@@ -39,7 +39,7 @@ async function update(concurrentUpdates: ReadonlyArray<readonly [number, Json]>,
     image,
   }
   const options = {
-    wanted,
+    desired,
     ids: { secrets: {}, configs: {} },
     registryAuth: undefined,
     networks: async () => new Map(),

@@ -22,7 +22,7 @@ import { getCredentialSource } from './serviceRegistryCredentials.ts'
 import { parseLiveService, type LiveService } from './readLiveSwarm.ts'
 
 export interface ApplyServiceOptions {
-  readonly wanted: DesiredService
+  readonly desired: DesiredService
   readonly ids: ObjectIds
   /**
    * The X-Registry-Auth header. If it is undefined and the image's registry is unchanged, the service keeps
@@ -51,7 +51,7 @@ export function applyService(
   options: ApplyServiceOptions,
   signal: AbortSignal,
 ): Promise<AppliedService> {
-  const { wanted } = options
+  const { desired: wanted } = options
   return wanted.live === null ? create(engine, options, signal) : update(engine, options, wanted.live, signal)
 }
 
@@ -60,7 +60,7 @@ async function create(
   options: ApplyServiceOptions,
   signal: AbortSignal,
 ): Promise<AppliedService> {
-  const { wanted, ids, registryAuth } = options
+  const { desired: wanted, ids, registryAuth } = options
   const body = withObjectIds(wanted.spec, ids)
   try {
     const response = await rawRequest(
@@ -87,7 +87,7 @@ async function update(
   planned: LiveService,
   signal: AbortSignal,
 ): Promise<AppliedService> {
-  const { wanted, ids, registryAuth } = options
+  const { desired: wanted, ids, registryAuth } = options
   const body = withObjectIds(wanted.spec, ids)
   let current = planned
   for (let attempt = 1; ; attempt += 1) {

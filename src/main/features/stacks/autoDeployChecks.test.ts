@@ -71,7 +71,7 @@ describe('an unchanged job', () => {
     ['failed', true, true],
     ['complete', false, true],
   ] as const)('that is %s, deployed by a rule: %s, runs again: %s', (phase, isUnattended, runsAgain) => {
-    expect(plan(job, job, 'none', { phase }, isUnattended).wanted[0]?.changes).toBe(runsAgain)
+    expect(plan(job, job, 'none', { phase }, isUnattended).desired[0]?.changes).toBe(runsAgain)
   })
 })
 
@@ -83,7 +83,7 @@ const check =
         phase: 'failed',
         image: BROKEN ?? '',
       })
-    const { wanted: services, digests, items, state } = planOf(wanted)
+    const { desired: services, digests, items, state } = planOf(wanted)
     const revisionOf = (spec: Spec, result: Outcome) =>
       revisionFixture(
         1,

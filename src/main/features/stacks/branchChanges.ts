@@ -78,7 +78,7 @@ export class BranchChanges {
    * compared with B. Otherwise B would look new and be redeployed automatically.
    * @param history the stack's revisions, newest first
    */
-  async news(
+  async findChanges(
     history: readonly StoredRevision[],
     stack: string,
     getState: () => ClusterState,

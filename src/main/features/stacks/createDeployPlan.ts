@@ -172,7 +172,7 @@ export async function createDeployPlan(
     options.isUnattended,
     imagesToRenew,
   )
-  const { wanted: desiredServices } = services
+  const { desired: desiredServices } = services
 
   const names = new Set(requests.services.map(({ name }) => name))
   const orphans = stackServices.filter((each) => !names.has(each.name))
@@ -180,7 +180,7 @@ export async function createDeployPlan(
   const nodes = [...state.nodes.values()]
   const volumePlan = planVolumes({
     stack,
-    wanted: desiredServices,
+    desired: desiredServices,
     orphans: prune ? [] : orphans,
     live: stackServices,
     nodeVolumes: inspection.volumes,
@@ -220,8 +220,8 @@ export async function createDeployPlan(
     ...findMeshProblems(listNonDatabasePorts(desiredServices), state),
     ...findVirtualIpProblems(desiredServices, stack, state),
     ...findPortsInUse({
-      wanted: desiredServices,
-      own: new Set(stackServices.map(({ name }) => name)),
+      desired: desiredServices,
+      stackServices: new Set(stackServices.map(({ name }) => name)),
       nodes,
       holders: inspection.holders,
     }),
@@ -288,9 +288,9 @@ export async function createDeployPlan(
     swarmId: state.info?.swarmId ?? '',
     source,
     secretFiles: secretFilesOf(file, source),
-    networks: networks.wanted,
-    listedNetworks: requests.networks.filter((each) => !networks.wanted.includes(each)),
-    objects: [...secrets.wanted, ...configs.wanted],
+    networks: networks.desired,
+    listedNetworks: requests.networks.filter((each) => !networks.desired.includes(each)),
+    objects: [...secrets.desired, ...configs.desired],
     services: desiredServices,
     fills: volumes.fills,
     removed,

@@ -97,14 +97,18 @@ export function runDeploySteps(
     const request = requests.add(`${live === null ? 'Create' : 'Update'} ${name}`)
     return {
       title: request.title,
-      halts: true,
+      abortsAllOnError: true,
       async *run(context, stop) {
         const credentials = wanted.keepsLogin === true ? null : await logins(wanted.image)
         const sent = yield* request.send(context, stop, (engine, requestSignal) => {
           const readNetworks = (): Promise<NetworkNames> => readNetworkNames(engine, requestSignal)
           const registryAuth = credentials ?? undefined
           const apply = () =>
-            applyService(engine, { wanted, ids, registryAuth, networks: readNetworks }, requestSignal)
+            applyService(
+              engine,
+              { desired: wanted, ids, registryAuth, networks: readNetworks },
+              requestSignal,
+            )
           return retryUntilPortFree(portOwners.get(name), apply, requestSignal)
         })
         if (sent === null) return stoppedBeforeResponse
@@ -235,7 +239,7 @@ class RequestLog {
     const request = this.add(title)
     return {
       title,
-      halts: true,
+      abortsAllOnError: true,
       async *run(tools, stop) {
         const sent = yield* request.send(tools, stop, sendRequest)
         return sent === null ? stoppedBeforeResponse : { state: 'done', detail: sent.value }

@@ -9,9 +9,9 @@ import { findEligibleNodes, publishedPorts, type PublishedPort } from '../servic
 import type { PortBinding, NodeInspection } from './inspectNodes.ts'
 
 export interface PortCheckContext {
-  readonly wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>
+  readonly desired: ReadonlyArray<{ readonly name: string; readonly spec: Json }>
   /** The stack's current services. Their ports are not conflicts, because the deploy replaces their tasks. */
-  readonly own: ReadonlySet<string>
+  readonly stackServices: ReadonlySet<string>
   readonly nodes: readonly SwarmNode[]
   readonly holders: NodeInspection['holders']
 }
@@ -21,8 +21,8 @@ export interface PortCheckContext {
  * service or container, and lists the affected nodes.
  */
 export function findPortsInUse({
-  wanted,
-  own: stackServices,
+  desired: wanted,
+  stackServices,
   nodes,
   holders,
 }: PortCheckContext): PlanFinding[] {

@@ -45,7 +45,7 @@ interface StacksFeatureDeps {
 }
 
 export function createStacksFeature(
-  { deps, store, clusters, nodeLinks }: Core,
+  { deps, store, clusters, nodeConnections }: Core,
   { logins, profiles, scaledByLoad }: StacksFeatureDeps,
 ) {
   const git: GitDeps = {
@@ -67,13 +67,13 @@ export function createStacksFeature(
         clusters.get(id).feed.state,
         stack,
         query,
-        (nodeId, each) => nodeLinks.hostUnlessRefused(id, nodeId, each),
+        (nodeId, each) => nodeConnections.hostUnlessRefused(id, nodeId, each),
         signal,
       ),
   }
   const branches = new BranchChanges(git)
   const catalogs = new Catalogs({ dataDir: deps.dataDir, git, log: deps.log })
-  const libraryDeps = { clusters, nodeLinks, catalogs, revisions: stacks.revisions }
+  const libraryDeps = { clusters, nodeConnections, catalogs, revisions: stacks.revisions }
   const library = createTemplateLibrary(libraryDeps)
   return {
     git,
@@ -81,7 +81,7 @@ export function createStacksFeature(
      * Checks the stack's Git branch for changes. Returns null if the stack was removed, or if the stack was
      * redeployed during the check.
      */
-    news: async (
+    findBranchChanges: async (
       connectionId: string,
       stack: string,
       signal: AbortSignal,
@@ -91,7 +91,7 @@ export function createStacksFeature(
       if (!hasStackServices(state, stack)) return null
       const readHistory = () => stacks.revisions.list(state.info?.swarmId ?? '', stack)
       const history = readHistory()
-      const news = await branches.news(history, stack, () => feed.state, signal)
+      const news = await branches.findChanges(history, stack, () => feed.state, signal)
       // A deploy or rollback during the clone makes the comparison stale.
       return readHistory()[0]?.revision.id === history[0]?.revision.id ? news : null
     },

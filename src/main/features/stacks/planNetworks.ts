@@ -49,7 +49,7 @@ export function planNetworks(
   return {
     items: planned.map(({ item }) => item),
     findings: planned.flatMap(({ finding }) => finding),
-    wanted: planned.flatMap(({ request }) => request ?? []),
+    desired: planned.flatMap(({ request }) => request ?? []),
   }
 }
 

@@ -198,8 +198,8 @@ describe('ports in use by a container', () => {
   })
   const found = (mode: string, holder: Partial<PortBinding> = {}, on = ['node1', 'node2', 'node3']) =>
     findPortsInUse({
-      wanted: [{ name: 'shop_web', spec: publishing(mode) }],
-      own: new Set(['shop_web', 'shop_old']),
+      desired: [{ name: 'shop_web', spec: publishing(mode) }],
+      stackServices: new Set(['shop_web', 'shop_old']),
       nodes,
       holders: new Map(
         on.map((id) => [id, [{ container: 'nginx', service: null, port: '80/tcp', ...holder }]]),
@@ -275,7 +275,7 @@ describe('networks', () => {
     })
     expect(planNetworks(requested, [same], 'shop', cluster)).toMatchObject({
       findings: [],
-      wanted: [],
+      desired: [],
       items: [{ verb: 'leave' }],
     })
     const other = planNetworks(requested, [network('shop_net', { stack: 'shop' })], 'shop', cluster)
@@ -329,7 +329,7 @@ describe('secrets and configs', () => {
 
   it('need a new name if their content is known to have changed', () => {
     const same = planObjects('config', requested, { ...swarm, configs: [existing('aGk=')] }, facts)
-    expect(same).toMatchObject({ findings: [], wanted: [{ verb: 'leave' }] })
+    expect(same).toMatchObject({ findings: [], desired: [{ verb: 'leave' }] })
     const other = planObjects('config', requested, { ...swarm, configs: [existing('b3RoZXI=')] }, facts)
     expect(other.findings).toMatchObject([
       {
@@ -387,7 +387,7 @@ describe('secrets and configs', () => {
     expect(plan).toMatchObject({
       findings: [{ severity: 'note', code: 'plan.secretUnread' }],
       items: [{ verb: 'leave' }],
-      wanted: [{ verb: 'check' }],
+      desired: [{ verb: 'check' }],
     })
   })
 
@@ -396,7 +396,7 @@ describe('secrets and configs', () => {
     const gone = { ...facts, hasValue: () => false }
     expect(planObjects('secret', requested, live, gone)).toMatchObject({
       findings: [],
-      wanted: [{ verb: 'leave' }],
+      desired: [{ verb: 'leave' }],
     })
     expect(planObjects('secret', requested, swarm, gone).findings).toMatchObject([
       { code: 'plan.secretGone' },

@@ -14,7 +14,7 @@ import { MASKED_VALUE } from '../services/index.ts'
 export interface Planned<T> {
   readonly items: readonly PlanItem[]
   readonly findings: readonly PlanFinding[]
-  readonly wanted: readonly T[]
+  readonly desired: readonly T[]
 }
 
 const noRestart = { restarts: false, tasks: 0 } as const
@@ -53,7 +53,7 @@ export function planObjects(
   return {
     items: planned.map(({ item }) => item),
     findings: [...planned.flatMap(({ findings }) => findings), ...findUnverifiedSecrets(planned)],
-    wanted: planned.map(({ wanted }) => wanted),
+    desired: planned.map(({ desired: wanted }) => wanted),
   }
 }
 
@@ -76,7 +76,7 @@ function findUnverifiedSecrets(planned: readonly PlannedObject[]): PlanFinding[]
 interface PlannedObject {
   readonly item: PlanItem
   readonly findings: readonly PlanFinding[]
-  readonly wanted: DesiredObject
+  readonly desired: DesiredObject
   readonly isUnknown?: boolean
 }
 
@@ -130,7 +130,7 @@ function planNewObject(
       ...noRestart,
     },
     findings: problem === null ? [] : [problem],
-    wanted: { kind, name, body, live: null, verb: 'create' },
+    desired: { kind, name, body, live: null, verb: 'create' },
   }
 }
 
@@ -176,7 +176,7 @@ function planExistingObject(
     item,
     // Report a size error instead of suggesting a new name, because a new name would not fix the size.
     findings: hasDataChanged ? [sizeProblem ?? dataChanged(name, newName)] : [],
-    wanted: { ...object, verb },
+    desired: { ...object, verb },
     isUnknown: isChecked && isSame === null && !hasDataChanged,
   }
 }

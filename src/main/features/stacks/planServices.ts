@@ -38,7 +38,7 @@ export function planServices(
   hasCredentials: (id: string, credentials: string) => boolean | null,
   isUnattended = false,
   imagesToRenew: ReadonlySet<string> = new Set(),
-): { readonly items: PlanItem[]; readonly wanted: DesiredService[]; readonly digests: FieldDigests } {
+): { readonly items: PlanItem[]; readonly desired: DesiredService[]; readonly digests: FieldDigests } {
   const tasks = new Map<string, number>()
   for (const { serviceId, phase } of state.tasks.values()) {
     if (phase !== 'running' && phase !== 'starting' && phase !== 'pending') continue
@@ -88,12 +88,12 @@ export function planServices(
       keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
       ...(imageLookup?.failure !== undefined && { lookupError: imageLookup.failure.reason }),
     }
-    return { change, wanted: desired }
+    return { change, desired }
   })
   return {
     items: planned.map(({ change }) => change.item),
-    wanted: planned.map(({ wanted: desired }) => desired),
-    digests: Object.fromEntries(planned.map(({ change, wanted: desired }) => [desired.name, change.digests])),
+    desired: planned.map(({ desired }) => desired),
+    digests: Object.fromEntries(planned.map(({ change, desired }) => [desired.name, change.digests])),
   }
 }
 

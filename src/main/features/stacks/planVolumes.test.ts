@@ -72,7 +72,7 @@ const volumeOn = (name: string, options: Record<string, string>, ...on: string[]
 const plan = (overrides: Partial<VolumePlanContext>) =>
   planVolumes({
     stack: 'shop',
-    wanted: [],
+    desired: [],
     orphans: [],
     live: [],
     nodeVolumes: noVolumes,
@@ -83,7 +83,7 @@ const local = { driver: 'local' }
 
 describe('a volume declared in the files', () => {
   it('is created separately on each eligible node', () => {
-    const { items, findings } = plan({ wanted: [service(spec('shop_data', { Labels: stackLabels }))] })
+    const { items, findings } = plan({ desired: [service(spec('shop_data', { Labels: stackLabels }))] })
     expect(items).toMatchObject([
       {
         kind: 'volume',
@@ -109,28 +109,30 @@ describe('a volume declared in the files', () => {
 
   it('is created on one node if a constraint pins its service', () => {
     const wanted = [service(spec('shop_data', { Labels: stackLabels }, 'node.hostname == node2'))]
-    expect(plan({ wanted }).items[0]?.note).toBe('Will be created on node2 when a task first mounts it')
+    expect(plan({ desired: wanted }).items[0]?.note).toBe(
+      'Will be created on node2 when a task first mounts it',
+    )
   })
 
   it('causes a warning that suggests its node if the service can move', () => {
     const single = { ...spec('shop_data', { Labels: stackLabels }), Mode: { Replicated: { Replicas: 1 } } }
     const seen = volumeOn('shop_data', local, 'node2')
-    const [finding] = plan({ wanted: [service(single)], nodeVolumes: seen }).findings
+    const [finding] = plan({ desired: [service(single)], nodeVolumes: seen }).findings
     expect(finding?.message).toBe(
       'If shop_web moves to another node, its data in shop_data will be left behind.',
     )
     expect(finding?.hint).toContain('node.hostname == node2')
     const everywhere = { ...single, Mode: { Global: {} } }
-    expect(plan({ wanted: [service(everywhere)], nodeVolumes: seen }).findings).toEqual([])
+    expect(plan({ desired: [service(everywhere)], nodeVolumes: seen }).findings).toEqual([])
     const external = { ...spec('shop_data', {}), Mode: {} }
-    expect(plan({ wanted: [service(external)], nodeVolumes: seen }).findings).toMatchObject([
+    expect(plan({ desired: [service(external)], nodeVolumes: seen }).findings).toMatchObject([
       { code: 'plan.dataStays' },
     ])
   })
 
   it('is kept on a node that already has it', () => {
     const wanted = [service(spec('shop_data', { Labels: stackLabels }))]
-    const { items } = plan({ wanted, nodeVolumes: volumeOn('shop_data', local, 'node2') })
+    const { items } = plan({ desired: wanted, nodeVolumes: volumeOn('shop_data', local, 'node2') })
     expect(items).toMatchObject([{ verb: 'leave', fields: [] }])
     expect(items[0]?.note).toMatch(
       /^Stays on node2; will be created on node1 and node10 when a task moves there/,
@@ -143,7 +145,7 @@ describe('a volume declared in the files', () => {
       Labels: stackLabels,
     }
     const { items, findings } = plan({
-      wanted: [service(spec('shop_media', nfs))],
+      desired: [service(spec('shop_media', nfs))],
       nodeVolumes: volumeOn('shop_media', { driver: 'local', type: 'nfs', device: ':/old' }, 'node10'),
     })
     expect(items[0]?.volume).toMatchObject({
@@ -162,7 +164,7 @@ describe('a volume declared in the files', () => {
     })
     const planned = (password: string) =>
       plan({
-        wanted: [service(of)],
+        desired: [service(of)],
         nodeVolumes: volumeOn('shop_media', { ...local, ...cifs(password) }, 'node1'),
       })
     expect(planned('hush1').findings[0]?.message).toContain('on node1 with different options (password)')
@@ -173,17 +175,17 @@ describe('a volume declared in the files', () => {
 
   it('never shows its mount password', () => {
     const cifs = { DriverConfig: { Options: { o: 'username=web,password=hush' } }, Labels: stackLabels }
-    const result = plan({ wanted: [service(spec('shop_media', cifs))] })
+    const result = plan({ desired: [service(spec('shop_media', cifs))] })
     expect(JSON.stringify(result)).not.toContain('hush')
   })
 
   it('is not created if none of its services changes', () => {
     const of = spec('shop_data', { Labels: stackLabels })
     const wanted = [service(of, live('shop_web', of), false)]
-    expect(plan({ wanted }).items).toMatchObject([
+    expect(plan({ desired: wanted }).items).toMatchObject([
       { verb: 'leave', note: expect.stringMatching(/^Not created yet, because no task has mounted it/) },
     ])
-    expect(plan({ wanted, nodeVolumes: new Map() }).items[0]?.note).toMatch(
+    expect(plan({ desired: wanted, nodeVolumes: new Map() }).items[0]?.note).toMatch(
       /node1, node2 and node10 could not be checked/,
     )
   })
@@ -193,11 +195,14 @@ describe('an external volume', () => {
   it('is accepted with any options', () => {
     const wanted = [service(spec('media', {}))]
     const seen = volumeOn('media', { driver: 'local', type: 'nfs' }, 'node1', 'node2', 'node10')
-    expect(plan({ wanted, nodeVolumes: seen })).toMatchObject({ findings: [], items: [{ verb: 'leave' }] })
+    expect(plan({ desired: wanted, nodeVolumes: seen })).toMatchObject({
+      findings: [],
+      items: [{ verb: 'leave' }],
+    })
   })
 
   it('causes a warning if no node has it', () => {
-    const { items, findings } = plan({ wanted: [service(spec('media', {}))] })
+    const { items, findings } = plan({ desired: [service(spec('media', {}))] })
     expect(items).toMatchObject([{ verb: 'leave' }])
     expect(findings).toMatchObject([{ code: 'plan.volumeMissing', item: 'media' }])
   })
@@ -232,7 +237,7 @@ describe('an external network share that exists on only some nodes', () => {
   const findingsFor = (seen: VolumesByNode) =>
     planVolumes({
       stack: 'shop',
-      wanted: [service(spec('media', {}))],
+      desired: [service(spec('media', {}))],
       orphans: [],
       live: [],
       nodeVolumes: seen,

@@ -16,7 +16,7 @@ import { findDesiredVolumes, type DesiredVolume } from './desiredVolumes.ts'
 
 export interface VolumePlanContext {
   readonly stack: string
-  readonly wanted: readonly DesiredService[]
+  readonly desired: readonly DesiredService[]
   /** The stack's services that are not in the stack files but will not be pruned. */
   readonly orphans: readonly LiveService[]
   /** All current services of the stack. */
@@ -31,7 +31,7 @@ const itemDefaults = { kind: 'volume', id: null, restarts: false, tasks: 0 } as 
 
 /** Lists the mounted volumes first, then the stack's volumes that no service mounts. */
 export function planVolumes(context: VolumePlanContext): Planned {
-  const { wanted, orphans, live, nodeVolumes, nodes, stack } = context
+  const { desired: wanted, orphans, live, nodeVolumes, nodes, stack } = context
   const mounted = findDesiredVolumes(wanted)
   const names = new Set([...mounted, ...findDesiredVolumes(orphans)].map(({ name }) => name))
   const liveVolumes = findDesiredVolumes(live)
@@ -103,7 +103,10 @@ interface PlannedVolume {
   readonly findings: readonly PlanFinding[]
 }
 
-function planVolume(volume: DesiredVolume, { wanted, nodeVolumes, nodes }: VolumePlanContext): PlannedVolume {
+function planVolume(
+  volume: DesiredVolume,
+  { desired: wanted, nodeVolumes, nodes }: VolumePlanContext,
+): PlannedVolume {
   const { name, asked, services } = volume
   const users = wanted.filter((service) => services.includes(service.name))
   const eligible = new Set(

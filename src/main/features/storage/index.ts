@@ -54,7 +54,7 @@ interface StorageFeatureDeps {
 }
 
 export function createStorageFeature(
-  { deps, store, clusters, nodeLinks, work }: Core,
+  { deps, store, clusters, nodeConnections, work }: Core,
   { tools }: StorageFeatureDeps,
 ) {
   const profiles = createShareProfileStore(store.database, store.secrets)
@@ -67,7 +67,7 @@ export function createStorageFeature(
         }),
       ),
     check: async (id, nodeId, signal) =>
-      checkShareMounts(await nodeLinks.hostUnlessRefused(id, nodeId, signal), signal),
+      checkShareMounts(await nodeConnections.hostUnlessRefused(id, nodeId, signal), signal),
     publish: (id, shares) => clusters.setShares(id, shares),
     log: deps.log,
   })

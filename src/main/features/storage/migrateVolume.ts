@@ -38,11 +38,11 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   if (action.copy === undefined) throw copyNotChosenError(action, plan)
   const movedServices: string[] = []
   const warnings = new Set<string>()
-  const constrainedServices = [...plan.stops, ...plan.holds]
+  const constrainedServices = [...plan.stops, ...plan.servicesToConstrain]
   const steps: Step[] = [
     ...(getVolumeLocation(plan.newVolume) === null ? [] : [testTargetStep(plan, action, tools)]),
     ...plan.stops.map((service) => stopServiceStep(service, tools.replicaJournal)),
-    ...plan.holds.map((service) => pinServiceStep(service, tools.replicaJournal)),
+    ...plan.servicesToConstrain.map((service) => pinServiceStep(service, tools.replicaJournal)),
     ...copySteps(plan, action, tools, (warning) => warnings.add(warning)),
     ...plan.services.map(({ id, name: service, move }) =>
       moveServiceStep(

@@ -45,7 +45,7 @@ export interface MigrationPlan {
    * Replicated services that keep running. Each needs a temporary placement constraint, so that its new tasks
    * start on the nodes that have its data.
    */
-  readonly holds: readonly StoppedService[]
+  readonly servicesToConstrain: readonly StoppedService[]
   /** Services that keep running during the copy. */
   readonly keepRunning: readonly string[]
 }
@@ -147,7 +147,7 @@ export async function planMigration(
     copies: copySources,
     inPlace,
     stops: servicesToStop,
-    holds: servicesToPin,
+    servicesToConstrain: servicesToPin,
     keepRunning,
   }
 }

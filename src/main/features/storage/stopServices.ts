@@ -141,7 +141,7 @@ async function findDataNodes(
   const tasks = await readMountedTasks(engine, { service: [id] }, signal)
   const { localVolumes, hostPaths } = summarizeSpec(spec)
   if (gainsLocalData || localVolumes.length + hostPaths.length > 0) return locateData(tasks)?.nodes ?? null
-  return tasks.some(({ isWanted, state }) => isWanted && state === 'running') ? [] : null
+  return tasks.some(({ shouldRun, state }) => shouldRun && state === 'running') ? [] : null
 }
 
 /**

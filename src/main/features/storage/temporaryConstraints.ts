@@ -135,7 +135,7 @@ export async function checkPin(
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))
   })
   const tasks = await readMountedTasks(engine, { service: [pin.id] }, signal)
-  const desiredTasks = tasks.filter(({ isWanted }) => isWanted)
+  const desiredTasks = tasks.filter(({ shouldRun }) => shouldRun)
   const misplacedTasks = desiredTasks.filter(
     ({ nodeId }) => nodeId !== '' && !expectedNodeIds.includes(nodeId),
   )

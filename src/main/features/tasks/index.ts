@@ -7,11 +7,11 @@ import { taskActions } from './actions.ts'
 export { statPath } from './files/archive.ts'
 export { readContainerExit, inspectTask } from './taskContainer.ts'
 
-export function createTasksFeature({ store, clusters, nodeLinks, work }: Core) {
+export function createTasksFeature({ store, clusters, nodeConnections, work }: Core) {
   const uploads = new Uploads()
   work.signal.addEventListener('abort', () => uploads.close())
   return {
-    handlers: { tasks: tasksHandlers({ clusters, nodeLinks, uploads, audit: store.audit, work }) },
+    handlers: { tasks: tasksHandlers({ clusters, nodeConnections, uploads, audit: store.audit, work }) },
     actions: taskActions,
   }
 }

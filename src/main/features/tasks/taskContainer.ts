@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { flag, parseRecord } from '../../core/docker/fieldSchemas.ts'
-import type { NodeLinks } from '../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { normalizeTask } from '../../core/state/records/taskRecord.ts'
 
@@ -13,7 +13,7 @@ export interface TaskContainerDeps {
     engine(id: string, signal: AbortSignal): Promise<Engine>
     get(id: string): { readonly feed: { synced(signal: AbortSignal): Promise<ClusterState> } }
   }
-  readonly nodeLinks: Pick<NodeLinks, 'host'>
+  readonly nodeConnections: Pick<NodeConnections, 'host'>
 }
 
 export interface TaskContainer {
@@ -34,7 +34,7 @@ export const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Pr
  * from connecting to the node are passed on.
  */
 export async function findTaskContainer(
-  { clusters, nodeLinks }: TaskContainerDeps,
+  { clusters, nodeConnections }: TaskContainerDeps,
   connectionId: string,
   taskId: string,
   signal: AbortSignal,
@@ -51,7 +51,7 @@ export async function findTaskContainer(
   const { name, nodeId, containerId, phase } = task
   if (nodeId === null || containerId === null)
     throw new AppError('engine.conflict', `${name} has no container${phase === 'pending' ? ' yet' : ''}.`)
-  const host = await nodeLinks.host(connectionId, nodeId, signal)
+  const host = await nodeConnections.host(connectionId, nodeId, signal)
   return {
     name,
     serviceId: task.serviceId,

@@ -7,8 +7,8 @@ import { Terminals } from './terminals.ts'
 export { runCommand, type CommandOutcome } from './runCommand.ts'
 export type { Terminals } from './terminals.ts'
 
-export function createTerminalsFeature({ store, clusters, nodeLinks }: Core) {
-  const terminals = new Terminals({ clusters, nodeLinks, audit: store.audit })
+export function createTerminalsFeature({ store, clusters, nodeConnections }: Core) {
+  const terminals = new Terminals({ clusters, nodeConnections, audit: store.audit })
   return {
     terminals,
     find: (id: string) => {

@@ -4,7 +4,7 @@ import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Terminal, TerminalSize, TerminalTarget } from '../../../shared/model/terminal.ts'
-import type { NodeLinks } from '../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { SessionRegistry, type SessionRegistryDeps } from '../../core/state/sessionRegistry.ts'
 import { findCurrentTask } from '../../core/state/findCurrentTask.ts'
@@ -17,7 +17,7 @@ export interface TerminalsDeps extends SessionRegistryDeps {
   readonly clusters: SessionRegistryDeps['clusters'] & {
     get(id: string): { readonly feed: { synced(signal: AbortSignal): Promise<ClusterState> } }
   }
-  readonly nodeLinks: Pick<NodeLinks, 'host'>
+  readonly nodeConnections: Pick<NodeConnections, 'host'>
 }
 
 export interface TerminalOptions {
@@ -203,7 +203,7 @@ export class Terminals {
     previousTask: Task | null,
   ): ResolvedTarget {
     const hostProvider = (nodeId: string) => (each: AbortSignal) =>
-      this.#deps.nodeLinks.host(connectionId, nodeId, each)
+      this.#deps.nodeConnections.host(connectionId, nodeId, each)
     switch (target.kind) {
       case 'node': {
         const node = state.nodes.get(target.id)

@@ -24,7 +24,7 @@ beforeAll(async () => {
     nodes: 3,
     services: 0,
     hostname: (number) => `node${number}`,
-    life: false,
+    randomEvents: false,
     speed: 50,
   })
   app = await testApp()

@@ -28,7 +28,7 @@ export interface ActionFormProps {
    * A copy of the actions without tokens and keys. It is used as the preview's cache key, which must not
    * contain secrets.
    */
-  readonly keptAs?: readonly [ActionInput, ...ActionInput[]]
+  readonly redactedActions?: readonly [ActionInput, ...ActionInput[]]
   readonly onTitle?: (title: string) => void
   readonly onClose: () => void
   /** Called once Docker has accepted the actions. Default: `onClose`. */
@@ -42,9 +42,9 @@ export interface ActionFormProps {
   /** Pass false while a field is invalid or unchanged, to hide the preview and disable the button. */
   readonly isReady?: boolean | ((isLater: boolean) => boolean)
   /** Pass true while a required checkbox is unchecked. This blocks submission but still shows the preview. */
-  readonly held?: boolean
+  readonly isConsentMissing?: boolean
   /** True while the input is being debounced. The last preview stays visible, and submission is delayed. */
-  readonly settling?: boolean
+  readonly isDebouncing?: boolean
   /**
    * Called when the user clicks "Check again" after a conflict. The callback should remove the action's
    * `from` field, which holds the outdated value.
@@ -76,13 +76,13 @@ export function ActionForm(props: ActionFormProps) {
   const {
     connectionId,
     actions,
-    keptAs: redactedActions = actions,
+    redactedActions = actions,
     onTitle,
     onClose,
     onAccepted = onClose,
     isReady = true,
-    held: isConsentMissing = false,
-    settling: isDebouncing = false,
+    isConsentMissing = false,
+    isDebouncing = false,
     onRecheck,
     children,
     afterError,
@@ -139,9 +139,9 @@ export function ActionForm(props: ActionFormProps) {
   const canRecheck = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
   const content =
     typeof children === 'function' ? children({ preview, refusal, kind: isLater ? kind : 'now' }) : children
-  // Fields normally appear above the list of consequences. A form with a consent checkbox (`held` is set)
+  // Fields normally appear above the list of consequences. A form with a consent checkbox (`isConsentMissing`)
   // shows its fields below that list.
-  const isFieldsFirst = hasField && props.held === undefined
+  const isFieldsFirst = hasField && props.isConsentMissing === undefined
   return (
     <ConfirmForm
       onClose={onClose}
@@ -215,7 +215,7 @@ export function ActionForm(props: ActionFormProps) {
       )}
       {isLater && <AutoUpdateRiskNotice connectionId={connectionId} risks={preview?.unattended ?? []} />}
       {preview?.stackFile && (
-        <UpdateStackFileCheckbox file={preview.stackFile} isWanted={changesFile} onChange={setChangesFile} />
+        <UpdateStackFileCheckbox file={preview.stackFile} checked={changesFile} onChange={setChangesFile} />
       )}
       {preview === null && error === null && isInputReady && <LoadingRows label="Loading preview" rows={2} />}
     </ConfirmForm>

@@ -95,7 +95,7 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
       actions={actions}
       confirm={isSingleService ? `Change image of ${firstAction.service}` : 'Update images'}
       isReady={form.isValid}
-      settling={form.isValid && debouncedImage !== form.data?.image}
+      isDebouncing={form.isValid && debouncedImage !== form.data?.image}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
       afterError={offerUpgrade}
     >

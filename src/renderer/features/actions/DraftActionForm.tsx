@@ -9,7 +9,7 @@ const TYPING_DELAY_MS = 250
 
 export interface DraftActionFormProps extends Omit<
   ActionFormProps,
-  'actions' | 'keptAs' | 'ruleActions' | 'settling'
+  'actions' | 'redactedActions' | 'ruleActions' | 'isDebouncing'
 > {
   /**
    * The action to preview and run, compared by value. Pass undefined while the fields are invalid. Exception:
@@ -31,7 +31,7 @@ export function DraftActionForm({
 }: DraftActionFormProps) {
   const serialized = JSON.stringify([action, masked])
   const current = useMemo(
-    () => ({ actions: [action], keptAs: [Object.assign({}, action, masked)] }) as const,
+    () => ({ actions: [action], redactedActions: [Object.assign({}, action, masked)] }) as const,
     // oxlint-disable-next-line react/exhaustive-deps
     [serialized],
   )
@@ -41,7 +41,7 @@ export function DraftActionForm({
       {...props}
       {...debouncedActions}
       isReady={isReady && action !== placeholderAction}
-      settling={debouncedActions !== current}
+      isDebouncing={debouncedActions !== current}
     />
   )
 }

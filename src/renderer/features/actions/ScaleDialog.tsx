@@ -44,7 +44,7 @@ export function ScaleDialog({ actions: initialActions, ...common }: ScaleDialogP
         (isLater || scaleBack.isReady) &&
         (isLater || !(actions.length === 1 && form.data === baseActions[0].from))
       }
-      settling={debouncedReplicas !== form.data}
+      isDebouncing={debouncedReplicas !== form.data}
       onAccepted={(operations) => {
         scaleBack.save(operations)
         common.onClose()

@@ -11,13 +11,13 @@ const ChangedLines = lazy(async () => ({
 
 export interface StackFileChoiceProps {
   readonly file: NonNullable<ActionPreview['stackFile']>
-  readonly isWanted: boolean
+  readonly checked: boolean
   readonly onChange: (checked: boolean) => void
 }
 
 export function UpdateStackFileCheckbox({
   file: { path, now, after },
-  isWanted: checked,
+  checked,
   onChange,
 }: StackFileChoiceProps) {
   const [isOpen, setOpen] = useState(false)

@@ -61,7 +61,7 @@ export function ActivityList({
         />
       )}
       {visibleEntries.length > 0 && (
-        <Timeline moments={visibleEntries} connectionId={connectionId} at={linkedTime} />
+        <Timeline entries={visibleEntries} connectionId={connectionId} at={linkedTime} />
       )}
       {visibleEntries.length === 0 &&
         (isLoading ? <LoadingRows label="Loading activity" rows={10} /> : empty)}

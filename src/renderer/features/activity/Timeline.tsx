@@ -16,13 +16,13 @@ import classes from './Timeline.module.css'
 const MATCH_WINDOW_MS = 20_000
 
 export interface TimelineProps {
-  readonly moments: readonly TimelineEntry[]
+  readonly entries: readonly TimelineEntry[]
   readonly connectionId: string
   /** The time of the change to highlight, in Unix milliseconds. */
   readonly at: number | null
 }
 
-export function Timeline({ moments: entries, connectionId, at }: TimelineProps) {
+export function Timeline({ entries, connectionId, at }: TimelineProps) {
   // This string changes at midnight, so the "Today" and "Yesterday" headings are recomputed only then.
   const today = new Date(useNow()).toDateString()
   const rows = useTimelineRows(entries)

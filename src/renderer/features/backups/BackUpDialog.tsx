@@ -98,7 +98,7 @@ interface BackupValues {
 
 export function BackUpDialog({ connectionId, selection, control, editing }: BackUpDialogProps) {
   const initial = editing?.action
-  const { reading, error, again: refresh } = useBackups(connectionId)
+  const { reading, error, refresh } = useBackups(connectionId)
   const demoBlock = useDemoDisabledReason(connectionId)
   const role =
     useConnections().list?.find(({ connection }) => connection.id === connectionId)?.connection.role ??

@@ -62,7 +62,7 @@ const rowMenu = (onAcceptSize: RowItemsProps['onAcceptSize']) => ({
 
 export function BackupsPage() {
   const connectionId = useConnectionId()
-  const { reading, error, again: refresh } = useBackups(connectionId)
+  const { reading, error, refresh } = useBackups(connectionId)
   const backUp = useBackUpDialog()
   const blocked = useDisabledReason()
   const restore = useCallback((data: DataWithBackups) => openRestore(connectionId, data), [connectionId])

@@ -52,7 +52,7 @@ const columns: readonly SimpleColumn<Row>[] = [
   },
   {
     label: 'Actions',
-    unlabelled: true,
+    hideLabel: true,
     align: 'right',
     render: ({ destination, path, paths, name, stack }) => (
       <span className={classes.rowActions}>
@@ -81,7 +81,11 @@ export function ClusterDefinitionList({ connectionId }: { readonly connectionId:
     (client: Client, signal: AbortSignal) => readRows(client, connectionId, signal),
     [connectionId],
   )
-  const { reading, error, again } = useNodeScan({
+  const {
+    reading,
+    error,
+    refresh: again,
+  } = useNodeScan({
     connectionId,
     read,
     changedBy: 'backup.',

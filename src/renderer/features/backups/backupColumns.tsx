@@ -140,7 +140,7 @@ export const backupColumns = ({
   {
     id: 'deeds',
     label: 'Back up and restore',
-    unlabelled: true,
+    hideLabel: true,
     width: 204,
     align: 'right',
     hideable: false,

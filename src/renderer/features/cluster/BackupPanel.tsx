@@ -130,7 +130,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
     suggested: { node: choices[0]?.reference ?? '' },
   })
   const { node, consent } = form.values
-  const { holds: keepsQuorum } = describeBackupQuorum(
+  const { keepsQuorum } = describeBackupQuorum(
     choices.length,
     choices.filter((each) => each.reachable).length,
   )
@@ -149,7 +149,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
       onClose={control.close}
       confirm={`Back up ${name}`}
       provisional={`Back up ${name}`}
-      held={!keepsQuorum && !consent}
+      isConsentMissing={!keepsQuorum && !consent}
     >
       {choices.length > 1 && (
         <Radio.Group label="Manager to back up" {...form.field('node')}>

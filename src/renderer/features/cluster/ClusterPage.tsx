@@ -150,7 +150,9 @@ export function EnginesPanel() {
           value: (
             <>
               {formatPlural(each.nodes.length, 'node')}
-              {each.nodes.length < maxCount && <NodeLinks connectionId={connection.id} nodes={each.nodes} />}
+              {each.nodes.length < maxCount && (
+                <NodeConnections connectionId={connection.id} nodes={each.nodes} />
+              )}
             </>
           ),
         }))}
@@ -159,7 +161,7 @@ export function EnginesPanel() {
   )
 }
 
-function NodeLinks({
+function NodeConnections({
   connectionId,
   nodes,
 }: {

@@ -5,7 +5,7 @@ import { Link } from 'react-router'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
@@ -146,7 +146,7 @@ const zoneLabels = ['zone', 'az', 'availability-zone', 'topology.kubernetes.io/z
 /** @param links Swarmdeck's connection to each node, keyed by node ID. Null while loading. */
 export function managerRows(
   nodes: readonly SwarmNode[],
-  links: ReadonlyMap<string, NodeLink> | null,
+  links: ReadonlyMap<string, NodeConnectionInfo> | null,
   connected: { readonly nodeId: string | null; readonly latencyMs: number | null },
 ): readonly ManagerRow[] {
   return nodes

@@ -2,7 +2,7 @@
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 import { formatAge } from '../../ui/format.ts'
@@ -37,7 +37,7 @@ export interface BackupChoice {
 export function backupChoices(
   nodes: readonly SwarmNode[],
   connectedNodeId: string | null,
-  links: ReadonlyMap<string, Pick<NodeLink, 'state'>> | null,
+  links: ReadonlyMap<string, Pick<NodeConnectionInfo, 'state'>> | null,
 ): readonly BackupChoice[] {
   return nodes
     .flatMap((node) => {
@@ -65,7 +65,7 @@ export function backupChoices(
     .map(({ id, name, reference, reachable, note }) => ({ id, name, reference, reachable, note }))
 }
 
-function describeAccessProblem(link: NodeLink['state'] | undefined): string | null {
+function describeAccessProblem(link: NodeConnectionInfo['state'] | undefined): string | null {
   if (link?.state === 'failed') return 'Swarmdeck cannot log in'
   return link?.state === 'ready' && link.root === 'none' ? 'no root access' : null
 }
@@ -73,13 +73,13 @@ function describeAccessProblem(link: NodeLink['state'] | undefined): string | nu
 export function describeBackupQuorum(
   managers: number,
   reachable: number,
-): { readonly holds: boolean; readonly message: string } {
+): { readonly keepsQuorum: boolean; readonly message: string } {
   const needed = majority(managers)
   const remaining = reachable - 1
   return remaining >= needed
-    ? { holds: true, message: `Quorum will be maintained with ${remaining} of ${managers} managers.` }
+    ? { keepsQuorum: true, message: `Quorum will be maintained with ${remaining} of ${managers} managers.` }
     : {
-        holds: false,
+        keepsQuorum: false,
         message:
           managers === 1
             ? 'This node is the only manager, so the swarm cannot be changed during the backup.'

@@ -49,7 +49,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
     else setMissing({ source, names: unsetVariables })
   }
   if (uploadId !== null) {
-    return <Confirm connectionId={connectionId} control={control} project={name.trim()} held={uploadId} />
+    return <Confirm connectionId={connectionId} control={control} project={name.trim()} uploadId={uploadId} />
   }
   if (missing !== null) {
     return (
@@ -120,10 +120,10 @@ interface ConfirmProps {
   readonly connectionId: string
   readonly control: DialogControl
   readonly project: string
-  readonly held: string
+  readonly uploadId: string
 }
 
-function Confirm({ connectionId, control, project, held: uploadId }: ConfirmProps) {
+function Confirm({ connectionId, control, project, uploadId }: ConfirmProps) {
   const actions = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'compose.up', project, held: uploadId }],
     [project, uploadId],

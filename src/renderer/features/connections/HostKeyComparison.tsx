@@ -87,7 +87,7 @@ export function HostKeyComparison({ comparison }: { readonly comparison: KeyComp
             },
             {
               label: 'Comparison',
-              unlabelled: true,
+              hideLabel: true,
               render: (each) =>
                 pasted.trim() !== '' &&
                 (matches(each) ? (

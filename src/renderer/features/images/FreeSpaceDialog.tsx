@@ -68,7 +68,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
   const selectedPlans = plans.filter(({ nodeId }) => !excluded.has(nodeId))
   const bytes = sum(selectedPlans.map((plan) => plan.bytes))
   const commands = useMemo(() => spaceCommands(selectedPlans), [selectedPlans])
-  const hasItems = selectedPlans.some(({ goes }) => goes.length > 0)
+  const hasItems = selectedPlans.some(({ itemsToRemove }) => itemsToRemove.length > 0)
   const scheduledRule = useSaveAsRule(connectionId, control.close)
   const isScheduled = !options.volumes && scheduledRule.trigger.values.kind !== 'now'
   const isAllNodes = excluded.size === 0
@@ -201,7 +201,7 @@ function CleanupChoices({ reading: inventory, options, isRule, onChange }: Clean
     }
     const now = Date.parse(inventory.asOf)
     const findRemovedItems = (pruneOptions: PruneOptions): SpaceItem[] =>
-      planNodes(inventory, pruneOptions, now).flatMap((plan) => plan.goes)
+      planNodes(inventory, pruneOptions, now).flatMap((plan) => plan.itemsToRemove)
     const removableItems = findRemovedItems(all)
     const filterByKind = (kind: SpaceKind, items = removableItems): SpaceItem[] =>
       items.filter((each) => each.kind === kind)
@@ -260,7 +260,7 @@ function NodeList({ plans, missing, disks, excluded, onExcludedChange, shown, on
             />
             <button type="button" aria-pressed={nodeId === shown} onClick={() => onShow(nodeId)}>
               <b className={classes.name}>{hostname}</b>
-              <DiskBar disk={disks.get(nodeId)} frees={excluded.has(nodeId) ? 0 : bytes} />
+              <DiskBar disk={disks.get(nodeId)} freedBytes={excluded.has(nodeId) ? 0 : bytes} />
               <b className={classes.amount}>{formatBytes(bytes)}</b>
               <span className={classes.free}>
                 {formatFreeAfter(disks.get(nodeId), excluded.has(nodeId) ? 0 : bytes)}
@@ -285,7 +285,7 @@ const formatFreeAfter = (disk: Disk | undefined, freedBytes: number): string =>
   disk === undefined ? '' : formatBytes(Math.min(disk.total, disk.total - disk.used + freedBytes))
 
 /** Shows disk usage, and highlights the part that will be freed. */
-function DiskBar({ disk, frees: freedBytes }: { readonly disk: Disk | undefined; readonly frees: number }) {
+function DiskBar({ disk, freedBytes }: { readonly disk: Disk | undefined; readonly freedBytes: number }) {
   if (disk === undefined)
     return (
       <span className={classes.bar} data-unknown>
@@ -303,7 +303,7 @@ function DiskBar({ disk, frees: freedBytes }: { readonly disk: Disk | undefined;
 }
 
 function NodePlan({ plan }: { readonly plan: SpacePlan }) {
-  const { hostname, goes, stays, bytes } = plan
+  const { hostname, itemsToRemove: goes, itemsToKeep: stays, bytes } = plan
   return (
     <div className={classes.plan} tabIndex={0} role="region" aria-label={`Plan for ${hostname}`}>
       <Items title={`Will be removed from ${hostname}`} note={formatBytes(bytes)} items={goes} sign="–" />

@@ -43,7 +43,7 @@ const MAX_TOOLTIP_USERS = 40
 
 export function ImagesPage() {
   const connectionId = useConnectionId()
-  const { reading, isReading, error, again: refresh } = useImages(connectionId)
+  const { reading, isReading, error, refresh } = useImages(connectionId)
   const newer = useNewerTags(connectionId, reading)
   const services = useClusterSelect((state) => state.services.map(({ name }) => name).join('\n'))
   const nodes = reading?.nodes

@@ -17,7 +17,7 @@ export interface LogHistogramProps {
   /** The selected time range, or null for all lines. */
   readonly span: TimeSpan | null
   /** The time that the user last jumped to. Null once the user has moved elsewhere in the log. */
-  readonly moment: number | null
+  readonly jumpTime: number | null
   readonly onSpan: (span: TimeSpan | null) => void
   readonly onMoment: (ms: number) => void
 }
@@ -28,7 +28,7 @@ const SEGMENTS = ['rest', 'hit', 'warn', 'error'] as const
 const HEIGHT_PX = 36
 const MAX_TICKS = 7
 
-export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: LogHistogramProps) {
+export function LogHistogram({ lines, isHit, span, jumpTime: moment, onSpan, onMoment }: LogHistogramProps) {
   const [histogram] = useState(() => new IncrementalHistogram())
   const data = useMemo(() => histogram.of(lines, BIN_COUNT, isHit), [histogram, lines, isHit])
   const [drag, setDrag] = useState<{ readonly from: number; readonly to: number } | null>(null)

@@ -383,7 +383,7 @@ function Line({ row, hits, isCurrent, stamps, withDate, isExpanded, onExpand, ..
                   {part.text}
                 </mark>
               ) : (
-                <ColoredText key={index} part={part} colours={line.colours} />
+                <ColoredText key={index} part={part} colors={line.colors} />
               ),
             )}
           </span>
@@ -405,17 +405,17 @@ function Line({ row, hits, isCurrent, stamps, withDate, isExpanded, onExpand, ..
 }
 
 /** Renders part of a line with its ANSI colors. */
-function ColoredText({ part, colours }: { readonly part: LinePart; readonly colours: readonly number[] }) {
+function ColoredText({ part, colors }: { readonly part: LinePart; readonly colors: readonly number[] }) {
   const { text, from } = part
   const spans: ReactNode[] = []
   let renderedLength = 0
-  for (let index = 0; index < colours.length; index += 3) {
-    const start = Math.max(renderedLength, (colours[index] ?? 0) - from)
-    const end = Math.min(text.length, (colours[index + 1] ?? 0) - from)
+  for (let index = 0; index < colors.length; index += 3) {
+    const start = Math.max(renderedLength, (colors[index] ?? 0) - from)
+    const end = Math.min(text.length, (colors[index + 1] ?? 0) - from)
     if (end <= start) continue
     spans.push(
       text.slice(renderedLength, start),
-      <span key={index} className={classes.ink} data-ink={(colours[index + 2] ?? 0) % 8}>
+      <span key={index} className={classes.ink} data-ink={(colors[index + 2] ?? 0) % 8}>
         {text.slice(start, end)}
       </span>,
     )

@@ -158,7 +158,7 @@ export function LogsPane({ target }: LogsPaneProps) {
               lines={lines}
               isHit={isHit}
               span={span}
-              moment={position.moment}
+              jumpTime={position.moment}
               onSpan={position.showSpan}
               onMoment={position.showMoment}
             />

@@ -42,7 +42,7 @@ describe('a log buffer', () => {
   it('strips ANSI colors before level detection and search', () => {
     const buffer = new LogBuffer()
     buffer.append([line('2026-01-01T00:00:01Z', '\u001B[31mERROR\u001B[0m no')])
-    expect(buffer.lines[0]).toMatchObject({ text: 'ERROR no', level: 'error', colours: [0, 5, 1] })
+    expect(buffer.lines[0]).toMatchObject({ text: 'ERROR no', level: 'error', colors: [0, 5, 1] })
   })
 
   it('notifies subscribers once per batch', () => {

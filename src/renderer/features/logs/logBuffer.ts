@@ -3,7 +3,7 @@ import type { LogLine } from '../../../shared/model/logLine.ts'
 import { isTraceFrame, logLevel, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { renderTerminalLine, type TerminalLine } from '../../../shared/text/renderTerminalLine.ts'
 
-export interface DisplayLine extends LogLine, Pick<TerminalLine, 'colours'> {
+export interface DisplayLine extends LogLine, Pick<TerminalLine, 'colors'> {
   /** A sequence number within the buffer. Used as the React key and to identify search matches. */
   readonly key: number
   readonly level: LogLevel
@@ -64,7 +64,7 @@ export class LogBuffer {
   }
 
   private insert(line: LogLine): void {
-    const { text, colours } = renderTerminalLine(line.text)
+    const { text, colors } = renderTerminalLine(line.text)
     const displayLine: DisplayLine = {
       // Copying the fields one by one is faster than an object spread, which matters at 10,000 lines per
       // second.
@@ -76,7 +76,7 @@ export class LogBuffer {
       serviceId: this.intern(line.serviceId),
       nodeId: this.intern(line.nodeId),
       text,
-      colours,
+      colors,
       key: this.nextKey++,
       level: logLevel(text),
       frame: isTraceFrame(text),

@@ -36,7 +36,7 @@ export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) 
         acceptQuorumLoss: losesQuorum,
         ...(nodes.length > 0 && { nodes }),
       }}
-      held={losesQuorum && !acceptQuorumLoss}
+      isConsentMissing={losesQuorum && !acceptQuorumLoss}
       confirm="Update nodes"
       provisional="Update nodes"
       hasField={false}

@@ -63,7 +63,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
       confirm={title}
       provisional={title}
       hasField={false}
-      held={moves.isRunning && !isScheduled}
+      isConsentMissing={moves.isRunning && !isScheduled}
       onLater={setScheduled}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >

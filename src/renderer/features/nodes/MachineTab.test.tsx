@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError, type AppErrorExtras, type ErrorCode } from '../../../shared/errors.ts'
 import { defaultPruneOptions } from '../../../shared/storage/prunePlan.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { connection, health, node } from '../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
@@ -11,11 +11,15 @@ import {
   type RenderClusterOptions,
 } from '../../../testing/renderer/renderCluster.tsx'
 import { MachineTab } from './MachineTab.tsx'
-import { machine, nodeLink } from '../../../testing/renderer/nodeFixtures.ts'
+import { machine, nodeConnectionInfo } from '../../../testing/renderer/nodeFixtures.ts'
 import { NodesPage } from './NodesPage.tsx'
 import { TestConnectionsButton } from './TestConnectionsButton.tsx'
 
-const failed = (code: ErrorCode, message: string, extras: AppErrorExtras = {}): NodeLink['state'] => ({
+const failed = (
+  code: ErrorCode,
+  message: string,
+  extras: AppErrorExtras = {},
+): NodeConnectionInfo['state'] => ({
   state: 'failed',
   testedAt: new Date().toISOString(),
   error: new AppError(code, message, extras).toData(),
@@ -28,11 +32,15 @@ const hostKey = {
   keyType: 'ssh-ed25519',
 }
 const node4 = node({ id: 'n4', hostname: 'node4', address: '10.20.0.14' })
-const renderTab = (link: Partial<NodeLink> | null, context: RenderClusterOptions = {}) => {
-  const links = link === null ? new Map() : new Map([['n4', nodeLink(link)]])
+const renderTab = (link: Partial<NodeConnectionInfo> | null, context: RenderClusterOptions = {}) => {
+  const links = link === null ? new Map() : new Map([['n4', nodeConnectionInfo(link)]])
   return renderCluster(<MachineTab connectionId="c1" node={node4} links={{ links, error: null }} />, {
     ...context,
-    answers: { 'nodes.machine': () => machine(), 'nodes.testLink': () => [nodeLink()], ...context.answers },
+    answers: {
+      'nodes.machine': () => machine(),
+      'nodes.testLink': () => [nodeConnectionInfo()],
+      ...context.answers,
+    },
   })
 }
 const press = (name: string | RegExp) => userEvent.click(screen.getByRole('button', { name }))
@@ -54,7 +62,7 @@ describe('a working connection', () => {
       { type: 'Log', name: 'json-file' },
       { type: 'Volume', name: 'local' },
     ]
-    const links = new Map([['n4', nodeLink({})]])
+    const links = new Map([['n4', nodeConnectionInfo({})]])
     renderCluster(
       <MachineTab connectionId="c1" node={{ ...node4, plugins }} links={{ links, error: null }} />,
       {
@@ -161,7 +169,9 @@ describe('a failed connection', () => {
   it('keeps the previous data and marks it as outdated', async () => {
     const view = renderTab({})
     expect(await screen.findByText('6.1.0')).toBeVisible()
-    const links = new Map([['n4', nodeLink({ state: failed('ssh.unreachable', 'It is not responding.') })]])
+    const links = new Map([
+      ['n4', nodeConnectionInfo({ state: failed('ssh.unreachable', 'It is not responding.') })],
+    ])
     view.rerender(<MachineTab connectionId="c1" node={node4} links={{ links, error: null }} />)
     expect(screen.getByText('6.1.0')).toBeVisible()
     expect(screen.getByText(/before the connection failed/)).toBeVisible()
@@ -209,7 +219,7 @@ describe('custom connection settings', () => {
       {},
       {
         snapshot: { connection: connection({ endpoint: { ...endpoint, jump: [] } }) },
-        answers: { 'nodes.setLink': () => nodeLink({ way: 'own' }) },
+        answers: { 'nodes.setLink': () => nodeConnectionInfo({ way: 'own' }) },
       },
     )
     await waitFor(() => expect(view.calls.length).toBeGreaterThan(0))
@@ -255,7 +265,10 @@ describe('custom connection settings', () => {
   })
   it('can be removed', async () => {
     const own = { kind: 'local', socket: '/run/docker.sock' } as const
-    const view = renderTab({ way: 'own', own }, { answers: { 'nodes.clearLink': () => nodeLink() } })
+    const view = renderTab(
+      { way: 'own', own },
+      { answers: { 'nodes.clearLink': () => nodeConnectionInfo() } },
+    )
     await press('Remove custom route')
     expect(view.inputsOf('nodes.clearLink')).toEqual([{ connectionId: 'c1', node: 'n4' }])
   })
@@ -274,7 +287,10 @@ it('the table shows each connection’s status and links to the details', async 
   renderCluster(<NodesPage />, {
     answers: {
       'nodes.watchLinks': () => [
-        [nodeLink(), nodeLink({ nodeId: 'n2', hostname: 'node2', state: failed('ssh.unreachable', 'x') })],
+        [
+          nodeConnectionInfo(),
+          nodeConnectionInfo({ nodeId: 'n2', hostname: 'node2', state: failed('ssh.unreachable', 'x') }),
+        ],
       ],
     },
   })

@@ -9,13 +9,13 @@ import { pluginFacts } from './formatSystemInfo.ts'
 import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodeConnectionPanel } from './NodeConnectionPanel.tsx'
 import { SystemInfoPanel } from './SystemInfoPanel.tsx'
-import type { NodeLinks } from './useNodeConnections.ts'
+import type { NodeConnections } from './useNodeConnections.ts'
 import classes from './MachineTab.module.css'
 
 export interface MachineTabProps {
   readonly connectionId: string
   readonly node: SwarmNode
-  readonly links: NodeLinks
+  readonly links: NodeConnections
 }
 
 export function MachineTab({ connectionId, node, links: { links, error } }: MachineTabProps) {

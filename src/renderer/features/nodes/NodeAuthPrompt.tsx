@@ -1,7 +1,7 @@
 // Shows a node's interactive SSH prompts, such as a one-time code, during a connection test.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AuthPromptFields } from '../connections/AuthPromptFields.tsx'
 import { notifyError } from '../connections/notifyError.ts'
@@ -9,7 +9,7 @@ import classes from './NodeAuthPrompt.module.css'
 
 export interface NodeAuthPromptProps {
   readonly connectionId: string
-  readonly link: NodeLink
+  readonly link: NodeConnectionInfo
 }
 
 export function NodeAuthPrompt({ connectionId, link }: NodeAuthPromptProps) {
@@ -21,7 +21,7 @@ export function NodeAuthPrompt({ connectionId, link }: NodeAuthPromptProps) {
 interface PromptFormProps {
   readonly connectionId: string
   readonly nodeId: string
-  readonly question: Extract<NodeLink['state'], { state: 'asking' }>
+  readonly question: Extract<NodeConnectionInfo['state'], { state: 'asking' }>
 }
 
 function PromptForm({ connectionId, nodeId, question }: PromptFormProps) {

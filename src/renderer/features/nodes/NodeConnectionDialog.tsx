@@ -4,7 +4,7 @@ import { Modal, SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { Connection, Endpoint, ConnectionDraft } from '../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/clusterHooks.ts'
 import { appInfoQuery } from '../../api/queries.ts'
@@ -25,7 +25,7 @@ import { NodeAuthPrompt } from './NodeAuthPrompt.tsx'
 export interface NodeRouteDialogProps {
   readonly connectionId: string
   readonly node: SwarmNode
-  readonly link: NodeLink
+  readonly link: NodeConnectionInfo
   readonly onClose: () => void
 }
 

@@ -3,7 +3,7 @@
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -24,7 +24,7 @@ import classes from './MachineTab.module.css'
 export interface NodeConnectionPanelProps {
   readonly connectionId: string
   readonly node: SwarmNode
-  readonly link: NodeLink
+  readonly link: NodeConnectionInfo
 }
 
 type OpenDialog = 'way' | 'key' | null
@@ -133,7 +133,7 @@ export function NodeConnectionPanel({ connectionId, node, link }: NodeConnection
   )
 }
 
-function factsOf(link: NodeLink) {
+function factsOf(link: NodeConnectionInfo) {
   const { state } = link
   const { status, word } = linkStatus(state)
   const testedAt =
@@ -175,7 +175,7 @@ function factsOf(link: NodeLink) {
   ]
 }
 
-function RouteAttempts({ link }: { readonly link: NodeLink }) {
+function RouteAttempts({ link }: { readonly link: NodeConnectionInfo }) {
   const attempts = listRouteAttempts(link)
   if (attempts.length === 0) return null
   return (

@@ -1,7 +1,7 @@
 // Shows Docker's disk usage on a node by category, such as images or volumes, and each category's largest item.
 import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeDisk, NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeDisk, NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useMetrics } from '../../api/useMetrics.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
@@ -27,7 +27,7 @@ const categoryLabels: Readonly<Record<NodeDisk['parts'][number]['kind'], string>
 export interface NodeDiskPanelProps {
   readonly connectionId: string
   readonly node: SwarmNode
-  readonly link: NodeLink
+  readonly link: NodeConnectionInfo
 }
 
 export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) {

@@ -53,8 +53,8 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   const liveTasks = useTasksOfNode(node.id)
   const [search, setSearch] = useSearchParams()
   const tab = search.get('tab') ?? 'tasks'
-  const nodeLinks = useNodeConnections(connectionId)
-  const link = nodeLinks.links?.get(node.id) ?? null
+  const nodeConnections = useNodeConnections(connectionId)
+  const link = nodeConnections.links?.get(node.id) ?? null
   const connectionStatus = link === null ? null : linkStatus(link.state)
   const [showStopped, setShowStopped] = useState(false)
   const client = useClient()
@@ -167,7 +167,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
                 label={`Connection: ${connectionStatus.word}`}
               />
             ),
-            content: <MachineTab connectionId={connectionId} node={node} links={nodeLinks} />,
+            content: <MachineTab connectionId={connectionId} node={node} links={nodeConnections} />,
           },
           {
             id: 'failure',

@@ -1,7 +1,7 @@
 // System information that has to be read directly from the node.
 import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { nodeMachineQuery } from '../../api/queries.ts'
@@ -19,7 +19,7 @@ import classes from './MachineTab.module.css'
 export interface SystemInfoPanelProps {
   readonly connectionId: string
   readonly node: SwarmNode
-  readonly link: NodeLink
+  readonly link: NodeConnectionInfo
 }
 
 /** The panel shows durations in days, so it does not need to update every second. */

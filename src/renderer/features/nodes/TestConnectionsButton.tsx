@@ -2,7 +2,7 @@
 import { notifications } from '@mantine/notifications'
 import { IconPlugConnected } from '@tabler/icons-react'
 import { useState } from 'react'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useTransportStatus } from '../../api/clusterHooks.ts'
 import { formatCount, formatList, formatPlural } from '../../ui/format.ts'
@@ -37,7 +37,7 @@ export function TestConnectionsButton({ connectionId }: { readonly connectionId:
 
 const MAX_NAMES = 5
 
-function notifyResult(links: readonly NodeLink[]): void {
+function notifyResult(links: readonly NodeConnectionInfo[]): void {
   const failed = links.filter(({ state }) => state.state !== 'ready').map(({ hostname }) => hostname)
   const listedNames = failed.length > MAX_NAMES ? [...failed.slice(0, MAX_NAMES), 'others'] : failed
   const nodes = formatPlural(links.length, 'node')

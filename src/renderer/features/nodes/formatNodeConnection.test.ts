@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { linkCommand, linkStatus, describeRootAccess, listRouteAttempts } from './formatNodeConnection.ts'
 import { formatSystemInfo } from './formatSystemInfo.ts'
-import { machine, nodeLink } from '../../../testing/renderer/nodeFixtures.ts'
+import { machine, nodeConnectionInfo } from '../../../testing/renderer/nodeFixtures.ts'
 
 const failed = (error: AppError) =>
   ({ state: 'failed', testedAt: '2026-01-01T10:00:00.000Z', error: error.toData() }) as const
@@ -26,14 +26,14 @@ describe('a node connection', () => {
       { way: 'throughManager', address: 'root@a through root@m', code: 'timeout', message: 'Not connected.' },
     ]
     const link = (details: object) =>
-      nodeLink({ state: failed(new AppError('ssh.unreachable', 'x', { details: { ...details } })) })
+      nodeConnectionInfo({ state: failed(new AppError('ssh.unreachable', 'x', { details: { ...details } })) })
     expect(listRouteAttempts(link({ tried: attempts }))).toEqual([
       { way: 'Direct', address: 'root@a', message: 'a is not responding.' },
       { way: 'Through the manager', address: 'root@a through root@m', message: 'Not connected.' },
     ])
     expect(listRouteAttempts(link({ tried: attempts.slice(0, 1) }))).toEqual([])
     expect(listRouteAttempts(link({ tried: 'nonsense' }))).toEqual([])
-    expect(listRouteAttempts(nodeLink())).toEqual([])
+    expect(listRouteAttempts(nodeConnectionInfo())).toEqual([])
   })
   it.each([
     ['root@10.0.0.2', 'ssh root@10.0.0.2 docker info'],

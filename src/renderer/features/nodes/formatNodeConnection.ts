@@ -1,11 +1,15 @@
 // Display text for Swarmdeck's connection to a node: its status, connection method and root access.
 import { assertNever, type ErrorCode } from '../../../shared/errors.ts'
-import type { NodeLink, NodeLinkState, NodeRoute } from '../../../shared/model/nodeConnection.ts'
+import type {
+  NodeConnectionInfo,
+  NodeConnectionState,
+  NodeRoute,
+} from '../../../shared/model/nodeConnection.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 
 /** If no connection method is available for the node, the status is `None` instead of `Failed`. */
-export function linkStatus(state: NodeLinkState): LabeledStatus {
+export function linkStatus(state: NodeConnectionState): LabeledStatus {
   switch (state.state) {
     case 'untested':
       return { status: 'idle', word: 'Untested' }
@@ -42,7 +46,7 @@ const routeDescriptions: Readonly<Record<NodeRoute, string>> = {
 }
 export const describeRoute = (route: NodeRoute): string => routeDescriptions[route]
 
-const rootAccessLabels: Readonly<Record<Extract<NodeLinkState, { state: 'ready' }>['root'], string>> = {
+const rootAccessLabels: Readonly<Record<Extract<NodeConnectionState, { state: 'ready' }>['root'], string>> = {
   root: 'Yes, logged in as root',
   sudo: 'Yes, with sudo',
   none: 'No: the user has no root or sudo access, or sudo needs a password that Swarmdeck does not have',
@@ -69,7 +73,7 @@ const routeLabels: Readonly<Record<string, string>> = {
 }
 
 /** Lists the failed connection attempts. A single attempt is not listed, because the error already describes it. */
-export function listRouteAttempts(link: NodeLink): readonly RouteAttempt[] {
+export function listRouteAttempts(link: NodeConnectionInfo): readonly RouteAttempt[] {
   if (link.state.state !== 'failed') return []
   const attempts: unknown = link.state.error.details?.['tried']
   const all = (Array.isArray(attempts) ? attempts : []).flatMap((each: unknown) => {
@@ -82,7 +86,7 @@ export function listRouteAttempts(link: NodeLink): readonly RouteAttempt[] {
 }
 
 /** Returns a shell command that connects to the node the same way Swarmdeck does and runs `docker info`. */
-export function linkCommand({ address }: Pick<NodeLink, 'address'>): string {
+export function linkCommand({ address }: Pick<NodeConnectionInfo, 'address'>): string {
   const [target = '', through = ''] = address.split(' through ')
   if (target.startsWith('tls '))
     return shellLine(['docker', '-H', `tcp://${target.slice(4)}`, '--tlsverify', 'info'])

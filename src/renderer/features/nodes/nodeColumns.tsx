@@ -1,6 +1,6 @@
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
@@ -31,7 +31,7 @@ export interface NodeRow {
   readonly tasks: readonly Task[]
   readonly running: number
   /** Swarmdeck's direct connection to the node. Null while loading. */
-  readonly link: NodeLink | null
+  readonly link: NodeConnectionInfo | null
   /** A disk, memory or network problem on this node. */
   readonly problem: HealthReason | null
 }

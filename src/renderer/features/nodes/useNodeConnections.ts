@@ -1,17 +1,17 @@
 // Subscribes to the status of a cluster's node connections.
 import { useCallback, useMemo } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { NodeLink } from '../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 
-export interface NodeLinks {
+export interface NodeConnections {
   /** Swarmdeck's connection to each node, by node ID. Null while loading. */
-  readonly links: ReadonlyMap<string, NodeLink> | null
+  readonly links: ReadonlyMap<string, NodeConnectionInfo> | null
   readonly error: AppErrorData | null
 }
 
-export function useNodeConnections(connectionId: string): NodeLinks {
+export function useNodeConnections(connectionId: string): NodeConnections {
   const client = useClient()
   const { value, error } = useLatestStreamItem(
     useCallback(

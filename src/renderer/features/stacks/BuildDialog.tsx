@@ -215,7 +215,7 @@ function ConfirmBuild({
     <ActionForm
       connectionId={connectionId}
       actions={actions}
-      keptAs={redactedActions}
+      redactedActions={redactedActions}
       onTitle={control.setTitle}
       onClose={control.close}
       onAccepted={([operation]) => {

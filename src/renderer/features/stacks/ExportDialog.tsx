@@ -20,16 +20,10 @@ export interface ExportTarget {
 
 export function openExport(target: ExportTarget): void {
   const name = target.stack ?? target.service ?? ''
-  openDialog(`${name} as a stack file`, ({ close }) => <ExportDialog wanted={target} onClose={close} />, 720)
+  openDialog(`${name} as a stack file`, ({ close }) => <ExportDialog target={target} onClose={close} />, 720)
 }
 
-function ExportDialog({
-  wanted: target,
-  onClose,
-}: {
-  readonly wanted: ExportTarget
-  readonly onClose: () => void
-}) {
+function ExportDialog({ target, onClose }: { readonly target: ExportTarget; readonly onClose: () => void }) {
   const client = useClient()
   const query = useQuery({
     queryKey: ['c', target.connectionId, 'export', target.stack, target.service],

@@ -64,7 +64,7 @@ export function StoragePage() {
   const connectionId = useConnectionId()
   const hasClusterAccess = useStackScope() === null
   const [measureSizes, setMeasureSizes] = useState(false)
-  const { reading, isReading, error, again } = useVolumes(connectionId, measureSizes)
+  const { reading, isReading, error, refresh: again } = useVolumes(connectionId, measureSizes)
   const hasSpace = reading?.volumes.some(({ space }) => space !== undefined) ?? false
   const columns = useMemo(
     () => volumeColumns(connectionId, measureSizes, hasSpace),

@@ -41,7 +41,7 @@ export function VolumePage() {
   const { volume: name = '' } = useParams()
   const connectionId = useConnectionId()
   const [measureSizes, setMeasureSizes] = useState(false)
-  const { reading, isReading, error, again } = useVolumes(connectionId, measureSizes)
+  const { reading, isReading, error, refresh: again } = useVolumes(connectionId, measureSizes)
   const volume = reading?.volumes.find((each) => each.name === name)
   if (volume === undefined && reading?.ended === true) {
     return (
@@ -111,7 +111,7 @@ export function VolumePage() {
 export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
   const connectionId = useConnectionId()
   const [measureSizes, setMeasureSizes] = useState(false)
-  const { reading, isReading, again } = useVolumes(connectionId, measureSizes)
+  const { reading, isReading, refresh: again } = useVolumes(connectionId, measureSizes)
   const volume = reading?.volumes.find(({ name }) => name === row.name) ?? row
   return (
     <DetailsPaneLayout
@@ -316,7 +316,7 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
           },
           {
             label: 'Actions',
-            unlabelled: true,
+            hideLabel: true,
             align: 'right',
             render: (service) => (
               <DisabledReason reason={blocked}>

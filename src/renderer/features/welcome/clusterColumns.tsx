@@ -93,7 +93,7 @@ export const clusterColumns = (
   {
     id: 'actions',
     label: 'Actions',
-    unlabelled: true,
+    hideLabel: true,
     width: 48,
     align: 'right',
     hideable: false,

@@ -34,7 +34,7 @@ export function useRowMenu<Row>(
             {
               id: 'menu',
               label: 'Actions',
-              unlabelled: true,
+              hideLabel: true,
               width: 48,
               align: 'right',
               hideable: false,

@@ -46,7 +46,7 @@ export function TableHead<Row>({
               aria-sort={isSorted ? (sort.descending ? 'descending' : 'ascending') : undefined}
             >
               {column.sortBy === undefined ? (
-                <span className={column.unlabelled === true ? classes.unlabelled : undefined}>
+                <span className={column.hideLabel === true ? classes.unlabelled : undefined}>
                   {column.label}
                 </span>
               ) : (

@@ -12,7 +12,7 @@ export interface Column<Row> {
   readonly id: string
   readonly label: string
   /** Exposes the label only to screen readers. */
-  readonly unlabelled?: boolean
+  readonly hideLabel?: boolean
   readonly cell: (row: Row) => ReactNode
   /** Returns the value to sort by. Null values come last. Without this function, the column is not sortable. */
   readonly sortBy?: (row: Row) => string | number | null

@@ -204,7 +204,7 @@ export function createRuleContext(
 /** Returns the first source position found in `nodes`. YAML nodes that a rule created have no position. */
 function findPosition(file: YamlFile, nodes: readonly unknown[]): Adaptation['place'] {
   for (const node of nodes) {
-    const place = file.place(node)
+    const place = file.locate(node)
     if (place !== null) return place
   }
   return null

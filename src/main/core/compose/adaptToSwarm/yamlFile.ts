@@ -91,7 +91,7 @@ export class YamlFile {
     return this.#byteOrderMark + (this.#crlf ? text.replaceAll('\n', '\r\n') : text) + this.#trailingDocuments
   }
 
-  place(node: unknown): ComposeLocation | null {
+  locate(node: unknown): ComposeLocation | null {
     if (typeof node !== 'object' || node === null || !('range' in node) || !Array.isArray(node.range))
       return null
     const range: readonly unknown[] = node.range

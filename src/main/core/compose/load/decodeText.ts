@@ -35,7 +35,7 @@ export function decodeText(file: StackFile, problems: Problems, allowUtf16 = fal
     problems.error(
       'notText',
       [],
-      source.place(replacementIndex, replacementIndex + 1),
+      source.locate(replacementIndex, replacementIndex + 1),
       `${file.path} is not valid UTF-8. The character at this position could not be read.`,
       'Save the file as UTF-8, then add it again.',
     )
@@ -46,7 +46,7 @@ export function decodeText(file: StackFile, problems: Problems, allowUtf16 = fal
     problems.error(
       'notText',
       [],
-      source.place(nulIndex, nulIndex + 1),
+      source.locate(nulIndex, nulIndex + 1),
       'The file contains a NUL byte, which is not valid in text.',
       'Remove the NUL byte, or save the file as UTF-8.',
     )

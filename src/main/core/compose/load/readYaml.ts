@@ -21,7 +21,7 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
   const tooDeepIndex = findExcessiveNesting(source.text)
   if (tooDeepIndex !== -1) {
     const [message, hint] = describeYamlError('RESOURCE_EXHAUSTION', '')
-    problems.error('yaml', [], source.place(tooDeepIndex, tooDeepIndex + 1), message, hint)
+    problems.error('yaml', [], source.locate(tooDeepIndex, tooDeepIndex + 1), message, hint)
     return null
   }
   const controlIndex = source.text.search(forbiddenCharacters)
@@ -29,7 +29,7 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
     problems.error(
       'notText',
       [],
-      source.place(controlIndex, controlIndex + 1),
+      source.locate(controlIndex, controlIndex + 1),
       `There is a control character here (code ${source.text.charCodeAt(controlIndex)}).`,
       'Remove the character, or save the file as UTF-8.',
     )
@@ -47,7 +47,7 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
     problems.error(
       empty ? 'empty' : 'notMapping',
       [],
-      source.place(0, 0),
+      source.locate(0, 0),
       empty ? 'The file is empty.' : 'The file must be a mapping of keys to values.',
       'Start the file with “services:” and define a service below it.',
     )
@@ -63,7 +63,7 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
     problems.error(
       'yaml',
       [],
-      source.place(0, 0),
+      source.locate(0, 0),
       'Lists and mappings are nested too deeply in this file.',
       'Reduce the nesting. Stack files need only a few levels.',
     )
@@ -74,7 +74,7 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
   for (const { code, message, pos } of document.warnings) {
     if (code !== 'BAD_DIRECTIVE') continue
     const [sentence, hint] = describeYamlError(code, message)
-    problems.error('yaml', [], source.place(...pos), sentence, hint)
+    problems.error('yaml', [], source.locate(...pos), sentence, hint)
   }
   if (hasBadDirective) return null
   const { explicit, version } = document.directives?.yaml ?? {}
@@ -83,7 +83,7 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
     problems.error(
       'yaml',
       [],
-      source.place(from, from + 5),
+      source.locate(from, from + 5),
       `The file declares YAML ${version}, but docker stack deploy supports only 1.1.`,
       'Remove the line.',
     )
@@ -93,7 +93,7 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
   const artifact = error === undefined ? null : findPasteArtifact(source.text, error.pos[0])
   if (artifact !== null) {
     const { at: offset, message, hint } = artifact
-    problems.error('yaml', [], source.place(offset, offset + 1), message, hint)
+    problems.error('yaml', [], source.locate(offset, offset + 1), message, hint)
     return null
   }
   // If there is an unclosed bracket or tab indentation, report only that, because it causes follow-on errors
@@ -104,13 +104,13 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
   for (const { code, message, pos } of causes) {
     const [sentence, hint] = describeYamlError(code, message)
     const [from, to] = findOpeningDelimiter(source.text, document, message, pos)
-    problems.error('yaml', [], source.place(from, Math.max(from + 1, to)), sentence, hint)
+    problems.error('yaml', [], source.locate(from, Math.max(from + 1, to)), sentence, hint)
   }
   if (nextAt !== null) {
     problems.warning(
       'severalDocuments',
       [],
-      source.place(nextAt, nextAt + 3),
+      source.locate(nextAt, nextAt + 3),
       'Everything after this line is ignored. Only the first YAML document in a file is used.',
       'Move each additional document to its own file.',
     )
@@ -121,7 +121,7 @@ function parseOrReport(source: SourceText, problems: Problems): Document | null 
   problems.error(
     'yaml',
     [],
-    source.place(offset, offset + 1),
+    source.locate(offset, offset + 1),
     'Inside braces, a key and its colon must be on one line.',
     'Put the key and colon on one line, or add the missing comma.',
   )

@@ -13,7 +13,7 @@ export interface EnvironmentContext {
   readonly files: Files
   readonly lookup: Lookup
   /** Like `lookup`, but ignores `.env`. */
-  readonly lookupGiven: Lookup
+  readonly lookupWithoutDotEnv: Lookup
   /**
    * Called for each variable that is listed by name only. Such a variable takes its value from the stack's
    * variables.
@@ -91,10 +91,10 @@ function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLo
 function mergeVariables(
   result: Record<string, string | null>,
   variables: NullableMapping,
-  { lookup, lookupGiven }: EnvironmentContext,
+  { lookup, lookupWithoutDotEnv }: EnvironmentContext,
 ): void {
   for (const [key, value] of Object.entries(variables)) {
-    const external = value === null ? lookup(key) : value === '' ? lookupGiven(key) : undefined
+    const external = value === null ? lookup(key) : value === '' ? lookupWithoutDotEnv(key) : undefined
     setOwn(result, key, external ?? value)
   }
 }
@@ -116,7 +116,7 @@ function readLines(
     if (line === '' || line.startsWith('#')) continue
     const equalsIndex = line.indexOf('=')
     const name = equalsIndex === -1 ? line : line.slice(0, equalsIndex)
-    const place = source.place(from, from + raw.length)
+    const place = source.locate(from, from + raw.length)
     if (name === '') {
       problems.error(
         'envLine',

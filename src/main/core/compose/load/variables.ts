@@ -30,7 +30,7 @@ export class Variables {
    * Like `lookup`, but ignores `.env`. A variable that is defined only there is not added to `referenced`
    * either.
    */
-  readonly lookupGiven: Lookup = (name) => {
+  readonly lookupWithoutDotEnv: Lookup = (name) => {
     const isGiven = Object.hasOwn(this.#explicit, name)
     if (isGiven || !this.#fromFile.has(name)) this.#referenced.add(name)
     return isGiven ? this.#explicit[name] : undefined
@@ -87,7 +87,7 @@ export function readEnvFile(
     })
     offset = end + 1
     const raw = text.slice(from, end)
-    const place = source.place(from, from + raw.trimEnd().length)
+    const place = source.locate(from, from + raw.trimEnd().length)
     if (name !== null && value !== null) {
       values.set(
         name,

@@ -9,7 +9,7 @@ export interface FormatVersion {
   readonly written: string
   /** The x in 3.x, or null if Swarm does not support the version. */
   readonly minor: number | null
-  readonly place: ComposeLocation | null
+  readonly location: ComposeLocation | null
 }
 
 /**
@@ -20,9 +20,9 @@ export function versionOf(tree: MapTree, problems: Problems): FormatVersion {
   const found = at(tree, 'version')
   const written = found?.kind === 'leaf' ? found.shown : ''
   const place = found === undefined ? null : placeOf(found.span)
-  if (written === '' || written === '3') return { written, minor: LATEST_MINOR_VERSION, place }
+  if (written === '' || written === '3') return { written, minor: LATEST_MINOR_VERSION, location: place }
   const minor = /^3\.(\d|1[0-3])$/.exec(written)?.[1]
-  if (minor !== undefined) return { written, minor: Number(minor), place }
+  if (minor !== undefined) return { written, minor: Number(minor), location: place }
   const isLegacy = /^[12](?:\.\d+)?$/.test(written)
   problems.error(
     'version',
@@ -35,7 +35,7 @@ export function versionOf(tree: MapTree, problems: Problems): FormatVersion {
       ? 'Select “Adapt” in the stack editor to convert the file for Swarm, or set the version to "3.8".'
       : `Set the version to "3.8", or to any version from 3.0 to 3.${LATEST_MINOR_VERSION}.`,
   )
-  return { written, minor: null, place }
+  return { written, minor: null, location: place }
 }
 
 /** The Docker CLI treats a missing version and `3` as the latest 3.x version. */

@@ -19,7 +19,7 @@ export class SourceText {
     } while (at !== -1)
   }
 
-  place(from: number, to: number): ComposeLocation {
+  locate(from: number, to: number): ComposeLocation {
     const start = this.lines.linePos(Math.min(from, this.text.length))
     const end = this.lines.linePos(Math.max(from, Math.min(to, this.text.length)))
     return { file: this.file, line: start.line, column: start.col, endLine: end.line, endColumn: end.col }
@@ -32,7 +32,7 @@ export interface Span {
   readonly to: number
 }
 
-export const placeOf = ({ source, from, to }: Span): ComposeLocation => source.place(from, to)
+export const placeOf = ({ source, from, to }: Span): ComposeLocation => source.locate(from, to)
 
 export type Value = string | number | boolean | null
 

@@ -54,7 +54,7 @@ export class ClusterPoller {
   #networksAndInfoAt = 0
   #requested: PollRequest = { services: false, nodes: false, rest: false }
   /** The start time (from `performance.now()`) and duration of the last service poll, in milliseconds. */
-  #lastPoll: { readonly began: number; readonly took: number }
+  #lastPoll: { readonly startedAt: number; readonly durationMs: number }
   /** When an event or a caller last requested a poll. */
   #requestedAt = 0
 
@@ -68,7 +68,7 @@ export class ClusterPoller {
     this.#scheduler = scheduler
     this.#fingerprints = fingerprints
     this.#servicesAt = this.#nodesAt = this.#networksAndInfoAt = now
-    this.#lastPoll = { began: performance.now(), took: 0 }
+    this.#lastPoll = { startedAt: performance.now(), durationMs: 0 }
   }
 
   /**
@@ -78,7 +78,7 @@ export class ClusterPoller {
    * @param moment from `performance.now()`
    */
   isCurrent(moment: number): boolean {
-    const { began: startedAt, took: durationMs } = this.#lastPoll
+    const { startedAt, durationMs } = this.#lastPoll
     return (
       startedAt >= moment ||
       (this.#requestedAt < startedAt && performance.now() - startedAt <= MAX_AGE_FACTOR * durationMs)
@@ -134,7 +134,7 @@ export class ClusterPoller {
     }
     apply(snapshot)
     await this.#readTasks(current, apply, signal)
-    if (raw !== null) this.#lastPoll = { began: startedAt, took: performance.now() - startedAt }
+    if (raw !== null) this.#lastPoll = { startedAt, durationMs: performance.now() - startedAt }
   }
 
   /** Null if the nodes are unchanged. */

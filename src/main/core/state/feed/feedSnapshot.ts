@@ -26,17 +26,17 @@ export const withNetworks = (snapshot: FeedSnapshot, networks: readonly Network[
 /**
  * Applies polled services to the snapshot.
  * @param changed the services that are new or have changed
- * @param present the IDs of all existing services. Any other service is removed. Pass null to remove none.
+ * @param existingIds the IDs of all existing services. Any other service is removed. Pass null to remove none.
  * @param now the current time in milliseconds
  */
 export function withServices(
   snapshot: FeedSnapshot,
   changed: readonly Service[],
-  present: Pick<ReadonlySet<string>, 'has'> | null,
+  existingIds: Pick<ReadonlySet<string>, 'has'> | null,
   now: number,
 ): FeedSnapshot {
   const before = snapshot.state.services
-  const removedIds = present === null ? [] : [...before.keys()].filter((id) => !present.has(id))
+  const removedIds = existingIds === null ? [] : [...before.keys()].filter((id) => !existingIds.has(id))
   const updated = changed
     .map((service) => reuseIfEqual(before.get(service.id), withHealth(snapshot, service, now)))
     .filter((service) => service !== before.get(service.id))
@@ -62,7 +62,7 @@ export function withTasks(
   const exitsOf = new Map(snapshot.exitsOf)
   const { nodes, info } = snapshot.state
   const history = info?.taskHistory ?? 5
-  const present = function* (): Iterable<Task> {
+  const currentTasks = function* (): Iterable<Task> {
     for (const task of snapshot.state.tasks.values()) if (!polledTasks.has(task.serviceId)) yield task
     for (const list of (all ?? polledTasks).values()) yield* list
   }
@@ -71,7 +71,7 @@ export function withTasks(
     const list = withStartTimes(newest, before)
     const service = snapshot.state.services.get(id)
     const exits = exitsOf.get(id) ?? noExits
-    const context = { before, history, nodes, present }
+    const context = { before, history, nodes, currentTasks }
     const known = service === undefined ? exits : updateExits(exits, service, list, context)
     // Skip services without exits to save memory. There may be thousands of such services.
     if (known !== noExits) exitsOf.set(id, known)

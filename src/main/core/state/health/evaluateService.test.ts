@@ -206,7 +206,12 @@ describe('a crash loop', () => {
     const read = (known: Exits, count: number, present?: () => Iterable<Task>): Exits => {
       const changed = new Map([['node1', sampleNode({ id: 'node1', updatedAt: time(count * 100 - 9) })]])
       const tasks = crashes.slice(0, count)
-      return updateExits(known, service, tasks, { before: tasks, history: 5, nodes: changed, present })
+      return updateExits(known, service, tasks, {
+        before: tasks,
+        history: 5,
+        nodes: changed,
+        currentTasks: present,
+      })
     }
     const exits = [1, 2, 3].reduce((known, count) => read(known, count, () => [other]), noExits)
     expect(exits.list).toHaveLength(3)

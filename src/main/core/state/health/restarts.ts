@@ -51,10 +51,10 @@ export interface Exits {
    * Tasks that exited while other tasks on the same node kept running. A Docker restart cannot have caused
    * these exits.
    */
-  readonly alone: ReadonlySet<string>
+  readonly isolatedTaskIds: ReadonlySet<string>
 }
 
-export const noExits: Exits = { list: [], cut: new Map(), byEngine: new Set(), alone: new Set() }
+export const noExits: Exits = { list: [], cut: new Map(), byEngine: new Set(), isolatedTaskIds: new Set() }
 
 /** The number of exits to keep per service, in addition to the last exit of each slot. */
 export const MAX_EXITS = 500
@@ -69,7 +69,7 @@ export interface ExitContext {
    * Returns the tasks of all services, to check whether a Docker restart caused an exit. Without this
    * callback, the result of the previous check is reused.
    */
-  readonly present?: () => Iterable<Task>
+  readonly currentTasks?: () => Iterable<Task>
 }
 
 /** Finds new unexpected exits in `tasks` and adds them to the recorded exits. */
@@ -77,7 +77,7 @@ export function updateExits(
   recorded: Exits,
   service: Pick<Service, 'mode' | 'restart' | 'update'>,
   tasks: readonly Task[],
-  { before, history, nodes, present: currentTasks }: ExitContext,
+  { before, history, nodes, currentTasks }: ExitContext,
 ): Exits {
   const seen = new Set([...recorded.list.map((exit) => exit.taskId), ...recorded.byEngine])
   const newExits = tasks.filter((task) => isUnexpectedExit(service, task) && !seen.has(task.id)).map(toExit)
@@ -95,13 +95,15 @@ export function updateExits(
   const [isolated, stopped] = [new Set<string>(), new Set<string>()]
   for (const exit of all.filter((each) => coincidesWithNodeUpdate(each, nodes))) {
     const isIsolated =
-      currentTasks === undefined ? recorded.alone.has(exit.taskId) : otherTasksSurvived(exit, currentTasks())
+      currentTasks === undefined
+        ? recorded.isolatedTaskIds.has(exit.taskId)
+        : otherTasksSurvived(exit, currentTasks())
     ;(isIsolated ? isolated : stopped).add(exit.taskId)
   }
   const isSame =
     stopped.size === 0 &&
-    isolated.size === recorded.alone.size &&
-    [...isolated].every((id) => recorded.alone.has(id))
+    isolated.size === recorded.isolatedTaskIds.size &&
+    [...isolated].every((id) => recorded.isolatedTaskIds.has(id))
   if (newExits.length === 0 && isSame && !isTruncated) return recorded
   const list = all.filter((exit) => !stopped.has(exit.taskId)).sort((a, b) => a.at - b.at)
   const byEngine = new Set([...recorded.byEngine, ...stopped].slice(-MAX_EXITS))
@@ -109,7 +111,7 @@ export function updateExits(
     list: pruneExits(withCounts(list, truncatedSlots, getCountResetTime(service))),
     cut: truncatedSlots,
     byEngine,
-    alone: isolated,
+    isolatedTaskIds: isolated,
   }
 }
 

@@ -5,7 +5,7 @@ interface RejectionReason {
   /** The number of nodes that the scheduler rejected for this reason. Null if Docker gives no count. */
   readonly nodes: number | null
   /** The message to show if this is the scheduler's only reason. */
-  readonly alone: string
+  readonly soleReasonMessage: string
   /**
    * `one` and `many` are the singular and plural text that follows the node count, such as "lack a required
    * plugin" in "2 lack a required plugin". They are used if the scheduler gave several reasons.
@@ -28,7 +28,7 @@ export function describeSchedulingError(
   const recognized = obstacles.filter((obstacle) => obstacle !== null)
   if (recognized.length !== obstacles.length || recognized.length === 0) return 'No node can take the task'
   const [only] = recognized
-  if (only !== undefined && recognized.length === 1) return only.alone
+  if (only !== undefined && recognized.length === 1) return only.soleReasonMessage
   const clauses = recognized.map((obstacle) => {
     if (obstacle.nodes === null) return `some ${obstacle.many}`
     return `${obstacle.nodes} ${obstacle.nodes === 1 ? obstacle.one : obstacle.many}`
@@ -44,7 +44,7 @@ function parseObstacle(
   const nodes = count === undefined ? null : Number(count)
   const obstacle = (standalone: string, singular: string, plural: string): RejectionReason => ({
     nodes,
-    alone: standalone,
+    soleReasonMessage: standalone,
     one: singular,
     many: plural,
   })

@@ -14,7 +14,7 @@ export interface AppFolder {
 /** A monorepo whose packages are installed together. */
 export interface Workspace extends AppFolder {
   /** The app's folder within the workspace, with a trailing `/`. */
-  readonly place: string
+  readonly appFolder: string
 }
 
 /** `prefix` is the path of the subfolder and must end with `/`. */

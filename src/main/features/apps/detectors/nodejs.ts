@@ -98,7 +98,7 @@ export const nodejs: Detect = async (folder, overrides) => {
   const { scripts = {} } = folderManifest
   const buildScript = ['build', 'docs:build'].find((name) => scripts[name] !== undefined)
   const root = workspace ?? folder
-  const memberPath = workspace?.place ?? (await findScriptTarget(folder, scripts[buildScript ?? 'start']))
+  const memberPath = workspace?.appFolder ?? (await findScriptTarget(folder, scripts[buildScript ?? 'start']))
   const member = memberPath === '' ? root : subfolderOf(root, memberPath)
   const manifest = workspace === undefined ? folderManifest : parseManifest(await root.read('package.json'))
   const own = memberPath === '' ? manifest : parseManifest(await member.read('package.json'))
@@ -242,7 +242,11 @@ async function detectVersion(
 }
 
 /** Returns the folders of the app's workspace dependencies that have a build script, in dependency order. */
-async function findWorkspaceDependencies({ paths, read, place: memberPath }: Workspace): Promise<string[]> {
+async function findWorkspaceDependencies({
+  paths,
+  read,
+  appFolder: memberPath,
+}: Workspace): Promise<string[]> {
   const files = [...paths].filter((path) => /^[\w@./-]+\/package\.json$/.test(path))
   const members = await Promise.all(
     files.map(async (path) => ({

@@ -7,7 +7,10 @@ import type { CheckTools } from './checkSite.ts'
 import { probeSite } from './probeSite.ts'
 import { probeThroughSsh } from './probeThroughSsh.ts'
 
-export function createCheckTools({ deps, clusters, nodeLinks, transportDeps }: Core, id: string): CheckTools {
+export function createCheckTools(
+  { deps, clusters, nodeConnections, transportDeps }: Core,
+  id: string,
+): CheckTools {
   const isBehindBastion = async (): Promise<boolean> => {
     const { endpoint } = clusters.connection(id)
     if (endpoint.kind !== 'ssh') return false
@@ -17,7 +20,7 @@ export function createCheckTools({ deps, clusters, nodeLinks, transportDeps }: C
   let usesSsh: Promise<boolean> | undefined
   return {
     engine: (signal) => clusters.engine(id, signal),
-    host: (nodeId, signal) => nodeLinks.hostUnlessRefused(id, nodeId, signal),
+    host: (nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),
     probe: async (site, signal, address) => {
       const { demo, endpoint } = clusters.connection(id)
       if (demo) return probeDemoSite(site, clusters.snapshot(id)?.info?.nodeAddress ?? '')
@@ -28,7 +31,7 @@ export function createCheckTools({ deps, clusters, nodeLinks, transportDeps }: C
         blocksLoopback: endpoint.kind !== 'local',
       }
       return (await (usesSsh ??= isBehindBastion()))
-        ? probeThroughSsh(await nodeLinks.connectedHost(id, signal), url, options, signal)
+        ? probeThroughSsh(await nodeConnections.connectedHost(id, signal), url, options, signal)
         : probeSite(url, options, signal)
     },
   }

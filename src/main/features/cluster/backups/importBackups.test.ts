@@ -3,7 +3,7 @@ import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFil
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createNodeLinkTable } from '../../../core/nodeConnections/nodeConnectionTable.ts'
+import { createNodeConnectionTable } from '../../../core/nodeConnections/nodeConnectionTable.ts'
 import { sessionSecrets } from '../../../core/store/keychain.ts'
 import { openStore } from '../../../core/store/store.ts'
 import type { Backups } from './raftBackupStore.ts'
@@ -85,7 +85,7 @@ describe('an archive without a manifest', () => {
   it('shows the hostname once any connection has seen the node', async () => {
     await createArchive('one.tar.gz')
     const store = await openStore({ dataDir: parent, secrets: sessionSecrets('a test'), log: () => {} })
-    const links = createNodeLinkTable(store.database)
+    const links = createNodeConnectionTable(store.database)
     backups = createFileBackups(folder, links.nameOf)
     expect(await backups.list()).toMatchObject([{ node }])
     const endpoint = { kind: 'local', socket: '/run/docker.sock' } as const

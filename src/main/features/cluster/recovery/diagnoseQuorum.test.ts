@@ -54,7 +54,7 @@ const read = (
     {
       connection: { id: 'c1', name: 'lab' },
       engine,
-      nodeLinks: withoutLoginRetry(fakeNodeConnections(nodes, { known: seen })),
+      nodeConnections: withoutLoginRetry(fakeNodeConnections(nodes, { known: seen })),
       unlockKeys: { lastSwarm: () => 'swarm1' },
       backups: { list: async () => [] },
     },
@@ -152,10 +152,10 @@ describe('a swarm without quorum', () => {
     const locked = await engineOf(1, { LocalNodeState: 'locked', NodeID: '', ControlAvailable: false })
     const findWitness = async (error: string): Promise<string | null> => {
       const other = await engineOf(2, { Error: error, Cluster: { ID: 'swarm1' } })
-      const nodeLinks = fakeNodeConnections({ n2: hostWith(other) }, { known })
+      const nodeConnections = fakeNodeConnections({ n2: hostWith(other) }, { known })
       const connection = { id: 'c1', name: 'lab' }
       return findManagerWithLeader(
-        { connection, engine: locked, nodeLinks, unlockKeys: { lastSwarm: () => 'swarm1' } },
+        { connection, engine: locked, nodeConnections, unlockKeys: { lastSwarm: () => 'swarm1' } },
         signal,
       )
     }

@@ -6,7 +6,7 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Backup, ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm.ts'
 import { isInconclusiveAuthFailure } from '../../../core/docker/backoff.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import type { NodeLinks } from '../../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { hostOf, withPort } from '../../../core/state/savedSwarmAddresses.ts'
 import { describeExpiredCertificate } from '../../../core/state/expiredCertificate.ts'
@@ -19,7 +19,7 @@ import { recoverySteps } from './recoverySteps.ts'
 export interface RecoveryDeps {
   readonly connection: { readonly id: string; readonly name: string }
   readonly engine: Engine
-  readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused' | 'known'>
+  readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused' | 'known'>
   readonly unlockKeys: Pick<ClusterTools['unlockKeys'], 'lastSwarm'>
   readonly backups: Pick<ClusterTools['backups'], 'list'>
 }
@@ -32,18 +32,18 @@ const QUORUM_TIMEOUT_MS = 8000
  * or `docker.*` if the connected node fails. Errors from other managers are returned in the result instead.
  */
 export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Promise<Recovery> {
-  const { connection, engine, nodeLinks, unlockKeys } = deps
+  const { connection, engine, nodeConnections, unlockKeys } = deps
   const membership = await readMembership(engine, signal)
   const swarmId = membership.swarmId ?? unlockKeys.lastSwarm(connection.id) ?? ''
   const nodes = await listNodesIfQuorum(engine, membership, signal)
   const others =
     nodes === null
-      ? lastKnownManagers(membership, nodeLinks.known(connection.id))
+      ? lastKnownManagers(membership, nodeConnections.known(connection.id))
       : listOtherManagers(nodes, membership)
   const probedManagers = await Promise.all(
-    others.map((each) => probeManager(nodeLinks, connection.id, each, swarmId, signal)),
+    others.map((each) => probeManager(nodeConnections, connection.id, each, swarmId, signal)),
   )
-  const lastKnownNode = nodeLinks.known(connection.id).find((each) => isSelf(each, membership))
+  const lastKnownNode = nodeConnections.known(connection.id).find((each) => isSelf(each, membership))
   const connectedState = getConnectedNodeState(membership, lastKnownNode)
   const managers = [
     ...(connectedState === 'outside'
@@ -78,17 +78,17 @@ export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Pro
  * swarm in two.
  */
 export async function findManagerWithLeader(
-  { connection, engine, nodeLinks, unlockKeys }: Omit<RecoveryDeps, 'backups'>,
+  { connection, engine, nodeConnections, unlockKeys }: Omit<RecoveryDeps, 'backups'>,
   signal: AbortSignal,
 ): Promise<string | null> {
   const membership = await readMembership(engine, signal)
   const swarmId = membership.swarmId ?? unlockKeys.lastSwarm(connection.id) ?? ''
   const probedManagers = await Promise.all(
-    lastKnownManagers(membership, nodeLinks.known(connection.id)).map((each) =>
-      probeManager(nodeLinks, connection.id, each, swarmId, signal),
+    lastKnownManagers(membership, nodeConnections.known(connection.id)).map((each) =>
+      probeManager(nodeConnections, connection.id, each, swarmId, signal),
     ),
   )
-  return probedManagers.find(({ leads }) => leads)?.name ?? null
+  return probedManagers.find(({ isLeader: leads }) => leads)?.name ?? null
 }
 
 const toPublicStatus = ({
@@ -135,7 +135,7 @@ function hasMajority(nodes: readonly SwarmNode[]): boolean {
   return managers.length - unreachable >= majority(managers.length)
 }
 
-type KnownNodeEntry = ReturnType<NodeLinks['known']>[number]
+type KnownNodeEntry = ReturnType<NodeConnections['known']>[number]
 const addressOf = ({ nodeId, nodeAddress, managers }: SwarmMembership): string =>
   managers.find((each) => each.nodeId === nodeId && nodeId !== null)?.address ?? withPort(nodeAddress)
 
@@ -196,7 +196,7 @@ function describeConnectedManager(
     name: membership.name,
     address: addressOf(membership),
     error: null,
-    leads: false,
+    isLeader: false,
   }
   switch (connectedState) {
     case 'locked':
@@ -247,7 +247,7 @@ const RESPONSE_TIMEOUT_MS = 5000
 
 /** Checks a manager's host, Docker daemon and swarm state. Throws only if the signal aborts. */
 export async function probeManager(
-  links: Pick<NodeLinks, 'hostUnlessRefused'>,
+  links: Pick<NodeConnections, 'hostUnlessRefused'>,
   connectionId: string,
   manager: ManagerRef,
   swarmId: string,
@@ -266,11 +266,11 @@ export async function probeManager(
           cause: error,
         })
       : toAppError(error, `Connecting to ${manager.name}`)
-    return { ...manager, ...inferStateFromError(appError), error: appError.toData(), leads: false }
+    return { ...manager, ...inferStateFromError(appError), error: appError.toData(), isLeader: false }
   }
 }
 
-type ProbeResult = Pick<ProbedManager, 'state' | 'detail' | 'error' | 'leads'>
+type ProbeResult = Pick<ProbedManager, 'state' | 'detail' | 'error' | 'isLeader'>
 
 async function readManagerStatus(
   engine: Parameters<typeof readMembership>[0],
@@ -282,14 +282,14 @@ async function readManagerStatus(
     return toProbeResult(await readMembership(engine, AbortSignal.any([signal, deadline])), swarmId)
   } catch (error) {
     if (signal.aborted || !deadline.aborted) throw error
-    return { state: 'running', detail: 'Running and looking for a leader', error: null, leads: false }
+    return { state: 'running', detail: 'Running and looking for a leader', error: null, isLeader: false }
   }
 }
 
 /** @param swarmId the expected swarm ID, or empty if unknown */
 export function toProbeResult(membership: SwarmMembership, swarmId: string): ProbeResult {
   const { state, manager, error } = membership
-  const defaults = { error: null, leads: false }
+  const defaults = { error: null, isLeader: false }
   if (membership.swarmId !== null && swarmId !== '' && membership.swarmId !== swarmId) {
     return { ...defaults, state: 'otherSwarm', detail: 'In a different swarm' }
   }
@@ -300,7 +300,7 @@ export function toProbeResult(membership: SwarmMembership, swarmId: string): Pro
     const leads = state === 'active' && error === ''
     return {
       ...defaults,
-      leads,
+      isLeader: leads,
       state: 'running',
       detail: leads ? 'Running and in contact with the leader' : 'Running and waiting for quorum',
     }

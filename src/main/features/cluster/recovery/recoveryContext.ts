@@ -5,7 +5,7 @@ export type RecoveryStep = Recovery['steps'][number]
 
 /** `leads` is true if the manager reports that the swarm has a leader. */
 export interface ProbedManager extends ManagerDiagnosis {
-  readonly leads: boolean
+  readonly isLeader: boolean
 }
 
 /**

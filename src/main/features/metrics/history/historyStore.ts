@@ -79,11 +79,11 @@ export class HistoryStore {
       const id = idOf(key)
       const series = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, series)
-      for (const [grain, { slotMs, keptMs, lasting }] of resolutions.entries()) {
+      for (const [grain, { slotMs, keptMs, isPersistent }] of resolutions.entries()) {
         // Skip a resolution if the sample is already past its retention period. Skip the 10-second resolution
         // if polls are 20 seconds or more apart: it would only repeat values, at a cost of 100 MB of memory
         // per hour for 10,000 services.
-        if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
+        if (to + keptMs < Date.now() || (!isPersistent && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
           addToSlot(series, grain, slot, ms, values)
@@ -152,7 +152,7 @@ export class HistoryStore {
       for (const [connectionId, lines] of this.#clusters) {
         const dirty = [...lines.values()].flatMap(({ key, blocks }) =>
           blocks.flatMap((block) =>
-            block.isDirty && resolutions[block.grain]?.lasting ? [{ key, block }] : [],
+            block.isDirty && resolutions[block.grain]?.isPersistent ? [{ key, block }] : [],
           ),
         )
         if (file === null || dirty.length === 0) continue
@@ -182,7 +182,7 @@ export class HistoryStore {
           .filter((block) => block.grain === grain && block.start + blockMs(resolution) > from)
           .map(({ start, values }) => ({ key, grain, start, values })),
       )
-    if (!resolution.lasting || this.#file === null) return inMemory
+    if (!resolution.isPersistent || this.#file === null) return inMemory
     const blockKey = ({ key, start }: StoredBlock): string => `${idOf(key)}\n${start}`
     const blocks = new Map(
       this.#file.read(connectionId, subject, grain, from).map((block) => [blockKey(block), block]),
@@ -201,7 +201,7 @@ export class HistoryStore {
       const resolution: Resolution | undefined = resolutions[grain]
       if (resolution === undefined) return true
       const end = start + blockMs(resolution)
-      return resolution.lasting && this.#file !== null && !isDirty
+      return resolution.isPersistent && this.#file !== null && !isDirty
         ? end <= now
         : end + resolutions[0].keptMs <= now
     }

@@ -14,13 +14,13 @@ export interface Resolution {
   readonly slots: number
   readonly keptMs: number
   /** Whether data at this resolution is saved to disk. */
-  readonly lasting: boolean
+  readonly isPersistent: boolean
 }
 
 export const resolutions = [
-  { slotMs: 10 * SECOND_MS, slots: 60, keptMs: HOUR_MS, lasting: false },
-  { slotMs: MINUTE_MS, slots: 60, keptMs: 2 * DAY_MS, lasting: true },
-  { slotMs: 15 * MINUTE_MS, slots: 96, keptMs: 31 * DAY_MS, lasting: true },
+  { slotMs: 10 * SECOND_MS, slots: 60, keptMs: HOUR_MS, isPersistent: false },
+  { slotMs: MINUTE_MS, slots: 60, keptMs: 2 * DAY_MS, isPersistent: true },
+  { slotMs: 15 * MINUTE_MS, slots: 96, keptMs: 31 * DAY_MS, isPersistent: true },
 ] as const satisfies readonly Resolution[]
 
 export const blockMs = ({ slotMs, slots }: Resolution): number => slotMs * slots

@@ -71,7 +71,7 @@ describe('scheduled network tests', () => {
     const tests = new NetworkMonitor({
       store,
       getState: () => state,
-      nodeLinks: {
+      nodeConnections: {
         hostUnlessRefused: async (_, nodeId) => {
           if (nodeId === 'n1') testCount += 1
           throw new Error('no link')

@@ -15,7 +15,7 @@ import {
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Log } from '../../../core/deps.ts'
 import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'
-import type { NodeLinks } from '../../../core/nodeConnections/nodeConnections.ts'
+import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { pollChanges } from '../../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
@@ -27,7 +27,7 @@ export interface NetworkMonitorDeps {
   readonly store: NetworkTestStore
   /** Returns the cached cluster state, or null if the cluster's connection is not open. Does not connect. */
   readonly getState: (connectionId: string) => ClusterState | null
-  readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
+  readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused'>
   /** Reports the node-to-node routes that have failed repeatedly. They are shown as cluster problems. */
   readonly reportBrokenRoutes: (connectionId: string, broken: readonly BrokenRoute[]) => void
   readonly log: Log
@@ -188,7 +188,7 @@ export class NetworkMonitor {
   }
 
   async #test(connectionId: string, isFull: boolean): Promise<void> {
-    const { store, getState, nodeLinks } = this.#deps
+    const { store, getState, nodeConnections } = this.#deps
     const state = getState(connectionId)
     const tracked = this.#tracked.get(connectionId)
     const round = (tracked?.round ?? 0) + 1
@@ -205,7 +205,7 @@ export class NetworkMonitor {
       .toSorted((one, other) => byName(one.name, other.name))
     const options: NetworkTestOptions = {
       nodes,
-      host: (nodeId, signal) => nodeLinks.hostUnlessRefused(connectionId, nodeId, signal),
+      host: (nodeId, signal) => nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
       dataPathPort: state?.info?.dataPathPort || 4789,
       isFull,
       previous: store.get(connectionId).latest,

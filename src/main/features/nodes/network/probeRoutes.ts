@@ -137,15 +137,15 @@ export function classifyDelivery(
  * batch.
  */
 export function toBatches<R extends NetworkRoute>(routes: readonly R[]): R[][] {
-  const batches: { readonly ways: R[]; readonly busy: Set<string> }[] = []
+  const batches: { readonly routes: R[]; readonly busy: Set<string> }[] = []
   for (const route of routes) {
     const entries = [`from ${route.from}`, `to ${route.to}`]
     let batch = batches.find(({ busy }) => !entries.some((each) => busy.has(each)))
-    if (batch === undefined) batches.push((batch = { ways: [], busy: new Set() }))
-    batch.ways.push(route)
+    if (batch === undefined) batches.push((batch = { routes: [], busy: new Set() }))
+    batch.routes.push(route)
     for (const each of entries) batch.busy.add(each)
   }
-  return batches.map((batch) => batch.ways)
+  return batches.map((batch) => batch.routes)
 }
 
 /**

@@ -139,7 +139,7 @@ export class MultiServerChecker {
       onChange()
     }
     const dataPathPort = this.#existingSwarm?.dataPathPort ?? current.options.dataPathPort
-    await probes.reach(machines, { dataPathPort }, onProbe, signal)
+    await probes.testPorts(machines, { dataPathPort }, onProbe, signal)
     // Compare the servers again, because the user may have changed the address pools during the test.
     if (!signal.aborted) this.#compare(checks)
   }

@@ -23,7 +23,7 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, o
     return nodes.map((node) => probes.machine(node))
   }
   const probeAll = async (all: ReturnType<LabProbes['machine']>[]): Promise<ReachProbe[]> =>
-    probes.reach(await Promise.all(all))
+    probes.testPorts(await Promise.all(all))
   const runAll = async (remedies: readonly Remedy[]): Promise<void> => {
     const unique = new Map(remedies.map((remedy) => [remedy.id, remedy]))
     for (const remedy of unique.values()) await probes.run(remedy)
@@ -161,7 +161,7 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, o
   it('report an unreachable host as unknown and test the others', async () => {
     const ready = await Promise.all(machines())
     await lab.lab('cut', 'node3')
-    const all = await probes.reach(ready)
+    const all = await probes.testPorts(ready)
     await lab.lab('heal', 'node3')
     expect(notOpen(all).every(({ from, to }) => from === 'node3' || to === 'node3')).toBe(true)
     expect(notOpen(all)).toHaveLength(4 * 6 + 1)

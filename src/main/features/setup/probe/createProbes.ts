@@ -11,5 +11,5 @@ export interface ProbeDeps {
 export const createProbes = (deps: ProbeDeps): Probes => ({
   machine: (options, signal) => inspectMachine(options, deps.now, signal),
   compare: compareMachines,
-  reach: probeServers,
+  testPorts: probeServers,
 })

@@ -52,7 +52,7 @@ export interface Probes {
    * only), 7946/tcp, 7946/udp and the UDP data path port. Calls `onProbe` when each test starts and finishes.
    * Throws only if the signal aborts.
    */
-  reach(
+  testPorts(
     machines: readonly ProbeServer[],
     options: { readonly dataPathPort: number },
     onProbe: (probe: ReachProbe) => void,

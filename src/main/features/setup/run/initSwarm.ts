@@ -73,5 +73,5 @@ async function recordFirstManager(
     nodeIds: { ...nodeIds, [machine.id]: nodeId },
     managers: [...new Set([...managers, nodeId])],
   })
-  await context.tools.saveNodeLink(machine, nodeId)
+  await context.tools.saveNodeConnection(machine, nodeId)
 }

@@ -52,7 +52,7 @@ export const join: StepHandler = {
       !isFullyJoined(context.spec, nodes, node)
     )
       return null
-    await context.tools.saveNodeLink(machine, node.id)
+    await context.tools.saveNodeConnection(machine, node.id)
     return `${machine.name} is already in the swarm`
   },
   run: async (context) => {
@@ -66,7 +66,7 @@ export const join: StepHandler = {
     // the setup was undone.
     const listedNodes = isMember ? await listNodesWithRetry(manager, context.signal) : []
     let nodeId = listedNodes.find(({ id }) => id === before.nodeId)?.id ?? null
-    let remark = ''
+    let messageSuffix = ''
     if (nodeId === null) {
       assertUnlocked(machine.name, before)
       // Call `readJoinParams` first, because it throws if the swarm has lost quorum. A partially joined
@@ -74,14 +74,14 @@ export const join: StepHandler = {
       const joinParams = await readJoinParams(context, machine, manager)
       const staleNodeId = await leavePartialJoin(context, machine, engine)
       nodeId = await sendJoin(context, machine, engine, joinParams)
-      remark = joinParams.remark
+      messageSuffix = joinParams.messageSuffix
       if (staleNodeId !== null && staleNodeId !== nodeId)
         await removeNode(manager, staleNodeId, context.signal)
     }
     recordNode(context, machine, nodeId)
     await waitUntilReady(context, machine, manager, nodeId)
-    await context.tools.saveNodeLink(machine, nodeId)
-    return `${machine.name} joined as a ${machine.role}${remark}`
+    await context.tools.saveNodeConnection(machine, nodeId)
+    return `${machine.name} joined as a ${machine.role}${messageSuffix}`
   },
 }
 

@@ -12,7 +12,7 @@ export interface JoinParams {
   readonly token: string
   readonly remoteAddrs: readonly string[]
   /** Text to append to the step's result message. Usually empty. */
-  readonly remark: string
+  readonly messageSuffix: string
 }
 
 /** Throws AppError `swarm.noQuorum` or a similar error if the swarm has no leader. */
@@ -28,7 +28,7 @@ export async function readJoinParams(
     listNodes(manager, context.signal),
     readMembership(manager, context.signal),
   ])
-  return { token, remoteAddrs: managerAddresses(nodes, queriedManager), remark }
+  return { token, remoteAddrs: managerAddresses(nodes, queriedManager), messageSuffix: remark }
 }
 
 /**

@@ -35,8 +35,8 @@ export interface RunTools {
   /** Connects to a node that is already in the swarm. Throws a `nodeLink.*` or `ssh.*` error on failure. */
   memberHost(nodeId: string, signal: AbortSignal): Promise<Host>
   /** Saves the connection settings of a server that has joined the swarm. */
-  saveNodeLink(machine: MachineSpec, nodeId: string): Promise<void>
-  /** Deletes the node connection that `saveNodeLink` saved. */
+  saveNodeConnection(machine: MachineSpec, nodeId: string): Promise<void>
+  /** Deletes the node connection that `saveNodeConnection` saved. */
   forget(nodeId: string): Promise<void>
   /** Stores the new swarm's unlock key until the setup is deleted or undone. */
   readonly unlockKeys: { save(key: string): Promise<void>; forget(): void }

@@ -4,7 +4,7 @@ import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFirstVisit } from '../../../../shared/model/template.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
-import type { AllNodeLinks } from '../../../core/nodeConnections/nodeConnectionManager.ts'
+import type { AllNodeConnections } from '../../../core/nodeConnections/nodeConnectionManager.ts'
 import type { RevisionTable } from '../revisionTable.ts'
 import type { Catalogs } from './catalogs.ts'
 import type { TemplateTarget } from './fillTemplate.ts'
@@ -13,7 +13,7 @@ import type { Template } from './template.ts'
 
 interface TemplateLibraryDeps {
   readonly clusters: Clusters
-  readonly nodeLinks: Pick<AllNodeLinks, 'hostUnlessRefused'>
+  readonly nodeConnections: Pick<AllNodeConnections, 'hostUnlessRefused'>
   readonly catalogs: Catalogs
   readonly revisions: Pick<RevisionTable, 'list'>
 }
@@ -42,7 +42,7 @@ export const loadBuiltInTemplates = async (): Promise<readonly Template[]> =>
 
 export const createTemplateLibrary = ({
   clusters,
-  nodeLinks,
+  nodeConnections,
   catalogs,
   revisions,
 }: TemplateLibraryDeps): TemplateLibrary => ({
@@ -69,7 +69,7 @@ export const createTemplateLibrary = ({
   readTarget: async (connectionId, stack, domain, signal) => {
     const state = await clusters.get(connectionId).feed.synced(signal)
     const nodeHost = (nodeId: string, each: AbortSignal) =>
-      nodeLinks.hostUnlessRefused(connectionId, nodeId, each)
+      nodeConnections.hostUnlessRefused(connectionId, nodeId, each)
     return {
       nodes: [...state.nodes.values()],
       services: [...state.services.values()].filter((service) => service.stack !== stack),

@@ -73,10 +73,10 @@ async function* hasStartingTask(
   const tasks = yield* requestOrThrow(tools, signal, (engine, each) =>
     readMountedTasks(engine, { service }, each),
   )
-  return tasks.some(({ nodeId, state, isWanted }) =>
+  return tasks.some(({ nodeId, state, shouldRun }) =>
     STARTING_STATES.has(state)
-      ? isWanted || nodeId === record.nodes[side].id
-      : isWanted && state === 'running',
+      ? shouldRun || nodeId === record.nodes[side].id
+      : shouldRun && state === 'running',
   )
 }
 

@@ -77,7 +77,7 @@ export const prune: Handler = {
     const inventory = await readAll(request)
     const plans = planNodes(inventory, input, Date.now())
       .filter(({ nodeId }) => nodes.includes(nodeId))
-      .map(({ hostname, bytes, goes, stays }) => ({
+      .map(({ hostname, bytes, itemsToRemove: goes, itemsToKeep: stays }) => ({
         node: hostname,
         bytes,
         removes: goes.map(describeItem),

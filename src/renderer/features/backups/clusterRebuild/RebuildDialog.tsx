@@ -134,7 +134,7 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
         <BackupFields
           connectionId={connectionId}
           stack={stack}
-          offered={availableDefinitions}
+          availableDefinitions={availableDefinitions}
           definition={definition}
           onChoose={(path) => setChoice({ destination: destination.name, path })}
           onClose={onClose}
@@ -169,14 +169,14 @@ function useSources(connectionId: string) {
 }
 
 interface BackupFieldsProps extends Omit<RebuildDialogProps, 'backup'> {
-  readonly offered: readonly DefinitionSummary[]
+  readonly availableDefinitions: readonly DefinitionSummary[]
   readonly definition: DefinitionSummary
   readonly onChoose: (path: string) => void
 }
 
 function BackupFields({
   stack: presetStack,
-  offered: availableDefinitions,
+  availableDefinitions,
   definition,
   onChoose,
   ...form

@@ -91,7 +91,7 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
         masked={{ secrets: enteredSecrets.map(([name]) => name) }}
         confirm="Restore"
         consentLabel="Continue despite these risks"
-        held={missingSecretNames.length > 0}
+        isConsentMissing={missingSecretNames.length > 0}
         hasField={false}
       >
         {missingSecretNames.length > 0 && (

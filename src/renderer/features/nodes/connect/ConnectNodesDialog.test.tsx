@@ -2,18 +2,18 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import { AppError, type AppErrorExtras, type ErrorCode } from '../../../../shared/errors.ts'
-import type { NodeLink } from '../../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo } from '../../../../shared/model/nodeConnection.ts'
 import { node } from '../../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
   renderCluster,
   type FakeHandlers,
 } from '../../../../testing/renderer/renderCluster.tsx'
-import { nodeLink } from '../../../../testing/renderer/nodeFixtures.ts'
+import { nodeConnectionInfo } from '../../../../testing/renderer/nodeFixtures.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
 
-const link = (number: number, code: ErrorCode | null, extras: AppErrorExtras = {}): NodeLink =>
-  nodeLink({
+const link = (number: number, code: ErrorCode | null, extras: AppErrorExtras = {}): NodeConnectionInfo =>
+  nodeConnectionInfo({
     nodeId: `n${number}`,
     hostname: `node${number}`,
     ...(code === null
@@ -36,13 +36,13 @@ const keyOf = (number: number) => ({
 const nodes = [1, 2, 3, 4].map((number) =>
   node({ id: `n${number}`, hostname: `node${number}`, address: `10.20.0.1${number}` }),
 )
-const renderDialog = (links: readonly NodeLink[], answers: FakeHandlers = {}) =>
+const renderDialog = (links: readonly NodeConnectionInfo[], answers: FakeHandlers = {}) =>
   renderCluster(<ConnectNodesDialog connectionId="c1" onClose={() => {}} />, {
     snapshot: { nodes },
     answers: {
       'nodes.watchLinks': () => [links],
       'nodes.testLink': () => [],
-      'nodes.setLogin': () => nodeLink(),
+      'nodes.setLogin': () => nodeConnectionInfo(),
       'connections.trustHostKey': () => {},
       ...answers,
     },
@@ -68,7 +68,7 @@ it('submits the host keys and shared credentials for all unconnected nodes at on
     {
       'nodes.setLogin': vi.fn(({ node: id }: { node: string }) => {
         if (id === 'n4') throw refused
-        return nodeLink()
+        return nodeConnectionInfo()
       }),
     },
   )

@@ -2,7 +2,7 @@
 import type { AppErrorData, ErrorCode } from '../../../../shared/errors.ts'
 import type { Connection, SshHop } from '../../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { NodeLink, NodeLinkState } from '../../../../shared/model/nodeConnection.ts'
+import type { NodeConnectionInfo, NodeConnectionState } from '../../../../shared/model/nodeConnection.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import type { LabeledStatus } from '../../../ui/status.ts'
 import {
@@ -24,7 +24,7 @@ import { linkStatus } from '../formatNodeConnection.ts'
 export type CredentialsChoice = 'connection' | 'shared' | 'own'
 
 export interface ConnectRow {
-  readonly link: NodeLink
+  readonly link: NodeConnectionInfo
   readonly address: string
   readonly status: LabeledStatus
   /** The progress of the connection test, or its error message. Null once the node is connected. */
@@ -47,13 +47,13 @@ const authErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'docker.permission',
 ])
 
-export const isReady = ({ state }: NodeLink): boolean => state.state === 'ready'
-export const isInProgress = ({ state }: NodeLink): boolean =>
+export const isReady = ({ state }: NodeConnectionInfo): boolean => state.state === 'ready'
+export const isInProgress = ({ state }: NodeConnectionInfo): boolean =>
   state.state === 'testing' || state.state === 'asking'
 
 /** @param loginError the error from the last attempt to connect with credentials that the user entered */
 export function toConnectRow(
-  link: NodeLink,
+  link: NodeConnectionInfo,
   node: SwarmNode | undefined,
   loginError: AppErrorData | undefined,
   chosen: CredentialsChoice | undefined,
@@ -74,7 +74,7 @@ export function toConnectRow(
 }
 
 function detailOf(
-  state: NodeLinkState,
+  state: NodeConnectionState,
   error: AppErrorData | null,
   key: HostKeyDetails | null,
 ): string | null {

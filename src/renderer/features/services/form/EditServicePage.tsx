@@ -275,7 +275,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
               <div className={classes.stackFile}>
                 <UpdateStackFileCheckbox
                   file={currentPreview.stackFile}
-                  isWanted={updatesStackFile}
+                  checked={updatesStackFile}
                   onChange={setUpdatesStackFile}
                 />
               </div>

@@ -109,7 +109,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
             { label: 'When', render: (revision) => <RelativeTime at={revision.at} suffix="ago" /> },
             {
               label: 'Actions',
-              unlabelled: true,
+              hideLabel: true,
               className: classes.actions,
               align: 'right',
               render: (revision, index) => (

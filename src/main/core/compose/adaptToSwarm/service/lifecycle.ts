@@ -149,7 +149,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
     way: isOneOff ? 'once' : 'keep',
     noOpOption: 'keep',
     // Use the last key's position, so that this proposal is listed after the service's other changes.
-    at: node.items.findLast(({ key }) => file.place(key) !== null)?.key,
+    at: node.items.findLast(({ key }) => file.locate(key) !== null)?.key,
   })
   if (way === 'once')
     setKey(ensureMap(node, 'deploy', 'restart_policy'), 'condition', plainScalar('on-failure'))

@@ -88,7 +88,7 @@ function reportAbsoluteBind(context: RuleContext, { source }: Mount, item: unkno
     message: `${context.service ?? ''} mounts ${source}, which must exist on every node that can run the service.`,
     hint: 'Create the path on those nodes, constrain the service to one node, or use a volume.',
     path: `${context.path}.volumes`,
-    place: context.file.place(item),
+    place: context.file.locate(item),
   })
 }
 
@@ -179,7 +179,7 @@ function reportGlobalSocket(context: RuleContext, item: unknown): void {
     message: `${context.service ?? ''} mounts docker.sock and runs on every node (global mode). Only managers can provide information about services and nodes.`,
     hint: 'If the service needs to list services or nodes, add the constraint “node.role == manager” under deploy.placement.',
     path: `${context.path}.volumes`,
-    place: context.file.place(item),
+    place: context.file.locate(item),
   })
 }
 

@@ -81,7 +81,7 @@ function warnIfAddressUsed({ stack, service, file, path }: RuleContext, address:
     message: `${service ?? ''} no longer has the address ${address}, but that address is still used in ${usages.join(', ')}.`,
     hint: `Replace the address with ${service ?? 'the service name'}.`,
     path: `${path}.networks`,
-    place: file.place(at),
+    place: file.locate(at),
   })
 }
 

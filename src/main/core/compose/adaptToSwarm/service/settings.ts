@@ -149,7 +149,7 @@ function inlineLabelFile(context: RuleContext): void {
         message: `The label file ${path} for ${context.service ?? ''} was not found, so its labels are omitted.`,
         hint: 'Add the label file to the stack’s files, then adapt the stack again.',
         path: context.path,
-        place: context.file.place(node),
+        place: context.file.locate(node),
       })
       return []
     }

@@ -92,7 +92,7 @@ export function inlineIncludedVariables(context: RuleContext): void {
     message: `${file.path} uses ${[...secretNames].join(', ')} from ${from}, but stacks do not read env files listed under “include”.`,
     hint: 'Set the values as stack variables. Swarmdeck does not write them to the stack file because they may contain secrets.',
     path: '',
-    place: file.place(node),
+    place: file.locate(node),
   })
 }
 
@@ -128,7 +128,7 @@ function warnMissingEnvFiles(
     message: `${paths.join(', ')} ${paths.length === 1 ? 'uses' : 'use'} variables from ${missing.join(', ')}, which could not be found.`,
     hint: 'Add the missing env files and adapt the stack again, or set the variables on the stack.',
     path: 'include',
-    place: file.place(pairOf(node, 'include')?.key),
+    place: file.locate(pairOf(node, 'include')?.key),
   })
 }
 
