@@ -218,7 +218,7 @@ class StepTracker {
   #wake = (): void => {}
   end: End | null = null
   failed: AppError | null = null
-  /** Aborts when the user stops the operation, or when a step with `halts` throws. */
+  /** Aborts when the user stops the operation, or when a step with `abortsAllOnError` throws. */
   readonly stop: AbortSignal
 
   constructor(steps: readonly Step[], summary: StepsSummary, signal: AbortSignal) {

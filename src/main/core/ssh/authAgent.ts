@@ -58,7 +58,7 @@ function parseListedKey(key: ListedKey): ParsedKey[] {
 }
 
 /**
- * Splits `files` by whether the SSH agent holds the key. `held` has the matching agent keys in file order,
+ * Splits `files` by whether the SSH agent holds the key. `agentKeys` has the matching agent keys in file order,
  * and `others` has the remaining files.
  */
 export async function matchAgentKeys(

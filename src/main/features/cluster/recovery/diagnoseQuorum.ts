@@ -88,7 +88,7 @@ export async function findManagerWithLeader(
       probeManager(nodeConnections, connection.id, each, swarmId, signal),
     ),
   )
-  return probedManagers.find(({ isLeader: leads }) => leads)?.name ?? null
+  return probedManagers.find(({ seesLeader: leads }) => leads)?.name ?? null
 }
 
 const toPublicStatus = ({
@@ -196,7 +196,7 @@ function describeConnectedManager(
     name: membership.name,
     address: addressOf(membership),
     error: null,
-    isLeader: false,
+    seesLeader: false,
   }
   switch (connectedState) {
     case 'locked':
@@ -266,11 +266,11 @@ export async function probeManager(
           cause: error,
         })
       : toAppError(error, `Connecting to ${manager.name}`)
-    return { ...manager, ...inferStateFromError(appError), error: appError.toData(), isLeader: false }
+    return { ...manager, ...inferStateFromError(appError), error: appError.toData(), seesLeader: false }
   }
 }
 
-type ProbeResult = Pick<ProbedManager, 'state' | 'detail' | 'error' | 'isLeader'>
+type ProbeResult = Pick<ProbedManager, 'state' | 'detail' | 'error' | 'seesLeader'>
 
 async function readManagerStatus(
   engine: Parameters<typeof readMembership>[0],
@@ -282,14 +282,14 @@ async function readManagerStatus(
     return toProbeResult(await readMembership(engine, AbortSignal.any([signal, deadline])), swarmId)
   } catch (error) {
     if (signal.aborted || !deadline.aborted) throw error
-    return { state: 'running', detail: 'Running and looking for a leader', error: null, isLeader: false }
+    return { state: 'running', detail: 'Running and looking for a leader', error: null, seesLeader: false }
   }
 }
 
 /** @param swarmId the expected swarm ID, or empty if unknown */
 export function toProbeResult(membership: SwarmMembership, swarmId: string): ProbeResult {
   const { state, manager, error } = membership
-  const defaults = { error: null, isLeader: false }
+  const defaults = { error: null, seesLeader: false }
   if (membership.swarmId !== null && swarmId !== '' && membership.swarmId !== swarmId) {
     return { ...defaults, state: 'otherSwarm', detail: 'In a different swarm' }
   }
@@ -300,7 +300,7 @@ export function toProbeResult(membership: SwarmMembership, swarmId: string): Pro
     const leads = state === 'active' && error === ''
     return {
       ...defaults,
-      isLeader: leads,
+      seesLeader: leads,
       state: 'running',
       detail: leads ? 'Running and in contact with the leader' : 'Running and waiting for quorum',
     }

@@ -3,9 +3,9 @@ import type { Backup, ManagerDiagnosis, Recovery } from '../../../../shared/mode
 
 export type RecoveryStep = Recovery['steps'][number]
 
-/** `leads` is true if the manager reports that the swarm has a leader. */
+/** `seesLeader` is true if the manager reports that the swarm has a leader. */
 export interface ProbedManager extends ManagerDiagnosis {
-  readonly isLeader: boolean
+  readonly seesLeader: boolean
 }
 
 /**

@@ -14,7 +14,7 @@ const manager = (
   state,
   detail: `It is ${state}`,
   error: null,
-  isLeader: false,
+  seesLeader: false,
   ...overrides,
 })
 const context = (
@@ -131,8 +131,8 @@ describe('recovery steps', () => {
   it('does not offer to force a new cluster if other managers still have a leader', () => {
     const partitioned = [
       connectedManager,
-      manager(2, 'running', { isLeader: true }),
-      manager(3, 'running', { isLeader: true }),
+      manager(2, 'running', { seesLeader: true }),
+      manager(3, 'running', { seesLeader: true }),
     ]
     const steps = recoverySteps(context(partitioned, { backup }))
     expect(kinds(steps)).toEqual(['reach 1'])
@@ -290,7 +290,7 @@ describe('managers whose certificates have expired', () => {
     expect(kinds(steps)).toEqual(['rejoin 2'])
     expect(steps[0]?.title).toBe('Rejoin node3')
     expect(steps[0]?.commands).toContain('docker swarm leave --force')
-    const leading = manager(2, 'running', { isLeader: true })
+    const leading = manager(2, 'running', { seesLeader: true })
     const partitioned = recoverySteps(
       context([expired(1), leading, manager(3, 'running')], { connected: 'broken' }),
     )
