@@ -119,8 +119,6 @@ test(
 
     await logs.pause.click()
     await expect(logs.follow).toBeVisible()
-    // Lines that arrived just before the pause may still be rendering. Wait for the count of new lines to
-    // appear before recording the visible text.
     await expect(logs.newLinesButton).toHaveText(/^[\d,]{3,} new lines$/)
     const pausedText = await logs.lines.innerText()
     await expect(logs.newLinesButton).not.toHaveText(await logs.newLinesButton.innerText())

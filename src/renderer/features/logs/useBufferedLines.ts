@@ -76,7 +76,14 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
       if (frame !== null) cancelAnimationFrame(frame)
     }
   }, [buffer, paused])
+
+  // A transition that started before the pause can still replace `snapshot`, so keep the visible lines here.
+  const [frozen, setFrozen] = useState<Snapshot | null>(null)
+  if (paused && frozen?.buffer !== snapshot.buffer) setFrozen(snapshot)
+  if (!paused && frozen !== null) setFrozen(null)
+
   // Ignore a snapshot of the previous buffer. Line keys are unique only within a buffer, so the old keys
   // would clash with the keys of the new lines.
-  return snapshot.buffer === buffer ? snapshot : EMPTY
+  if (snapshot.buffer !== buffer) return EMPTY
+  return frozen === null ? snapshot : { ...frozen, waiting: snapshot.upTo + snapshot.waiting - frozen.upTo }
 }
