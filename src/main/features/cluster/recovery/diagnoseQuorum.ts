@@ -88,7 +88,7 @@ export async function findManagerWithLeader(
       probeManager(nodeConnections, connection.id, each, swarmId, signal),
     ),
   )
-  return probedManagers.find(({ seesLeader: leads }) => leads)?.name ?? null
+  return probedManagers.find(({ seesLeader }) => seesLeader)?.name ?? null
 }
 
 const toPublicStatus = ({
@@ -297,12 +297,12 @@ export function toProbeResult(membership: SwarmMembership, swarmId: string): Pro
     return { ...defaults, state: 'locked', detail: 'Docker is waiting for the unlock key' }
   if (state === 'inactive') return { ...defaults, state: 'otherSwarm', detail: 'No longer in a swarm' }
   if (manager) {
-    const leads = state === 'active' && error === ''
+    const seesLeader = state === 'active' && error === ''
     return {
       ...defaults,
-      seesLeader: leads,
+      seesLeader,
       state: 'running',
-      detail: leads ? 'Running and in contact with the leader' : 'Running and waiting for quorum',
+      detail: seesLeader ? 'Running and in contact with the leader' : 'Running and waiting for quorum',
     }
   }
   if (state === 'active') return { ...defaults, state: 'otherSwarm', detail: 'Now a worker, not a manager' }

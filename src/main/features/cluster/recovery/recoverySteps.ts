@@ -31,7 +31,7 @@ export function recoverySteps(context: RecoveryContext): RecoveryStep[] {
     const others = [...expired, ...(downNodes.length === 0 ? [] : [downNodesStep(context)])]
     return [...recoverable, ...others, ...(recoverable.length + others.length === 0 ? [DONE_STEP] : [])]
   }
-  const leaderIndex = managers.findIndex(({ seesLeader: leads }) => leads)
+  const leaderIndex = managers.findIndex(({ seesLeader }) => seesLeader)
   if (leaderIndex >= 0) {
     const isPartitioned = context.connected !== 'locked'
     return [
