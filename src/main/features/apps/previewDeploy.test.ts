@@ -91,7 +91,7 @@ test('lists the build arguments and the stage, and names the stage in errors', a
   const plan = { action: { ...deployAction({}), type: 'dockerfile', dockerfile }, target: '' } as const
   expect(withStageHint(new AppError('engine.failed', 'Nothing listens on port 80.'), plan)).toMatchObject({
     message: 'Nothing listens on port 80. The image was built from the Dockerfile stage dev.',
-    hint: expect.stringContaining('(production)'),
+    hint: expect.stringContaining('production'),
   })
 })
 

@@ -24,19 +24,19 @@ export async function previewFreeSpace(
   const bytes = plans.reduce((sum, plan) => sum + plan.bytes, 0)
   const targetLabel = nodes.length === 1 ? (nodes[0]?.hostname ?? '') : pluralize(nodes.length, 'node')
   const failedNodes = inventory.nodes.filter(({ state }) => state === 'failed')
-  const volumes = plans.flatMap(({ itemsToRemove: goes }) => goes.filter(({ kind }) => kind === 'volume'))
+  const volumes = plans.flatMap(({ itemsToRemove }) => itemsToRemove.filter(({ kind }) => kind === 'volume'))
   return {
     subject: targetLabel,
     title: `Free ${formatPreciseBytes(bytes)} on ${targetLabel}?`,
     intro: 'No running task needs these items. Removed images will be pulled again when needed.',
     consequences: [
-      ...plans.map(({ hostname, itemsToRemove: goes, bytes: nodeBytes }) =>
+      ...plans.map(({ hostname, itemsToRemove, bytes: nodeBytes }) =>
         consequence(
-          goes.length === 0 ? 'idle' : 'ok',
-          goes.length === 0
+          itemsToRemove.length === 0 ? 'idle' : 'ok',
+          itemsToRemove.length === 0
             ? `Nothing to remove on ${hostname}.`
             : `${hostname}: ${formatPreciseBytes(nodeBytes)}.`,
-          summarizeItems(goes),
+          summarizeItems(itemsToRemove),
         ),
       ),
       ...failedNodes.map(({ hostname, error }) =>

@@ -44,8 +44,8 @@ function planRemovals(inventory: ImageInventory, action: RemoveImagesAction): Sp
     )
     return {
       ...plan,
-      goes: itemsToRemove,
-      stays: itemsToKeep,
+      itemsToRemove,
+      itemsToKeep,
       bytes: itemsToRemove.reduce((sum, { bytes }) => sum + bytes, 0),
     }
   })

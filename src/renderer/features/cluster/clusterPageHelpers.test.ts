@@ -212,8 +212,8 @@ describe('backups', () => {
     ],
     [1, 1, false, 'This node is the only manager, so the swarm cannot be changed during the backup.'],
     [5, 4, true, 'Quorum will be maintained with 3 of 5 managers.'],
-  ])('describe quorum with %i managers, %i of them up', (managers, reachable, holds, message) => {
-    expect(describeBackupQuorum(managers, reachable)).toEqual({ holds, message })
+  ])('describe quorum with %i managers, %i of them up', (managers, reachable, keepsQuorum, message) => {
+    expect(describeBackupQuorum(managers, reachable)).toEqual({ keepsQuorum, message })
   })
 
   it('get file names that are valid on every OS', () => {

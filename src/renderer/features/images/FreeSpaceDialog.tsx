@@ -303,14 +303,19 @@ function DiskBar({ disk, freedBytes }: { readonly disk: Disk | undefined; readon
 }
 
 function NodePlan({ plan }: { readonly plan: SpacePlan }) {
-  const { hostname, itemsToRemove: goes, itemsToKeep: stays, bytes } = plan
+  const { hostname, itemsToRemove, itemsToKeep, bytes } = plan
   return (
     <div className={classes.plan} tabIndex={0} role="region" aria-label={`Plan for ${hostname}`}>
-      <Items title={`Will be removed from ${hostname}`} note={formatBytes(bytes)} items={goes} sign="–" />
+      <Items
+        title={`Will be removed from ${hostname}`}
+        note={formatBytes(bytes)}
+        items={itemsToRemove}
+        sign="–"
+      />
       <Items
         title={`Will stay on ${hostname}`}
-        note={formatPlural(stays.filter(({ kind }) => kind === 'image').length, 'image')}
-        items={stays}
+        note={formatPlural(itemsToKeep.filter(({ kind }) => kind === 'image').length, 'image')}
+        items={itemsToKeep}
         sign="="
       />
     </div>

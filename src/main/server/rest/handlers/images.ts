@@ -77,11 +77,11 @@ export const prune: Handler = {
     const inventory = await readAll(request)
     const plans = planNodes(inventory, input, Date.now())
       .filter(({ nodeId }) => nodes.includes(nodeId))
-      .map(({ hostname, bytes, itemsToRemove: goes, itemsToKeep: stays }) => ({
+      .map(({ hostname, bytes, itemsToRemove, itemsToKeep }) => ({
         node: hostname,
         bytes,
-        removes: goes.map(describeItem),
-        keeps: stays.filter(({ kind }) => kind === 'image').map(describeItem),
+        removes: itemsToRemove.map(describeItem),
+        keeps: itemsToKeep.filter(({ kind }) => kind === 'image').map(describeItem),
       }))
     const selectedNodes = inventory.nodes.filter(({ nodeId }) => nodes.includes(nodeId))
     return data(plans, { unreached: listUnreached(selectedNodes) })
