@@ -99,15 +99,12 @@ export function SimpleTable<Row>(props: SimpleTableProps<Row>) {
   )
 }
 
-function renderHeader<Row>(
-  { label, hideLabel: unlabelled, tooltip, align }: SimpleColumn<Row>,
-  index: number,
-) {
+function renderHeader<Row>({ label, hideLabel, tooltip, align }: SimpleColumn<Row>, index: number) {
   // Screen readers would announce an empty `th` as a header without a name.
   if (label === undefined) return <td key={index} className={classes.header} />
   return (
     <th key={index} scope="col" className={classes.header} data-align={align} title={tooltip}>
-      {unlabelled ? <VisuallyHidden>{label}</VisuallyHidden> : label}
+      {hideLabel ? <VisuallyHidden>{label}</VisuallyHidden> : label}
     </th>
   )
 }

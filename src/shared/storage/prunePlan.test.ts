@@ -56,7 +56,7 @@ function decide(
   chosen: Partial<PruneOptions> = {},
   containers: StoppedContainer[] = [],
 ): string {
-  const { itemsToRemove: goes, itemsToKeep: stays } = planSpace(
+  const { itemsToRemove, itemsToKeep } = planSpace(
     space({ containers }),
     [image(imageOverrides)],
     options(chosen),
@@ -64,8 +64,8 @@ function decide(
   )
   const isImage = ({ kind }: { readonly kind: string }): boolean => kind === 'image'
   return [
-    ...goes.filter(isImage).map(({ why }) => `goes: ${why}`),
-    ...stays.filter(isImage).map(({ why }) => `stays: ${why}`),
+    ...itemsToRemove.filter(isImage).map(({ why }) => `goes: ${why}`),
+    ...itemsToKeep.filter(isImage).map(({ why }) => `stays: ${why}`),
   ].join()
 }
 
@@ -114,11 +114,11 @@ describe('an image', () => {
   it('used by an exited container is removed only if the container is removed too', () => {
     const held = { endedContainers: ['c1'] }
     expect(decide(held, {}, [container()])).toBe('goes: unused for 8 d')
-    const stays = 'stays: used by exited container shop_web.1.abc'
-    expect(decide(held, { containers: false }, [container()])).toBe(stays)
-    expect(decide(held, {}, [container({ endedAt: ago(0.5) })])).toBe(stays)
-    expect(decide(held, {}, [container({ endedAt: null })])).toBe(stays)
-    expect(decide(held, {}, [container({ service: null })])).toBe(stays)
+    const itemsToKeep = 'stays: used by exited container shop_web.1.abc'
+    expect(decide(held, { containers: false }, [container()])).toBe(itemsToKeep)
+    expect(decide(held, {}, [container({ endedAt: ago(0.5) })])).toBe(itemsToKeep)
+    expect(decide(held, {}, [container({ endedAt: null })])).toBe(itemsToKeep)
+    expect(decide(held, {}, [container({ service: null })])).toBe(itemsToKeep)
     expect(decide(held, { stopped: true }, [container({ service: null })])).toBe('goes: unused for 8 d')
   })
 })

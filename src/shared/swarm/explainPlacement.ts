@@ -197,17 +197,17 @@ function suggestRemedies(
   const unlabeled = candidates.find((each) => missingLabel(each) !== null)
   const key = unlabeled === undefined ? null : missingLabel(unlabeled)
   if (unlabeled !== undefined && key !== null) {
-    const wanted = onlyFailedRule(unlabeled)?.constraint?.split('==')[1]?.trim() ?? ''
+    const requested = onlyFailedRule(unlabeled)?.constraint?.split('==')[1]?.trim() ?? ''
     const { node } = unlabeled
     remedies.push({
-      title: `Label ${node.hostname} with ${key}=${wanted}`,
+      title: `Label ${node.hostname} with ${key}=${requested}`,
       detail: `Add the label only if it accurately describes this node. Other services may use the same label in their placement constraints.${startsEmpty}`,
       button: {
         label: 'Add label…',
         does: {
           kind: 'node.labels',
           node: node.id,
-          labels: { ...node.labels, [key]: wanted },
+          labels: { ...node.labels, [key]: requested },
           from: node.labels,
         },
       },
@@ -370,7 +370,7 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
         (each) => each.generic[kind] ?? 0,
       ),
     ),
-  ].find(({ requested: wanted, free }) => wanted > free)
+  ].find(({ requested, free }) => requested > free)
 }
 
 /** For example, `On this node, db reserves 3 GiB and cache 512 MiB. ` */
@@ -395,13 +395,13 @@ function findServicesUsingPort(
   services: ReadonlyMap<string, Service>,
   tasks: Iterable<Task>,
 ): readonly string[] {
-  const wanted = new Set(
+  const requested = new Set(
     service.ports.filter(({ mode }) => mode === 'host').map(({ published }) => published),
   )
   const names = [...tasks].flatMap((task) => {
     const other = task.nodeId === node.id ? services.get(task.serviceId) : undefined
     const holds =
-      other?.ports.some(({ mode, published }) => mode === 'host' && wanted.has(published)) === true
+      other?.ports.some(({ mode, published }) => mode === 'host' && requested.has(published)) === true
     return holds && other !== undefined ? [other.name] : []
   })
   return [...new Set(names)]

@@ -83,12 +83,12 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
       if (found.agent === null)
         throw new AppError('ssh.agentMissing', `No SSH agent is available: ${found.reason}.`)
       if (found.keys.length === 0) throw new AppError('ssh.agentMissing', 'The SSH agent has no usable keys.')
-      const { agentKeys: held } = await matchAgentKeys(context.settings.identityFiles, found)
+      const { agentKeys } = await matchAgentKeys(context.settings.identityFiles, found)
       const others =
-        context.settings.identitiesOnly && held.length > 0
+        context.settings.identitiesOnly && agentKeys.length > 0
           ? []
-          : found.keys.filter((each) => !held.includes(each))
-      return createLogin(hop, context, toAgentCredentials(username, found, [...held, ...others]))
+          : found.keys.filter((each) => !agentKeys.includes(each))
+      return createLogin(hop, context, toAgentCredentials(username, found, [...agentKeys, ...others]))
     }
     case 'key': {
       const path = expandPath(auth.path, context.deps.homeDir)
@@ -103,9 +103,9 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
         if (!(error instanceof AppError)) throw error
         // Like ssh, accept a public key file if the agent holds the private key.
         const found = await findAgent(context.settings.identityAgent, context.deps)
-        const { agentKeys: held } = await matchAgentKeys([path], found)
-        if (held.length > 0)
-          return createLogin(hop, singleKeyContext, toAgentCredentials(username, found, held))
+        const { agentKeys } = await matchAgentKeys([path], found)
+        if (agentKeys.length > 0)
+          return createLogin(hop, singleKeyContext, toAgentCredentials(username, found, agentKeys))
         if (error.code !== 'ssh.keyUnsupported') throw error
         return createLogin(hop, singleKeyContext, [], null, [{ path, error }])
       }
@@ -144,7 +144,7 @@ async function prepareAutoLogin(hop: SshHop, context: LoginContext): Promise<Log
   const credentials: SshCredential[] = []
   const problems: KeyProblem[] = []
   const found = await findAgent(settings.identityAgent, deps)
-  const { agentKeys: held, others } = await matchAgentKeys(settings.identityFiles, found)
+  const { agentKeys, others } = await matchAgentKeys(settings.identityFiles, found)
   const configuredFiles = getCustomIdentityFiles(settings, deps.homeDir)
   const offerAgent = (keys: readonly ParsedKey[]): void => {
     credentials.push(...toAgentCredentials(hop.user, found, keys))
@@ -161,10 +161,10 @@ async function prepareAutoLogin(hop: SshHop, context: LoginContext): Promise<Log
       }
     }
   }
-  offerAgent(held)
+  offerAgent(agentKeys)
   await offerFiles(others.filter((each) => configuredFiles.includes(each)))
   if (found.agent !== null && !settings.identitiesOnly)
-    offerAgent(found.keys.filter((each) => !held.includes(each)))
+    offerAgent(found.keys.filter((each) => !agentKeys.includes(each)))
   await offerFiles(others.filter((each) => !configuredFiles.includes(each)))
   const keyError = pickKeyError(problems)
   if (credentials.length === 0 && keyError?.code === 'ssh.passphraseNeeded') throw keyError

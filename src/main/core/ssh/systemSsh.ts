@@ -211,16 +211,13 @@ async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpa
   }
 }
 
-const masterOptions = (
-  { user, settings, ask, allowsPrompts: asksNext }: SystemLogin,
-  knownHosts: string,
-): string[] => [
+const masterOptions = ({ user, settings, ask, allowsPrompts }: SystemLogin, knownHosts: string): string[] => [
   '-MNT',
   '-l',
   user,
   ...[
-    `BatchMode=${ask && asksNext ? 'no' : 'yes'}`,
-    `PreferredAuthentications=publickey${asksNext ? ',keyboard-interactive' : ''}`,
+    `BatchMode=${ask && allowsPrompts ? 'no' : 'yes'}`,
+    `PreferredAuthentications=publickey${allowsPrompts ? ',keyboard-interactive' : ''}`,
     'NumberOfPasswordPrompts=1',
     'StrictHostKeyChecking=yes',
     `HostKeyAlias=${target}`,

@@ -38,15 +38,15 @@ export async function findNetworks(
 ): Promise<ResolvedNetworks> {
   const allNetworks = await listNetworks(engine, signal)
   const all = allNetworks.filter(({ scope, ingress }) => scope === 'swarm' && !ingress)
-  const wanted = [...new Set(names)].map((wanted) => {
-    const matches = ({ id, name }: NetworkRef): boolean => name === wanted || id === wanted
+  const desired = [...new Set(names)].map((desired) => {
+    const matches = ({ id, name }: NetworkRef): boolean => name === desired || id === desired
     const found = all.find(matches)
     if (found !== undefined) return found
     const other = allNetworks.find(matches)
     const [message, hint] =
       other === undefined
         ? [
-            `There is no network named ${wanted} in this swarm.`,
+            `There is no network named ${desired} in this swarm.`,
             'Create the network on the Networks page, or remove it from the app.',
           ]
         : other.ingress
@@ -60,7 +60,7 @@ export async function findNetworks(
             ]
     throw new AppError('input.invalid', message, { field: 'networks', hint })
   })
-  return { desired: wanted, all }
+  return { desired, all }
 }
 
 /**
@@ -69,17 +69,17 @@ export async function findNetworks(
  */
 export function withNetworks(
   spec: RawSpec,
-  { desired: wanted, all }: ResolvedNetworks,
+  { desired, all }: ResolvedNetworks,
   proxyNetwork: string | null,
 ): RawSpec {
   const current = attachmentsOf(spec)
   const retainedIds = new Set([
     proxyNetwork,
     all.find(({ name }) => name === proxyNetwork)?.id,
-    ...wanted.map(({ id }) => id),
+    ...desired.map(({ id }) => id),
   ])
   const retainedNetworks = current.filter(({ Target: id }) => retainedIds.has(id))
-  const added = wanted.filter(({ id }) => !current.some(({ Target }) => Target === id))
+  const added = desired.filter(({ id }) => !current.some(({ Target }) => Target === id))
   return retainedNetworks.length === current.length && added.length === 0
     ? spec
     : withAttachments(spec, [...retainedNetworks, ...added.map(({ id }) => ({ Target: id }))])

@@ -86,7 +86,7 @@ const hostnameConstraint = (hostname: string): string => `node.hostname==${hostn
  */
 export function withVolumes(
   spec: RawSpec,
-  { desired: wanted, pinnedTo }: ResolvedVolumes,
+  { desired, pinnedTo }: ResolvedVolumes,
   previousHostname: string,
   isVersionConstraint: (constraint: string) => boolean,
 ): RawSpec {
@@ -100,11 +100,11 @@ export function withVolumes(
       ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Mounts: mounts },
     },
   })
-  const existingMounts = wanted.map(({ path, volume }) => {
+  const existingMounts = desired.map(({ path, volume }) => {
     const existing = mountAt(spec, path)
     return existing !== undefined && isVolume(existing) && existing.Source === volume.name ? existing : null
   })
-  const next = wanted.reduce(
+  const next = desired.reduce(
     (result, { path, volume }, index) =>
       existingMounts[index] === null
         ? mountedSpec(result, { target: path, readOnly: false }, volume)

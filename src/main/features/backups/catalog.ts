@@ -53,7 +53,7 @@ export function openCatalog(
   { deps, store, clusters, openHost }: Core,
   { tools, rules, stacks, allRules }: BackupsFeatureDeps,
   database: DatabaseSync,
-  serves: (connection: { readonly demo: boolean }) => boolean,
+  usesStore: (connection: { readonly demo: boolean }) => boolean,
   fixedPassphrase?: string,
 ) {
   const destinationStore = createDestinationStore(database)
@@ -98,7 +98,7 @@ export function openCatalog(
     findRulesUsing: (destination) =>
       clusters
         .all()
-        .filter(serves)
+        .filter(usesStore)
         .flatMap(({ id }) => rules(id))
         .flatMap((rule) =>
           backupActionsOf(rule).some((each) => each.destination === destination) ? rule.name : [],
@@ -177,7 +177,7 @@ export function openCatalog(
   const disposers = [
     clusters.onChange(claimLegacy),
     destinationStore.onChange(claimLegacy),
-    publishCoverage({ clusters, destinationStore, store: backupStore, usesStore: serves }),
+    publishCoverage({ clusters, destinationStore, store: backupStore, usesStore }),
   ]
   return {
     extendTools,

@@ -99,12 +99,12 @@ export function publishCoverage({
   clusters,
   destinationStore: records,
   store,
-  usesStore: serves,
+  usesStore,
 }: CoverageDeps): () => void {
   const lastRuns = new Map<string, { inputs: readonly unknown[]; dataNodes: DataNodes }>()
   const update = (): void => {
     const backups = store.listCached()
-    for (const connection of clusters.all().filter(serves)) {
+    for (const connection of clusters.all().filter(usesStore)) {
       const { id } = connection
       const state = clusters.snapshot(id)
       if (state === null) continue

@@ -86,7 +86,7 @@ export async function backupPreview(
 }
 
 function quorumConsequence({ hostname: name, manager }: SwarmNode, remaining: RemainingQuorum): Consequence {
-  const { managers, reachable: answering, needed, keepsQuorum: holds } = remaining
+  const { managers, reachable, needed, keepsQuorum } = remaining
   if (managers === 1) {
     return consequence(
       'bad',
@@ -94,16 +94,16 @@ function quorumConsequence({ hostname: name, manager }: SwarmNode, remaining: Re
       `${name} is the only manager. Tasks on other nodes will keep running.`,
     )
   }
-  if (!holds) {
+  if (!keepsQuorum) {
     return consequence(
       'bad',
       'The swarm will lose quorum during the backup.',
-      `Without ${name}, ${answering} of ${managers} managers will be reachable, but quorum requires ${needed}. You will not be able to change the swarm until ${name} is back online.`,
+      `Without ${name}, ${reachable} of ${managers} managers will be reachable, but quorum requires ${needed}. You will not be able to change the swarm until ${name} is back online.`,
     )
   }
   return consequence(
     'ok',
-    `${answering} of ${managers} managers will stay up, and quorum requires ${needed}.`,
+    `${reachable} of ${managers} managers will stay up, and quorum requires ${needed}.`,
     manager?.leader === true ? `${name} is the leader. Another manager will take over within seconds.` : '',
   )
 }

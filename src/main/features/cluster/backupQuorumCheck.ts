@@ -15,8 +15,8 @@ export interface RemainingQuorum {
 export function quorumWithout(nodes: Iterable<SwarmNode>, id: string): RemainingQuorum {
   const all = [...nodes]
   const { managers, needed } = quorumOf(all)
-  const answering = all.filter((node) => node.id !== id && isAvailableManager(node)).length
-  return { managers, reachable: answering, needed, keepsQuorum: answering >= needed }
+  const reachable = all.filter((node) => node.id !== id && isAvailableManager(node)).length
+  return { managers, reachable, needed, keepsQuorum: reachable >= needed }
 }
 
 /**

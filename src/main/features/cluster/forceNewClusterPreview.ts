@@ -16,11 +16,11 @@ export async function forceNewClusterPreview(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const survivor = await readSurvivor(engine, action, tools, signal)
-  const { membership: standing, key, outside } = survivor
-  const { name } = standing
+  const { membership, key, outside } = survivor
+  const { name } = membership
   const { advertise } = addressesOf(survivor, action.advertiseAddr)
-  const lostManagerAddresses = standing.managers
-    .filter(({ nodeId }) => nodeId !== standing.nodeId)
+  const lostManagerAddresses = membership.managers
+    .filter(({ nodeId }) => nodeId !== membership.nodeId)
     .map(({ address }) => address)
   return {
     title: `Force a new cluster on ${name}?`,

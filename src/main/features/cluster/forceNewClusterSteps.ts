@@ -29,11 +29,11 @@ const START_TIMEOUT_MS = 3 * 60_000
 
 /** Keeps the previous listen and advertise addresses unless a different address is requested. */
 export function addressesOf(
-  { membership: standing, machine }: Pick<SurvivingManager, 'membership' | 'machine'>,
+  { membership, machine }: Pick<SurvivingManager, 'membership' | 'machine'>,
   requested: string | undefined,
 ): Pick<NewClusterOptions, 'advertise' | 'listen' | 'dataPath'> {
   const saved = machine?.saved ?? { listen: '', advertise: '', dataPath: '' }
-  const advertise = requested ?? (saved.advertise || standing.nodeAddress)
+  const advertise = requested ?? (saved.advertise || membership.nodeAddress)
   return { ...adaptAddresses(saved, machine?.addresses ?? [], advertise), advertise }
 }
 
@@ -44,8 +44,8 @@ export function forceNewClusterSteps(
   }: { readonly survivor: SurvivingManager; readonly advertise: string | undefined },
   { connectedHost }: Pick<ActionTools, 'connectedHost'>,
 ): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
-  const { membership: standing, machine, key, outside } = survivor
-  const { name } = standing
+  const { membership, machine, key, outside } = survivor
+  const { name } = membership
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await connectedHost(signal)).engine(signal)
   const job = new DockerRestartJob(name, shell)
@@ -109,7 +109,7 @@ export function forceNewClusterSteps(
     async *run(_, signal) {
       const { others, services, known: raftAddress } = yield* waitForLeadership({ name, engine }, signal)
       const { advertise } = addresses
-      const known = standing.nodeAddress === '' || hostOf(advertise) === standing.nodeAddress
+      const known = membership.nodeAddress === '' || hostOf(advertise) === membership.nodeAddress
       const instructions = describeRejoinSteps(others, { known, expired: outside, join: advertise })
       yield {
         detail: 'Nodes and services are available',

@@ -81,11 +81,11 @@ export function findQuorumProblem(
 ): string | null {
   if (node.manager === null) return null
   const { managers, needed } = quorumOf(all)
-  const { reachable: answering } = quorumOf(all.filter(({ id }) => id !== node.id))
+  const { reachable } = quorumOf(all.filter(({ id }) => id !== node.id))
   const required = managers < 3 && acceptQuorumLoss === true ? managers - 1 : needed
-  return answering >= required
+  return reachable >= required
     ? null
-    : `without ${node.hostname}, only ${answering} of the ${needed} required managers would be available`
+    : `without ${node.hostname}, only ${reachable} of the ${needed} required managers would be available`
 }
 
 export const hasWork = (pending: PendingUpdates, { dockerMajor }: UpdateAction): boolean =>

@@ -35,8 +35,8 @@ export async function checkDemotion(
   const remaining = nodes.filter((each) => each !== leaving && isAvailableManager(each))
   const results = await Promise.all(remaining.map((each) => isIsolated(each, tools, signal)))
   const isolated = remaining.filter((_, index) => results[index])
-  const { reachable: answering, needed } = simulateDemotion(nodes, leaving.id).after
-  if (isolated.length === 0 || answering - isolated.length >= needed) return
+  const { reachable, needed } = simulateDemotion(nodes, leaving.id).after
+  if (isolated.length === 0 || reachable - isolated.length >= needed) return
   const names = formatList(isolated.map(({ hostname }) => hostname))
   throw new AppError(
     'swarm.quorumAtRisk',

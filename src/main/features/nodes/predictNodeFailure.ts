@@ -90,8 +90,8 @@ function quorumFindings(
   quorumLost: boolean,
 ): FailureFinding[] {
   if (node.manager === null) return []
-  const { managers, reachable: answering, needed } = quorumOf(nodes.values())
-  const remaining = answering - 1
+  const { managers, reachable, needed } = quorumOf(nodes.values())
+  const remaining = reachable - 1
   if (quorumLost) {
     return [
       finding(

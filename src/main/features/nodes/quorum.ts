@@ -46,7 +46,7 @@ export function quorumOf(nodes: Iterable<SwarmNode>): Quorum {
 }
 
 /** How many more managers can fail before the quorum is lost. */
-export const faultToleranceOf = ({ reachable: answering, needed }: Quorum): number => answering - needed
+export const faultToleranceOf = ({ reachable, needed }: Quorum): number => reachable - needed
 
 export function simulateDemotion(nodes: Iterable<SwarmNode>, id: string): Demotion {
   const all = [...nodes]

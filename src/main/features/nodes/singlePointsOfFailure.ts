@@ -123,14 +123,14 @@ function findCriticalManagers(
 ): SinglePoint[] {
   const critical = all.filter((node) => breaksQuorum(nodes, node))
   if (critical.length === 0) return []
-  const { managers, reachable: answering } = quorumOf(all)
+  const { managers, reachable } = quorumOf(all)
   const names = formatList(critical.map(nameOf))
   const text =
     managers === 1
       ? `${names} is the only manager`
-      : managers === answering
+      : managers === reachable
         ? `the swarm cannot tolerate losing any of its ${managers} managers`
-        : `only ${answering} of ${managers} managers are available, and the swarm cannot tolerate losing another`
+        : `only ${reachable} of ${managers} managers are available, and the swarm cannot tolerate losing another`
   const cause =
     managers === 2
       ? 'With 2 managers, both are needed for a quorum (a majority). A third manager lets the swarm tolerate one failure.'

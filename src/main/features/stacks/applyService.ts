@@ -51,8 +51,10 @@ export function applyService(
   options: ApplyServiceOptions,
   signal: AbortSignal,
 ): Promise<AppliedService> {
-  const { desired: wanted } = options
-  return wanted.live === null ? create(engine, options, signal) : update(engine, options, wanted.live, signal)
+  const { desired } = options
+  return desired.live === null
+    ? create(engine, options, signal)
+    : update(engine, options, desired.live, signal)
 }
 
 async function create(
@@ -60,22 +62,22 @@ async function create(
   options: ApplyServiceOptions,
   signal: AbortSignal,
 ): Promise<AppliedService> {
-  const { desired: wanted, ids, registryAuth } = options
-  const body = withObjectIds(wanted.spec, ids)
+  const { desired, ids, registryAuth } = options
+  const body = withObjectIds(desired.spec, ids)
   try {
     const response = await rawRequest(
       engine,
-      { method: 'POST', path: '/services/create', body, registryAuth, about: `service ${wanted.name}` },
+      { method: 'POST', path: '/services/create', body, registryAuth, about: `service ${desired.name}` },
       signal,
     )
     const { ID, Warnings, Warning } = serviceResponse.parse(response)
     return { id: ID ?? '', warnings: [...(Warnings ?? []), ...(Warning ? [Warning] : [])] }
   } catch (error) {
-    if (!isNameTaken(error)) throw toSwarmError(error, `service ${wanted.name}`)
-    const live = await readService(engine, wanted.name, signal)
+    if (!isNameTaken(error)) throw toSwarmError(error, `service ${desired.name}`)
+    const live = await readService(engine, desired.name, signal)
     // Succeed if the service already has this spec, for example because an earlier response was lost.
     if (matchesSpec(live, body, await options.networks())) return { id: live.id, warnings: [] }
-    throw new AppError('engine.conflict', `${wanted.name} was created by someone else during the deploy.`, {
+    throw new AppError('engine.conflict', `${desired.name} was created by someone else during the deploy.`, {
       cause: error,
     })
   }
@@ -87,11 +89,11 @@ async function update(
   planned: LiveService,
   signal: AbortSignal,
 ): Promise<AppliedService> {
-  const { desired: wanted, ids, registryAuth } = options
-  const body = withObjectIds(wanted.spec, ids)
+  const { desired, ids, registryAuth } = options
+  const body = withObjectIds(desired.spec, ids)
   let current = planned
   for (let attempt = 1; ; attempt += 1) {
-    const auth = getUpdateAuth(registryAuth, getCredentialSource(current, imageOf(wanted.spec)))
+    const auth = getUpdateAuth(registryAuth, getCredentialSource(current, imageOf(desired.spec)))
     try {
       const response = await rawRequest(
         engine,
@@ -101,14 +103,14 @@ async function update(
           query: { version: current.version, ...auth.query },
           body,
           registryAuth: auth.registryAuth,
-          about: `service ${wanted.name}`,
+          about: `service ${desired.name}`,
         },
         signal,
       )
       return { id: planned.id, warnings: serviceResponse.safeParse(response).data?.Warnings ?? [] }
     } catch (error) {
       if (!isOutOfSequence(error) || attempt === MAX_ATTEMPTS)
-        throw toSwarmError(error, `service ${wanted.name}`)
+        throw toSwarmError(error, `service ${desired.name}`)
       const live = await readService(engine, planned.id, signal)
       const networks = await options.networks()
       const isRerunPending = matchesSpec(planned, body, networks) && live.status.runs === planned.status.runs

@@ -92,23 +92,19 @@ export function runDeploySteps(
       )
       return ''
     })
-  const applyServiceStep = (wanted: DesiredService): Step => {
-    const { name, live, spec } = wanted
+  const applyServiceStep = (desired: DesiredService): Step => {
+    const { name, live, spec } = desired
     const request = requests.add(`${live === null ? 'Create' : 'Update'} ${name}`)
     return {
       title: request.title,
       abortsAllOnError: true,
       async *run(context, stop) {
-        const credentials = wanted.keepsLogin === true ? null : await logins(wanted.image)
+        const credentials = desired.keepsLogin === true ? null : await logins(desired.image)
         const sent = yield* request.send(context, stop, (engine, requestSignal) => {
           const readNetworks = (): Promise<NetworkNames> => readNetworkNames(engine, requestSignal)
           const registryAuth = credentials ?? undefined
           const apply = () =>
-            applyService(
-              engine,
-              { desired: wanted, ids, registryAuth, networks: readNetworks },
-              requestSignal,
-            )
+            applyService(engine, { desired, ids, registryAuth, networks: readNetworks }, requestSignal)
           return retryUntilPortFree(portOwners.get(name), apply, requestSignal)
         })
         if (sent === null) return stoppedBeforeResponse

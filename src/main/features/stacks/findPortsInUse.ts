@@ -20,13 +20,8 @@ export interface PortCheckContext {
  * Warns about ports that another service or container already uses. Each warning covers one port and one
  * service or container, and lists the affected nodes.
  */
-export function findPortsInUse({
-  desired: wanted,
-  stackServices,
-  nodes,
-  holders,
-}: PortCheckContext): PlanFinding[] {
-  return wanted.flatMap(({ name, spec }) =>
+export function findPortsInUse({ desired, stackServices, nodes, holders }: PortCheckContext): PlanFinding[] {
+  return desired.flatMap(({ name, spec }) =>
     publishedPorts(name, spec).flatMap((port) => {
       // The routing mesh opens an ingress port on every node, even on nodes that run no task of the service.
       const candidates = port.host ? findEligibleNodes(name, spec, nodes) : nodes

@@ -53,7 +53,7 @@ export function planObjects(
   return {
     items: planned.map(({ item }) => item),
     findings: [...planned.flatMap(({ findings }) => findings), ...findUnverifiedSecrets(planned)],
-    desired: planned.map(({ desired: wanted }) => wanted),
+    desired: planned.map(({ desired }) => desired),
   }
 }
 

@@ -108,10 +108,8 @@ describe('a volume declared in the files', () => {
   })
 
   it('is created on one node if a constraint pins its service', () => {
-    const wanted = [service(spec('shop_data', { Labels: stackLabels }, 'node.hostname == node2'))]
-    expect(plan({ desired: wanted }).items[0]?.note).toBe(
-      'Will be created on node2 when a task first mounts it',
-    )
+    const desired = [service(spec('shop_data', { Labels: stackLabels }, 'node.hostname == node2'))]
+    expect(plan({ desired }).items[0]?.note).toBe('Will be created on node2 when a task first mounts it')
   })
 
   it('causes a warning that suggests its node if the service can move', () => {
@@ -131,8 +129,8 @@ describe('a volume declared in the files', () => {
   })
 
   it('is kept on a node that already has it', () => {
-    const wanted = [service(spec('shop_data', { Labels: stackLabels }))]
-    const { items } = plan({ desired: wanted, nodeVolumes: volumeOn('shop_data', local, 'node2') })
+    const desired = [service(spec('shop_data', { Labels: stackLabels }))]
+    const { items } = plan({ desired, nodeVolumes: volumeOn('shop_data', local, 'node2') })
     expect(items).toMatchObject([{ verb: 'leave', fields: [] }])
     expect(items[0]?.note).toMatch(
       /^Stays on node2; will be created on node1 and node10 when a task moves there/,
@@ -181,11 +179,11 @@ describe('a volume declared in the files', () => {
 
   it('is not created if none of its services changes', () => {
     const of = spec('shop_data', { Labels: stackLabels })
-    const wanted = [service(of, live('shop_web', of), false)]
-    expect(plan({ desired: wanted }).items).toMatchObject([
+    const desired = [service(of, live('shop_web', of), false)]
+    expect(plan({ desired }).items).toMatchObject([
       { verb: 'leave', note: expect.stringMatching(/^Not created yet, because no task has mounted it/) },
     ])
-    expect(plan({ desired: wanted, nodeVolumes: new Map() }).items[0]?.note).toMatch(
+    expect(plan({ desired, nodeVolumes: new Map() }).items[0]?.note).toMatch(
       /node1, node2 and node10 could not be checked/,
     )
   })
@@ -193,9 +191,9 @@ describe('a volume declared in the files', () => {
 
 describe('an external volume', () => {
   it('is accepted with any options', () => {
-    const wanted = [service(spec('media', {}))]
+    const desired = [service(spec('media', {}))]
     const seen = volumeOn('media', { driver: 'local', type: 'nfs' }, 'node1', 'node2', 'node10')
-    expect(plan({ desired: wanted, nodeVolumes: seen })).toMatchObject({
+    expect(plan({ desired, nodeVolumes: seen })).toMatchObject({
       findings: [],
       items: [{ verb: 'leave' }],
     })

@@ -31,8 +31,8 @@ const itemDefaults = { kind: 'volume', id: null, restarts: false, tasks: 0 } as 
 
 /** Lists the mounted volumes first, then the stack's volumes that no service mounts. */
 export function planVolumes(context: VolumePlanContext): Planned {
-  const { desired: wanted, orphans, live, nodeVolumes, nodes, stack } = context
-  const mounted = findDesiredVolumes(wanted)
+  const { desired, orphans, live, nodeVolumes, nodes, stack } = context
+  const mounted = findDesiredVolumes(desired)
   const names = new Set([...mounted, ...findDesiredVolumes(orphans)].map(({ name }) => name))
   const liveVolumes = findDesiredVolumes(live)
   const planned = mounted.map((volume) => planVolume(volume, context))
@@ -55,7 +55,7 @@ export function planVolumes(context: VolumePlanContext): Planned {
   return {
     items: [...planned, ...unused].map(({ item }) => item),
     findings: [
-      ...wanted.flatMap((service) => findUnpinnedData(service, context)),
+      ...desired.flatMap((service) => findUnpinnedData(service, context)),
       ...[...planned, ...unused].flatMap(({ findings }) => findings),
     ],
   }
@@ -105,10 +105,10 @@ interface PlannedVolume {
 
 function planVolume(
   volume: DesiredVolume,
-  { desired: wanted, nodeVolumes, nodes }: VolumePlanContext,
+  { desired, nodeVolumes, nodes }: VolumePlanContext,
 ): PlannedVolume {
   const { name, asked, services } = volume
-  const users = wanted.filter((service) => services.includes(service.name))
+  const users = desired.filter((service) => services.includes(service.name))
   const eligible = new Set(
     users.flatMap((service) => findEligibleNodes(service.name, service.spec, nodes).map(({ id }) => id)),
   )

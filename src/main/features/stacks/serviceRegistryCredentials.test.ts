@@ -51,7 +51,7 @@ it('does not send credentials for the file’s image if the deploy keeps a manua
   const none = { networks: [], secrets: [], configs: [] }
   const external = { externalNetworks: [], externalSecrets: [], externalConfigs: [] }
   const services = [{ key: 'web', name: 'shop_web', spec: spec('registry.corp/web:1') }]
-  const { desired: wanted } = planServices(
+  const { desired } = planServices(
     { ...none, ...external, services },
     { ...none, services: [live] },
     new Map(),
@@ -60,7 +60,7 @@ it('does not send credentials for the file’s image if the deploy keeps a manua
     emptyClusterState({ state: 'idle' }),
     () => null,
   )
-  expect(wanted).toMatchObject([
+  expect(desired).toMatchObject([
     { keepsLogin: true, spec: { TaskTemplate: { ContainerSpec: { Image: 'nginx:1' } } } },
   ])
 })

@@ -81,18 +81,14 @@ export function ClusterDefinitionList({ connectionId }: { readonly connectionId:
     (client: Client, signal: AbortSignal) => readRows(client, connectionId, signal),
     [connectionId],
   )
-  const {
-    reading,
-    error,
-    refresh: again,
-  } = useNodeScan({
+  const { reading, error, refresh } = useNodeScan({
     connectionId,
     read,
     changedBy: 'backup.',
     intervalMs: 60_000,
   })
   if (error !== null)
-    return <ErrorNotice error={error} title="The cluster definitions could not be read." onRetry={again} />
+    return <ErrorNotice error={error} title="The cluster definitions could not be read." onRetry={refresh} />
   if (reading === null || reading.rows.length === 0) return null
   return (
     <div className={classes.definitions}>

@@ -28,7 +28,7 @@ const SEGMENTS = ['rest', 'hit', 'warn', 'error'] as const
 const HEIGHT_PX = 36
 const MAX_TICKS = 7
 
-export function LogHistogram({ lines, isHit, span, jumpTime: moment, onSpan, onMoment }: LogHistogramProps) {
+export function LogHistogram({ lines, isHit, span, jumpTime, onSpan, onMoment }: LogHistogramProps) {
   const [histogram] = useState(() => new IncrementalHistogram())
   const data = useMemo(() => histogram.of(lines, BIN_COUNT, isHit), [histogram, lines, isHit])
   const [drag, setDrag] = useState<{ readonly from: number; readonly to: number } | null>(null)
@@ -54,7 +54,7 @@ export function LogHistogram({ lines, isHit, span, jumpTime: moment, onSpan, onM
     else onSpan({ from: a.from, to: b.to })
   }
   const selectedBins =
-    drag ?? findBinRange(data, span ?? (moment === null ? null : { from: moment, to: moment + 1 }))
+    drag ?? findBinRange(data, span ?? (jumpTime === null ? null : { from: jumpTime, to: jumpTime + 1 }))
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key === 'Escape') return onSpan(null)
     const step = event.key === 'ArrowLeft' ? -1 : event.key === 'ArrowRight' ? 1 : 0
@@ -78,7 +78,7 @@ export function LogHistogram({ lines, isHit, span, jumpTime: moment, onSpan, onM
         aria-valuemin={0}
         aria-valuemax={BIN_COUNT - 1}
         aria-valuenow={selectedBins?.to ?? BIN_COUNT - 1}
-        aria-valuetext={formatSelection(span, moment)}
+        aria-valuetext={formatSelection(span, jumpTime)}
         onKeyDown={onKeyDown}
         onPointerDown={(event) => {
           event.currentTarget.setPointerCapture(event.pointerId)
@@ -126,10 +126,10 @@ export function LogHistogram({ lines, isHit, span, jumpTime: moment, onSpan, onM
   )
 }
 
-function formatSelection(span: TimeSpan | null, moment: number | null): string {
+function formatSelection(span: TimeSpan | null, jumpTime: number | null): string {
   const now = Date.now()
   if (span !== null) return `${formatSpanTime(span.from, now)} to ${formatSpanTime(span.to, span.from)}`
-  return moment === null ? 'All lines' : `From ${formatSpanTime(moment, now)}`
+  return jumpTime === null ? 'All lines' : `From ${formatSpanTime(jumpTime, now)}`
 }
 
 function Bar({ bin, x, scale }: { readonly bin: HistogramBin; readonly x: number; readonly scale: number }) {

@@ -64,7 +64,7 @@ export function StoragePage() {
   const connectionId = useConnectionId()
   const hasClusterAccess = useStackScope() === null
   const [measureSizes, setMeasureSizes] = useState(false)
-  const { reading, isReading, error, refresh: again } = useVolumes(connectionId, measureSizes)
+  const { reading, isReading, error, refresh } = useVolumes(connectionId, measureSizes)
   const hasSpace = reading?.volumes.some(({ space }) => space !== undefined) ?? false
   const columns = useMemo(
     () => volumeColumns(connectionId, measureSizes, hasSpace),
@@ -95,7 +95,7 @@ export function StoragePage() {
       bulk={bulk}
       error={error}
       errorTitle="The volumes could not be read."
-      onRetry={again}
+      onRetry={refresh}
       loading={isInitialLoad ? formatReadProgress(reading?.nodes ?? []) : null}
       create={
         <>
@@ -103,7 +103,7 @@ export function StoragePage() {
             variant="default"
             leftSection={<IconRuler2 size={14} stroke={1.6} aria-hidden />}
             loading={measureSizes && isReading}
-            onClick={() => (measureSizes ? again() : setMeasureSizes(true))}
+            onClick={() => (measureSizes ? refresh() : setMeasureSizes(true))}
           >
             {measureSizes ? 'Measure again' : 'Measure sizes'}
           </Button>
@@ -138,7 +138,7 @@ export function StoragePage() {
           connectionId={connectionId}
           nodes={reading.nodes}
           subject="volumes"
-          onRetry={again}
+          onRetry={refresh}
         />
       )}
       <span role="status" className={classes.reading} data-shown={(isReading && !isInitialLoad) || undefined}>

@@ -41,7 +41,7 @@ export function VolumePage() {
   const { volume: name = '' } = useParams()
   const connectionId = useConnectionId()
   const [measureSizes, setMeasureSizes] = useState(false)
-  const { reading, isReading, error, refresh: again } = useVolumes(connectionId, measureSizes)
+  const { reading, isReading, error, refresh } = useVolumes(connectionId, measureSizes)
   const volume = reading?.volumes.find((each) => each.name === name)
   if (volume === undefined && reading?.ended === true) {
     return (
@@ -57,7 +57,7 @@ export function VolumePage() {
           connectionId={connectionId}
           nodes={reading.nodes}
           subject="volumes"
-          onRetry={again}
+          onRetry={refresh}
         />
       </Page>
     )
@@ -70,14 +70,14 @@ export function VolumePage() {
         loading={formatReadProgress(reading?.nodes ?? [])}
         error={reading === null ? error : null}
         errorTitle="The volumes could not be read."
-        onRetry={again}
+        onRetry={refresh}
       >
         {reading !== null && (
           <UnreachableNodesNotice
             connectionId={connectionId}
             nodes={reading.nodes}
             subject="volumes"
-            onRetry={again}
+            onRetry={refresh}
           />
         )}
       </DetailPage>
@@ -93,7 +93,7 @@ export function VolumePage() {
           connectionId={connectionId}
           nodes={reading.nodes}
           subject="volumes"
-          onRetry={again}
+          onRetry={refresh}
         />
       )}
       <VolumeDetails
@@ -101,7 +101,7 @@ export function VolumePage() {
         volume={volume}
         isComplete={reading?.ended ?? false}
         isMeasuring={measureSizes && isReading}
-        onMeasure={() => (measureSizes ? again() : setMeasureSizes(true))}
+        onMeasure={() => (measureSizes ? refresh() : setMeasureSizes(true))}
       />
     </DetailPage>
   )
@@ -111,7 +111,7 @@ export function VolumePage() {
 export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
   const connectionId = useConnectionId()
   const [measureSizes, setMeasureSizes] = useState(false)
-  const { reading, isReading, refresh: again } = useVolumes(connectionId, measureSizes)
+  const { reading, isReading, refresh } = useVolumes(connectionId, measureSizes)
   const volume = reading?.volumes.find(({ name }) => name === row.name) ?? row
   return (
     <DetailsPaneLayout
@@ -127,7 +127,7 @@ export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
         volume={volume}
         isComplete={reading?.ended ?? false}
         isMeasuring={measureSizes && isReading}
-        onMeasure={() => (measureSizes ? again() : setMeasureSizes(true))}
+        onMeasure={() => (measureSizes ? refresh() : setMeasureSizes(true))}
       />
     </DetailsPaneLayout>
   )

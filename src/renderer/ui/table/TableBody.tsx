@@ -178,8 +178,8 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
 
 /** Returns the columns to render during fast scrolling: typically the name, the status and the sort column. */
 function getReducedColumns<Row>(columns: readonly Column<Row>[], sortedBy: string): readonly Column<Row>[] {
-  const isEssential = ({ id, hideable, hideLabel: unlabelled }: Column<Row>, index: number): boolean =>
-    index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)
+  const isEssential = ({ id, hideable, hideLabel }: Column<Row>, index: number): boolean =>
+    index === 0 || id === sortedBy || (hideable === false && hideLabel !== true)
   const last = columns.findLastIndex(isEssential)
   // If the row would end with a right-aligned column, keep one empty cell after it. Otherwise its value would
   // shift, because the last cell gets extra padding.

@@ -192,8 +192,8 @@ describe('a crash loop', () => {
       exits = updateExits(exits, service, tasks, { before: tasks, history: 5, nodes: back })
     }
     const now = start + 100_000
-    const present = task(0, 'running', 91, 92, { slot: null, nodeId: 'node2' })
-    expect(evaluateService(service, [...ends, present], { nodes, exits, now })).toMatchObject({
+    const currentTasks = task(0, 'running', 91, 92, { slot: null, nodeId: 'node2' })
+    expect(evaluateService(service, [...ends, currentTasks], { nodes, exits, now })).toMatchObject({
       health: 'running',
       restarts: 0,
       crashLoop: null,
@@ -203,14 +203,14 @@ describe('a crash loop', () => {
   it('includes exits that coincide with a node update if other tasks on the node kept running', () => {
     const service = sampleService({ createdAt: time(0), updatedAt: time(0) })
     const other = task(1, 'running', 0, 0, { serviceId: 'other' })
-    const read = (known: Exits, count: number, present?: () => Iterable<Task>): Exits => {
+    const read = (known: Exits, count: number, currentTasks?: () => Iterable<Task>): Exits => {
       const changed = new Map([['node1', sampleNode({ id: 'node1', updatedAt: time(count * 100 - 9) })]])
       const tasks = crashes.slice(0, count)
       return updateExits(known, service, tasks, {
         before: tasks,
         history: 5,
         nodes: changed,
-        currentTasks: present,
+        currentTasks,
       })
     }
     const exits = [1, 2, 3].reduce((known, count) => read(known, count, () => [other]), noExits)

@@ -21,14 +21,14 @@ export async function readJoinParams(
   machine: MachineSpec,
   manager: Engine,
 ): Promise<JoinParams> {
-  const remark = await recoverPartialJoin(context, machine, manager)
+  const messageSuffix = await recoverPartialJoin(context, machine, manager)
   if (machine.role === 'manager') await waitForJoiningManagers(context, manager)
   const [token, nodes, queriedManager] = await Promise.all([
     readJoinToken(manager, machine.role, context.signal),
     listNodes(manager, context.signal),
     readMembership(manager, context.signal),
   ])
-  return { token, remoteAddrs: managerAddresses(nodes, queriedManager), messageSuffix: remark }
+  return { token, remoteAddrs: managerAddresses(nodes, queriedManager), messageSuffix }
 }
 
 /**
