@@ -67,6 +67,7 @@ it('does not stop Docker if another manager is down but still listed as reachabl
     code: 'swarm.quorumAtRisk',
     message: expect.stringContaining('1 of 3 managers would be reachable, but quorum requires 2'),
     hint: expect.stringContaining('set “consent”'),
+    details: { managers: 3, answering: 1, needed: 2, holds: false },
   })
   expect(hosts.get('node1')?.ran).toHaveLength(1)
 })

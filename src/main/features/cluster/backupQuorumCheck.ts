@@ -45,7 +45,13 @@ export function assertCanBackUp(node: SwarmNode, remaining: RemainingQuorum, con
       : `Without ${name}, ${remaining.reachable} of ${remaining.managers} managers would be reachable, but quorum requires ${remaining.needed}.`,
     {
       hint: 'Add managers or bring offline managers back first. To back up anyway, set “consent” to true. The swarm will then reject changes for a few seconds.',
-      details: { ...remaining },
+      // These field names are part of the REST API.
+      details: {
+        managers: remaining.managers,
+        answering: remaining.reachable,
+        needed: remaining.needed,
+        holds: false,
+      },
     },
   )
 }
