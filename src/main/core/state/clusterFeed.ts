@@ -501,7 +501,7 @@ export class ClusterFeed {
   }
 
   /**
-   * Reports why the cluster cannot be read. The last state is kept, unless the connected node has left the
+   * Reports why the cluster cannot be read. Discards the last state only if the connected node has left the
    * swarm or is no longer a manager.
    */
   #publishProblem(problem: AppError): void {

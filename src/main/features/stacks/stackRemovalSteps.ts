@@ -132,8 +132,8 @@ const NETWORK_TIMEOUT_MS = 90_000
 const RETRY_INTERVAL_MS = 1000
 
 /**
- * Creates a step that removes the networks. It retries while a network is still in use, unless a service
- * outside the stack uses that network.
+ * Creates a step that removes the networks, retrying any that are still in use. A network that a service
+ * outside the stack uses is not retried.
  */
 export function removeNetworksStep(
   networks: readonly Removable[],

@@ -19,8 +19,8 @@ const UNWATCHED_POLL_MS = 8_000
 const POLL_MS_PER_SERVICE = 0.5
 const MAX_POLL_MS = 15_000
 /**
- * A slow poll delays the next poll. These two values set the limit for that delay. The limit grows with the
- * number of objects, because polling a larger swarm puts more load on the manager.
+ * These two values limit how long a slow poll can delay the next one. The limit grows with the number of
+ * objects, because polling a larger swarm puts more load on the manager.
  */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5

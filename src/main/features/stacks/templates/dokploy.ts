@@ -79,7 +79,7 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
   const { domains, env, mounts } = input ?? config.parse({})
   const meta = metaFile.parse(JSON.parse(folder.meta ?? '{}'))
   const { place, creates } = summarizeCompose(folder.compose, (source) => {
-    // A relative bind mount becomes a volume, unless the template provides files for it.
+    // A relative bind mount becomes a volume if the template provides no files for it.
     const path = /^\.{1,2}\/(?:files\/?)?(.*?)\/?$/.exec(source)?.[1]
     const isProvided = ({ filePath = '' }) => `${stripLeadingSlashes(filePath)}/`.startsWith(`${path}/`)
     return path !== undefined && !mounts.some(isProvided)

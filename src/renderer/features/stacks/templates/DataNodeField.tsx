@@ -36,7 +36,7 @@ export function DataNodeField({ label, choices, storage = '', value, onChange, e
   const hasMostFreeSpace = choices.length > 1 && choices[0]?.hostname === value && choices[0].free !== null
   const requiredBytes = Number(/^(\d+) GiB/.exec(storage)?.[1] ?? 0) * 2 ** 30
   const isFull = ({ free }: NodeChoice): boolean => free !== null && free < requiredBytes
-  // Nodes with too little space are disabled, unless that would leave no node to choose.
+  // Nodes with too little space are disabled. If every node is too full, they all stay selectable.
   const anyNodeHasSpace = !choices.every(isFull)
   return (
     <Select
