@@ -511,8 +511,8 @@ export class ClusterFeed {
     const wasProblemOutdated = !this.#isProblemCurrent
     this.#isProblemCurrent = true
     if (isReported) {
-      // The problem is already published, but after a reconnect, callers wait to learn whether it still
-      // exists. Wake them up.
+      // Notify the listeners even though the problem is unchanged. After a reconnect, they are waiting to
+      // learn whether it still exists.
       if (wasProblemOutdated) for (const listener of this.#listeners) listener()
     } else if (gone) {
       const empty = { ...emptyClusterState(state.link), problem: problem.toData() }

@@ -5,8 +5,8 @@ import type { Task } from '../../../../shared/model/task.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
 /**
- * Returns each slot's newest task, but only if that task has completed. Returns nothing for jobs, because
- * Docker already counts their completed tasks.
+ * Returns the completed tasks that are the newest in their slot. Returns nothing for jobs, because Docker
+ * already counts their completed tasks.
  */
 export function findCompletedTasks(
   service: Pick<Service, 'mode' | 'restart'>,

@@ -48,8 +48,8 @@ export interface Exits {
   /** Tasks that exited because Docker stopped on their node. */
   readonly byEngine: ReadonlySet<string>
   /**
-   * Tasks that exited while other tasks on the same node kept running. A Docker restart cannot have caused
-   * these exits.
+   * Tasks that exited while other tasks on the same node kept running. This rules out a Docker restart as the
+   * cause, because a restart stops every task on the node.
    */
   readonly isolatedTaskIds: ReadonlySet<string>
 }

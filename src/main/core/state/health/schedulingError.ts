@@ -7,8 +7,8 @@ interface RejectionReason {
   /** The message to show if this is the scheduler's only reason. */
   readonly soleReasonMessage: string
   /**
-   * `one` and `many` are the singular and plural text that follows the node count, such as "lack a required
-   * plugin" in "2 lack a required plugin". They are used if the scheduler gave several reasons.
+   * The text after the node count if the scheduler gave several reasons, as in "2 lack a required plugin".
+   * `one` is the singular form and `many` is the plural.
    */
   readonly one: string
   readonly many: string

@@ -60,8 +60,8 @@ export function siteFindings({
 }
 
 /**
- * Whether it is too early to report that a service's websites have recovered, because a site is still down
- * (for any reason) or has not been checked yet.
+ * True if any of the service's websites is unchecked or still down for any reason. It is then too early to
+ * report a recovery.
  */
 export const isSiteRecoveryUnknown = ({ sites }: Pick<ClusterState, 'sites'>, id: string): boolean =>
   sites?.some(

@@ -25,8 +25,8 @@ export interface PastEvents {
 export async function readPastEvents(engine: Engine, signal: AbortSignal): Promise<PastEvents> {
   const query = {
     since: EPOCH_START,
-    // Take `until` from the manager's clock, because the local clock may differ. An earlier time would miss
-    // the latest events, and a later time would make Docker keep the stream open until then.
+    // Use the manager's clock, because the local clock may differ. If `until` is too early, the latest events
+    // are missed. If it is in the future, Docker keeps the stream open until then.
     until: toSeconds(await readManagerTime(engine, signal)),
   }
   const found: ScopedEvent[] = []

@@ -11,7 +11,8 @@ import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
 
 /**
  * Returns the template settings of the last successful deploy, because a failed deploy may never have applied
- * its settings. Uses the newest revision if there is no such deploy or it used another template.
+ * its settings. Falls back to the newest revision if no deploy succeeded or the stack has since switched
+ * templates.
  * @param history the stack's revisions, newest first
  */
 export function findDeployedOrigin(history: readonly StoredRevision[]): TemplateOrigin | undefined {

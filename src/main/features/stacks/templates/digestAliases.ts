@@ -1,7 +1,6 @@
 /**
- * For each template whose wording changed, maps the new hash to the previous hash. This keeps a wording
- * change from marking deployed stacks as outdated. If the template changes again, it gets a hash that is not
- * in this map, so that change counts as an update.
+ * Maps the hash of each reworded template to its previous hash, so that rewording does not mark deployed
+ * stacks as outdated. Any later edit produces a hash that is not listed here, and counts as an update.
  */
 export const DIGEST_ALIASES: ReadonlyMap<string, string> = new Map([
   ['a41d15dc836a058a', '8f59b19914d57499'], // actual
