@@ -56,8 +56,8 @@ export const chooseAdvertiseAddress = (
 ): string | null => requested ?? (localAddresses.includes(before) ? before : (localAddresses[0] ?? null))
 
 /**
- * Adapts the saved addresses to this host. If the host does not have the saved listen address, that address
- * is replaced with 0.0.0.0 and the port stays the same.
+ * Adapts the saved addresses to this host. If the host lacks the saved listen IP, uses 0.0.0.0 with the same
+ * port.
  */
 export function adaptAddresses(
   stored: SavedAddresses,

@@ -56,8 +56,8 @@ export const failoverTiming = {
    */
   stableMs: 15_000,
   /**
-   * If the saved manager fails again within `flapWindowMs` of switching back, the `stableMs` delay doubles,
-   * up to this limit.
+   * The upper limit for the `stableMs` delay. The delay doubles whenever the saved manager fails within
+   * `flapWindowMs` of switching back.
    */
   maxStableMs: 300_000,
   flapWindowMs: 600_000,
@@ -195,8 +195,8 @@ export class SwarmConnection {
   #onSavedState(state: LinkState): void {
     switch (state.state) {
       case 'connected':
-        // Stop searching for a fallback only if the saved manager has actually reconnected. The `connected`
-        // state is also emitted for each latency update.
+        // Every latency update also emits `connected`, so check for a real reconnect before stopping the
+        // search for a fallback.
         if (this.#wasDisconnected) this.#endSearch()
         this.#wasDisconnected = false
         if (this.#fallback !== null && this.#checks === null) void this.#checkSaved()

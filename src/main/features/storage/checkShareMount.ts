@@ -33,8 +33,8 @@ const MAX_MISSING_LEVELS = 4
 const PORTMAPPER_PORT = 111
 
 /**
- * Checks that the node can mount the share, and leaves nothing behind on the node. A failed mount throws AppError
- * `volume.mountFailed`, and with a `ShareFix` in `details.fix` if a fix is known.
+ * Checks that the node can mount the share, and leaves nothing behind on the node. A failed mount throws
+ * AppError `volume.mountFailed`. If a `ShareFix` is known, it is in the error's `details.fix`.
  * @returns `created: true` if the check created a missing folder on the share
  */
 export async function checkShareMount(
@@ -108,8 +108,9 @@ export const describeShareFix = (fix: ShareFix): string =>
     : 'the server exports this path for NFS version 3 only; in version 4, paths are relative to the server’s root export (fsid=0)'
 
 /**
- * The script succeeds if the folder is missing and can be created. It tests write access with a temporary
- * folder, because NFS 4 also lets clients mount the read-only parent folders of an export.
+ * The script succeeds if the folder is missing and can be created. A successful mount does not prove write
+ * access, because NFS 4 also lets clients mount an export's read-only parents. The script therefore tries to
+ * create a temporary folder.
  */
 const isMissingScript = (folder: string): string =>
   `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`

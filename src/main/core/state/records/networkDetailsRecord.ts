@@ -68,8 +68,8 @@ const attachedRecord = z.object({
 })
 
 /**
- * Returns a one-item list if the service uses the network, or else an empty list. A service that publishes a
- * port through the routing mesh counts as using the ingress network.
+ * Returns a one-item list if the service uses the network, and an empty list if not. Publishing a port
+ * through the routing mesh counts as using the ingress network.
  */
 export function attachedService(
   network: { readonly id: string; readonly name: string },
