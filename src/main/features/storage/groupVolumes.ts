@@ -94,8 +94,8 @@ function findDifferences(
 }
 
 /**
- * Returns the tasks' mount failures by volume name. Some Docker errors do not name the volume. Such an error
- * is attributed to the service's volume if the service has exactly one, and is skipped otherwise.
+ * Returns the tasks' mount failures by volume name. A Docker error that names no volume is included only if
+ * the service has exactly one volume.
  */
 export function findMountFailures(
   mounts: ServiceMounts,

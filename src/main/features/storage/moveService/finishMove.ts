@@ -182,7 +182,8 @@ async function cleanUpTarget(move: Move): Promise<void> {
 
 /**
  * Keeps the services on their current nodes, so that none can start on the target node and use the leftover
- * copy. A constraint in the journal is removed later, so deleting its journal entry makes it permanent.
+ * copy. The journal lists the constraints to remove later, so taking a constraint off that list makes it
+ * permanent.
  */
 function makePinsPermanent({ record, tools, warnings }: Move, volume: string): void {
   const { pins } = tools.replicaJournal

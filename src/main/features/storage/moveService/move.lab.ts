@@ -48,8 +48,8 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
     await docker('node1', 'service', 'create', '--name', name, ...flags.split(' '), ...rest)
   }
   /**
-   * Creates a service and fills its volume with files. The service takes the whole grace period to stop,
-   * unless `script` handles SIGTERM.
+   * Creates a service and fills its volume with files. If `script` does not handle SIGTERM, the service takes
+   * the whole grace period to stop.
    */
   async function createWithFiles(name: string, script = ':', grace = '1s'): Promise<string> {
     await create(

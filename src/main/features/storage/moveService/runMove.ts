@@ -149,8 +149,8 @@ async function* prepare(
 }
 
 /**
- * Copies the data while the service runs. Each later pass sends only the changes. Stops when a pass is small
- * or is no smaller than the previous pass, or after `MAX_LIVE_PASSES`.
+ * Copies the data while the service runs, in up to `MAX_LIVE_PASSES` passes. Each later pass sends only the
+ * changes. Stops early once the changes are small or no longer shrinking.
  */
 async function* copyWhileRunning(copy: PreparedCopy, signal: AbortSignal): Progress<string> {
   let previous = Infinity

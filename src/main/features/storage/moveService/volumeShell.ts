@@ -115,8 +115,8 @@ export function prestartScripts(shell: VolumeShell, names: readonly string[]): V
     }
     const output = shell.exec(command, input(), stop.signal)
     const started = { command, stdin, stop, output, first: output.next(), isAvailable: true }
-    // A process produces no output until it receives its script. If it writes output or exits before that,
-    // its connection was lost, so do not use the process.
+    // A healthy process waits silently for its script. Early output or an early exit means that the
+    // connection was lost, so discard the process.
     const discard = (): void => void (started.isAvailable = false)
     started.first.then(discard, discard)
     return started

@@ -148,8 +148,8 @@ export class VolumeSync {
   }
 
   /**
-   * Returns the checksum of a block on the target. A block that was never written counts as all zeros. Blocks
-   * of zeros are therefore not copied, and sparse files stay sparse.
+   * Returns the checksum of a block on the target. An unwritten block counts as all zeros, so it already
+   * matches an all-zero source block. Such blocks are not copied, which keeps sparse files sparse.
    */
   #knownHash({ path }: FileEntry, block: number): string | null {
     const sum = this.#targetBlocks.get(path)?.[block]
