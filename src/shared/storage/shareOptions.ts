@@ -21,7 +21,7 @@ export function shareOptions(share: Share, password = ''): Record<string, string
         `nfsvers=${share.version}`,
         share.readOnly ? 'ro' : 'rw',
         share.retry,
-        // NFSv3 locking needs a daemon that Docker nodes rarely run, so locking is off unless the user enables it.
+        // Locking is off by default for NFSv3, because it needs a daemon that Docker nodes rarely run.
         share.version === '3' && !/(?:^|,)(?:no)?lock(?:,|$)/.test(share.extra) ? 'nolock' : '',
         share.extra,
       ]

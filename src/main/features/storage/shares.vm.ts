@@ -31,7 +31,7 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
     await cleanVm()
   }, VM_TIMEOUT_MS)
 
-  /** Tests only node1 unless `everyNode` is set, because each container takes seconds to start in the VM. */
+  /** Tests only node1 by default, because each container takes seconds to start in the VM. */
   const testShare = async (
     shareInput: ShareInput,
     { password = '', createFolder = false, everyNode = false } = {},

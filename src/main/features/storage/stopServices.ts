@@ -84,8 +84,8 @@ export function suspendRecovery(
   journal: ReplicaJournal,
 ): () => void {
   for (const { id, name } of stoppedServices) {
-    // Deleting a journal entry marks the service as restarted if the entry's `from` count is above 0. This
-    // service is still stopped, so set the count to 0 first.
+    // Set `from` to 0 before deleting the journal entry. With a higher count, the deletion would mark this
+    // stopped service as restarted.
     journal.note({ id, name, from: 0, to: 0 })
     journal.forget(id)
   }

@@ -54,9 +54,8 @@ export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: Volum
   )
 
 /**
- * Creates the volume, or returns false if an identical volume exists. If the volume exists with different
- * options, Docker would report success, so this function checks first and throws AppError
- * `object.name`.
+ * Creates the volume, or returns false if an identical volume exists. Throws AppError `object.name` if the
+ * volume exists with different options. Docker itself would report success in that case.
  */
 export async function createVolume(engine: Engine, spec: VolumeSpec, signal: AbortSignal): Promise<boolean> {
   const existing = await inspectVolume(engine, spec.name, signal)

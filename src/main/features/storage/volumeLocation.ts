@@ -8,8 +8,8 @@ export interface DriverConfig {
 }
 
 /**
- * Returns the normalized location of a volume's files, so that volumes can be compared. Returns null
- * unless the volume is a network share or a bind mount.
+ * Returns the normalized location of a network share or bind mount, so that volumes can be compared. Returns
+ * null for any other volume.
  */
 export function getVolumeLocation({ driver, options }: DriverConfig): string | null {
   const kind = volumeKind(driver, options)
