@@ -306,8 +306,8 @@ export function assignTasks(
 }
 
 /**
- * A `start-first` update hangs if the old tasks hold the ports or resources that the new task needs on every
- * eligible node. In that case, returns the reason for each node. Otherwise returns null.
+ * Returns each node's reason if a `start-first` update would hang, and null otherwise. The update hangs if,
+ * on every eligible node, old tasks hold ports or resources that the new task needs.
  * @param service the new service settings, with the ID of the running service
  */
 export function findStartFirstObstacles(

@@ -42,8 +42,8 @@ export async function listFolder(
   const output = container.isRunning ? await runListScript(container, path, signal) : null
   if (output?.code === 41) throw toOpenError(container, path, output.stderr)
   const all = parseStatOutput(output?.stdout.toString('utf8') ?? '')
-  // Empty output means that the script could not run or that the image has no `stat`. Even an empty folder
-  // would list itself.
+  // Even an empty folder lists itself (`.`). No output therefore means that the script could not run or that
+  // the image has no `stat`.
   if (all.length === 0) return { ...(await listArchive(container, path, signal)), hasShell: false }
   return {
     files: all.filter(({ name }) => name !== '.'),

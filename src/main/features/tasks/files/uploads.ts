@@ -212,8 +212,8 @@ function* entriesOf(
   for (const { name, bytes } of files) {
     const topLevelName = firstSegmentOf(name)
     const path = `${tempNames.get(topLevelName) ?? topLevelName}${name.slice(topLevelName.length)}`
-    // Without a temporary prefix, the archive is extracted over existing folders, and folder entries would
-    // reset their permissions. Omit those entries. Docker still creates missing folders.
+    // Omit folder entries if there is no temporary prefix. The archive is then extracted in place, and those
+    // entries would reset the permissions of existing folders. Docker still creates missing folders.
     const segments = tempPrefix === null ? [] : path.split('/').slice(0, -1)
     for (const index of segments.keys()) {
       const folder = segments.slice(0, index + 1).join('/')
