@@ -94,8 +94,8 @@ export async function readContainerExit(...args: Parameters<typeof findTaskConta
 }
 
 /**
- * If the task's container is gone, replaces the not-found error with an explanation. A container can be gone
- * because Swarm removes the containers of old tasks.
+ * Swarm removes the containers of old tasks. If this task's container is gone, replaces the not-found error
+ * with an explanation.
  */
 export async function explainMissingContainer(
   error: unknown,

@@ -1,6 +1,5 @@
-// Estimates the current CPU usage of each process. `ps` reports only the total CPU time that a process has
-// used, in whole seconds, so the estimate compares two readings. Until there are two readings that are far
-// enough apart, the average over the process's lifetime is used.
+// Estimates the current CPU usage of each process by comparing two readings, because `ps` reports only total
+// CPU time, in whole seconds. Uses the process's lifetime average until the readings are far enough apart.
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 
 export interface ProcessReading {

@@ -295,8 +295,7 @@ function suppressQueryReplies({ parser }: Xterm): void {
 }
 
 /**
- * Errors from a closed terminal are not reported. Neither is a lost backend connection, which has its own
- * banner.
+ * Ignores errors from a closed terminal. Also ignores a lost backend connection, which has its own banner.
  */
 function reportUnexpectedError(error: unknown): void {
   const isExpected =
