@@ -93,7 +93,7 @@ export const hints = {
     'Check that the process in the container listens on all addresses, and that the node’s sshd_config allows TCP forwarding.',
   'terminal.notFound': 'Open a new terminal.',
   'terminal.noShell':
-    'Open a shell on the node instead, or open the terminal settings and enter a command that exists in the image.',
+    'In the terminal settings, enter a command that the image includes. You can also open a shell on the node instead.',
   'terminal.tooMany': 'Close another terminal on this node first.',
   'setup.notFound': 'This setup was removed. Start a new one.',
   'setup.running': 'Wait for the setup to finish, or stop it.',
@@ -130,7 +130,7 @@ export const hints = {
   'volume.mountFailed':
     'Check the server, the exported path and its permissions, and any firewall between the node and the server.',
   'data.atRisk':
-    'Keep the service on the node and volume that hold its data. To continue without the data, confirm the data loss (acceptDataLoss: true).',
+    'To keep the data, leave the service on the same node and volume. To continue without the data, confirm the data loss (acceptDataLoss: true).',
   'data.leftBehind': 'Add a constraint that moves the service back to the node that stores its data.',
   'object.inUse':
     'First remove the secret or config from the services that use it. To change its value, rotate it instead.',

@@ -237,7 +237,7 @@ export function databaseStorage(
         ? null
         : shadowedMount === undefined
           ? `The data folder ${folder} is not on a named volume. Mount a named volume at ${mountAt}.`
-          : `${shadowedMount.source} is mounted at ${shadowedMount.target}, but the data is in an anonymous volume at ${mountAt}, which will be lost when the task is replaced. Mount ${shadowedMount.source} at ${mountAt}.`,
+          : `The data is in an anonymous volume and will be lost when the task is replaced. Mount ${shadowedMount.source} at ${mountAt} instead of ${shadowedMount.target}.`,
     marker: `${folder}/${marker}`.slice(mountAt.length + 1),
   }
 }

@@ -201,7 +201,7 @@ async function diagnose(
     `${hopName(endpoint)} can log in but cannot forward a socket or run a command.`,
     {
       details,
-      hint: 'Allow stream-local forwarding or a shell for this user in sshd_config, or log in as another user.',
+      hint: 'In sshd_config, allow this user to forward sockets (AllowStreamLocalForwarding) or run commands. You can also log in as another user.',
     },
   )
 }

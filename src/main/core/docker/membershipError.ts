@@ -76,7 +76,7 @@ function mapJoinError(error: unknown, managers: readonly string[]): AppError {
   if (/could not connect to prospective new cluster member/i.test(message)) {
     return new AppError('docker.unreachable', 'The managers cannot reach this server on 2377/tcp.', {
       ...cause,
-      hint: 'Allow the managers to reach this server on 2377/tcp, or advertise an address that they can reach. Also remove the node left over from this attempt, which is listed as down.',
+      hint: 'Allow the managers to reach this server on 2377/tcp, or advertise an address that they can reach. This attempt left behind a node that is listed as down. Remove that node.',
     })
   }
   if (

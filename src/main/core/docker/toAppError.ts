@@ -92,7 +92,7 @@ const isInterruptedDial = (error: Error): boolean =>
   error instanceof CommandEnded && ((error.exitCode ?? 0) === 0 || /error while copy/i.test(error.stderr))
 
 const forbiddenHint =
-  'If Docker is behind a socket proxy or an authorization plugin, configure the proxy or plugin to allow this request. Otherwise, fix the problem named in the error.'
+  'If you use a socket proxy or an authorization plugin, configure it to allow this request. Otherwise, fix the problem named in the error.'
 
 /** Docker's status codes are coarse, so swarm conditions are detected from moby/swarmkit error messages. */
 function toErrorCode(status: number, text: string): ErrorCode {

@@ -151,7 +151,7 @@ export class TransportAgent extends http.Agent {
         const index = waiting?.indexOf(request) ?? -1
         if (index >= 0) waiting?.splice(index, 1)
       }
-      const busyMessage = `All SSH channels of this connection (limit: ${this.maxSockets}) have been busy for ${MAX_QUEUE_WAIT_MS / 1000} s.`
+      const busyMessage = `No SSH channel became free within ${MAX_QUEUE_WAIT_MS / 1000} s. This connection allows only ${this.maxSockets} at a time.`
       failRequest(
         request,
         isAborted

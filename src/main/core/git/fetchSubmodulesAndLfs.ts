@@ -57,7 +57,7 @@ function toSubmoduleError(
     {
       field: 'url',
       hint: isOtherServer
-        ? `Save your credentials for ${server} by loading any repository from that server. Then load this repository again.`
+        ? `The submodule needs credentials for ${server}. To save them, load any repository from that server and enter them when asked. Then try again.`
         : hint,
       ...(details === undefined ? {} : { details }),
     },

@@ -173,7 +173,7 @@ function getSshHint(stderr: string, url: string): { hint?: string } {
     }
   if (stderr.includes('Host key verification failed'))
     return {
-      hint: `Git does not trust this server’s host key yet. Run the following command on the computer that runs Swarmdeck, as the same user. Verify the fingerprint before you accept it: ${testCommand}`,
+      hint: `Git does not trust this server’s host key yet. Connect once from the computer and user account that run Swarmdeck, and verify the fingerprint before you accept it: ${testCommand}`,
     }
   if (/Permission denied \(.*publickey/.test(stderr))
     return {

@@ -22,7 +22,7 @@ export class WakeDetector {
     this.#stopPolling = startPeriodicJob({
       intervalMs: POLL_INTERVAL_MS,
       log,
-      failureMessage: 'The check for wake from sleep failed',
+      failureMessage: 'Could not check whether the computer woke from sleep',
       run: () => this.check(),
     })
   }

@@ -102,7 +102,7 @@ export function findLogDriverProblem(
       `${key}=${/token|password|secret|key/i.test(key) ? '…' : value}`,
     ])
     return {
-      text: `Docker sends the logs of ${service.name} to ${name} and keeps no local copy because the cache-disabled log option is set. To read the logs here, remove that option. This will restart the tasks.${stackHint}`,
+      text: `Docker sends the logs of ${service.name} to ${name}. It keeps no local copy, because the “cache-disabled” log option is set. To read the logs here, remove that option. This will restart the tasks.${stackHint}`,
       command: shellLine([...update, '--log-driver', name, ...flags, service.name]),
     }
   }
@@ -111,7 +111,7 @@ export function findLogDriverProblem(
   )
   if (outdatedNode === undefined) return null
   return {
-    text: `Docker sends the logs of ${service.name} to ${name}, and Docker ${outdatedNode.engineVersion} on ${outdatedNode.hostname} keeps no local copy. To read the logs here, update Docker on that node to 20.10 or later. Alternatively, switch to the json-file log driver. Switching restarts the tasks.${stackHint}`,
+    text: `${service.name} uses the ${name} log driver. Docker ${outdatedNode.engineVersion} on ${outdatedNode.hostname} keeps no local copy of these logs. To read the logs here, update Docker on that node to 20.10 or later. Alternatively, switch to the json-file log driver. Switching restarts the tasks.${stackHint}`,
     command: switchDriver,
   }
 }

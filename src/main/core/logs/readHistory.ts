@@ -72,7 +72,7 @@ export async function* readHistory(
     const hasOlder = yield* readAndSort(engine, tasks, context, { ...request, tail: max }, seen, signal)
     if (hasOlder) yield `Only the last ${max} lines of each task were read`
   } else {
-    yield `${tasks.length} tasks wrote logs concurrently. Lines are in order within each task, but only approximately across tasks`
+    yield `${tasks.length} tasks wrote logs concurrently. Each task’s lines are in order, but lines from different tasks may be out of order`
     yield* readServiceLog(engine, service.id, request, seen, signal)
   }
 }

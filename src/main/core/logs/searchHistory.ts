@@ -84,7 +84,7 @@ export async function* searchHistory(
     )
   if (fallbackNodes.length > 0)
     yield note(
-      `Could not run docker in a shell on ${fallbackNodes.join(', ')}, so the logs were downloaded and searched locally`,
+      `Could not run the docker command on ${fallbackNodes.join(', ')}, so the logs were downloaded and searched locally`,
     )
   const seconds = ((performance.now() - start) / 1000).toFixed(1)
   yield note(`${byNode.size} ${byNode.size === 1 ? 'node' : 'nodes'} searched in ${seconds} s`)

@@ -101,7 +101,7 @@ async function findRetainedDatabase(
     throw invalidInputError(
       'image',
       message,
-      'To reuse the data, choose the removed database’s version and upgrade afterward. Otherwise, choose another database name.',
+      'To reuse the data, choose the version that the removed database ran. You can upgrade later. To start with an empty database, choose another name.',
     )
   return retained
 }

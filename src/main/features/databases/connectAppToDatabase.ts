@@ -129,7 +129,7 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     await updateServiceSpec(engine, app.ID, { apply }, signal)
     return {
       state: 'done',
-      detail: `${record.app} was already failing and is retrying with the new variables`,
+      detail: `${record.app} was failing before this change. It is now retrying with the new variables`,
     }
   },
 })
@@ -188,7 +188,7 @@ export async function planAppDetach(
     },
     consequence: consequence(
       'warn',
-      `${record.app} will restart without ${formatList([`the network ${name}`, ...removedVariables], 10)}.`,
+      `${record.app} will restart and lose access to ${formatList([`the network ${name}`, ...removedVariables], 10)}.`,
       'If the app cannot start without the database, Docker will roll the app back and the database will stay attached.',
     ),
   }

@@ -43,7 +43,7 @@ export function clientsToStop(
   { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
   clients: readonly Service[],
 ): StoppedService[] {
-  const warning = 'Data written during the dump would be lost.'
+  const warning = 'Any data that clients write during the upgrade would be lost.'
   if (service.ports.length > 0)
     throw new AppError(
       'engine.conflict',
@@ -56,7 +56,7 @@ export function clientsToStop(
   if (unstoppableClients.length > 0)
     throw new AppError(
       'engine.conflict',
-      `${formatList(unstoppableClients.map((each) => each.name))} could write to ${name} and cannot be stopped by Swarmdeck.`,
+      `Swarmdeck cannot stop ${formatList(unstoppableClients.map((each) => each.name))}, which could write to the database ${name}.`,
       {
         hint: `${warning} Wait for jobs to finish, and disconnect global services from the database's network.`,
       },

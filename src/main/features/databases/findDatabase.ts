@@ -59,8 +59,8 @@ export function getCurrentData({ service, spec, record, state }: FoundDatabase):
 }
 
 export const unknownLocationError = (name: string): AppError =>
-  new AppError('engine.conflict', `Swarmdeck cannot determine which volume and node store ${name}’s data.`, {
-    hint: 'Edit the service to mount its data volume, and constrain the service to the node that stores the volume.',
+  new AppError('engine.conflict', `Swarmdeck cannot determine where the data of ${name} is stored.`, {
+    hint: 'Edit the service: mount its data volume, and add a placement constraint for that volume’s node.',
   })
 
 /** Throws AppError `engine.notFound` if the node that stores the data has left the swarm. */

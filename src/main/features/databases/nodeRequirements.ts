@@ -54,7 +54,7 @@ export function mongoWarnings(
   const kernelWarning = consequence(
     isKnownToFail ? 'bad' : 'warn',
     `MongoDB ${major} ${isKnownToFail ? 'will' : 'may'} not start on ${hostname}, which runs Linux ${version}.`,
-    `This version does not run on Linux 6.19 to 7.0.13, and some MongoDB releases also reject all later kernels. Use mongo:${fallback} instead.`,
+    `This MongoDB version does not run on Linux kernels 6.19 through 7.0.13. Some MongoDB releases do not run on newer kernels either. Use mongo:${fallback} instead.`,
   )
   return [...(isIncompatible ? [kernelWarning] : []), ...(major < 5 ? [] : [cpuNotice])]
 }

@@ -110,10 +110,7 @@ export const upgrade = defineAction<'database.raise'>({
       consequences: [
         ...(await nodeWarnings(record.engine, action.image, node, context)),
         servicesToStop.length === 0
-          ? consequence(
-              'ok',
-              'No services need to be stopped, because no running service can write to the database.',
-            )
+          ? consequence('ok', 'Other services will keep running, because they cannot write to the database.')
           : consequence(
               'bad',
               `${clients} will be stopped until the new version is running.`,
@@ -134,7 +131,7 @@ export const upgrade = defineAction<'database.raise'>({
         consequence(
           'ok',
           `The current volume ${oldData.volume} will not be changed.`,
-          `If Swarmdeck cannot copy the data or log in to the new version, ${name} will stay on ${oldVersion}.`,
+          `If the data copy or the test login fails, ${name} will stay on ${oldVersion}.`,
         ),
       ],
       confirm: `Upgrade to ${newVersion}`,

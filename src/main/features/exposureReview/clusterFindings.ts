@@ -58,7 +58,7 @@ const NODE_RULES: readonly NodeRule[] = [
         .filter((address) => !allowed.has(address) && isIP(address) !== 0 && !/^(?:0|127)\./.test(address))
         .filter((address) => !subnets.some((subnet) => isWithin(address, subnet)))
     },
-    title: (nodes, addresses) => `Firewall rules for the swarm ports on ${nodes} do not include ${addresses}`,
+    title: (nodes, addresses) => `The firewall on ${nodes} may block swarm traffic from ${addresses}`,
     reason:
       'A node joined or changed its address after the ports were restricted. The rules may block that node’s traffic.',
     fix: 'Update the firewall rules to include every node’s current address.',

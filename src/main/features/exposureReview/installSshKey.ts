@@ -111,7 +111,7 @@ export const createSshKeyActions = (homeDir: string) => ({
         consequence(
           'busy',
           `The public key for ${action.keyFile} will be added to ~/.ssh/authorized_keys.`,
-          'Swarmdeck will add the key to the SSH account that it uses, then verify the key with a test login.',
+          'The key will be added to the account that Swarmdeck uses for SSH, then verified with a test login.',
         ),
         consequence(
           'ok',

@@ -25,7 +25,8 @@ export interface NodeResult {
 
 async function readNode(host: Host, dataPathPort: number, signal: AbortSignal): Promise<NodeResult> {
   if (host.simulated !== undefined) {
-    const problem = 'The demo simulates the firewall, but has no SSH servers or Docker listeners to check.'
+    const problem =
+      'The demo simulates only the firewall, so SSH settings and Docker API ports are not checked.'
     return { ports: await findExposedSwarmPorts(host, dataPathPort, signal), access: null, problem }
   }
   const shell = await host.shell(signal)

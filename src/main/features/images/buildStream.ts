@@ -72,7 +72,7 @@ export async function runBuild(
       if (secret !== undefined)
         throw new AppError(
           'build.failed',
-          `Docker on ${node} cannot receive build secrets from Swarmdeck: ${secret}.`,
+          `Docker on ${node} cannot receive build secrets from Swarmdeck. This build uses the secret ${secret}.`,
           {
             hint: 'Build on a node with a different Docker version, or run docker build --secret directly on the build node.',
           },

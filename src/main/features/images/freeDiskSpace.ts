@@ -40,7 +40,7 @@ export async function previewFreeSpace(
         ),
       ),
       ...failedNodes.map(({ hostname, error }) =>
-        consequence('warn', `${hostname} is skipped.`, error?.message ?? ''),
+        consequence('warn', `${hostname} will be skipped.`, error?.message ?? ''),
       ),
       ...(volumes.length === 0
         ? []

@@ -37,7 +37,7 @@ export async function openShellReader(host: Host, signal: AbortSignal): Promise<
     if (isUp && (name !== info.Name || kernel !== info.KernelVersion))
       throw new AppError(
         'nodeLink.otherMachine',
-        `Commands sent to ${host.address} run on ${name}, but Docker runs on a different machine (${info.Name}).`,
+        `The shell at ${host.address} is on the machine ${name}, but Docker runs on a different machine (${info.Name}).`,
       )
     return new ShellReader(session, host)
   } catch (error) {

@@ -138,7 +138,7 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
           </div>
           <Autocomplete
             label="Image"
-            description="Any image that supports the environment variables of the official image."
+            description="The image must accept the same environment variables as the official image."
             data={offeredImages(engine)}
             filter={({ options }) => options}
             {...form.field('image')}

@@ -40,7 +40,7 @@ export function InstallKeyDialog({ action, ...props }: InstallKeyDialogProps) {
       />
       <PasswordInput
         label="Passphrase"
-        description="Needed only if the key is encrypted and not in your SSH agent. The passphrase is not saved."
+        description="Leave empty if the key has no passphrase or is already in your SSH agent. The passphrase is not saved."
         autoComplete="off"
         {...form.text('passphrase')}
       />

@@ -248,7 +248,7 @@ function NodeList({ plans, missing, disks, excluded, onExcludedChange, shown, on
     <div className={classes.list}>
       <div className={classes.head}>
         <span>Node</span>
-        <span>Space to reclaim / Free space afterward</span>
+        <span>Reclaimable / Free after cleanup</span>
       </div>
       <ul>
         {plans.map(({ nodeId, hostname, bytes }) => (

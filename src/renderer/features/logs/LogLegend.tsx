@@ -43,7 +43,7 @@ export function LogLegend({ title, items, hidden, onHidden, notes, columns }: Lo
         {title} {items.filter((item) => !hidden.has(item.id)).length} of {items.length}
       </h2>
       <Rows items={runningItems} hidden={hidden} onToggle={toggle} onOnly={showOnly} />
-      {stoppedItems.length > 0 && <h2 className={classes.head}>Stopped {stoppedItems.length}</h2>}
+      {stoppedItems.length > 0 && <h2 className={classes.head}>Stopped ({stoppedItems.length})</h2>}
       <Rows items={stoppedItems} hidden={hidden} onToggle={toggle} onOnly={showOnly} />
       {columns.all.length > 0 && <Columns {...columns} />}
       <div className={classes.notes}>

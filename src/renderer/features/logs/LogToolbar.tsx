@@ -186,7 +186,7 @@ function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
           label={
             levels.has(level)
               ? 'Ctrl+click to deselect'
-              : 'Show only this level. Ctrl+click to add it to the selection'
+              : 'Click to show only this level. Ctrl+click to select multiple levels'
           }
         >
           <button
@@ -232,7 +232,7 @@ function FollowButton({ following, ended, onFollow }: LogToolbarProps) {
 const displayLabels: Readonly<Record<keyof LogDisplay, string>> = {
   stamps: 'Timestamps',
   wrap: 'Wrap long lines',
-  fold: 'Fold stack traces and repeats',
+  fold: 'Fold stack traces and repeated lines',
 }
 
 function Display({ display, onDisplay }: Pick<LogToolbarProps, 'display' | 'onDisplay'>) {

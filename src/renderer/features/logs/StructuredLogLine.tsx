@@ -140,7 +140,7 @@ export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
       )}
       <div className={classes.actions}>
         <Button size="xs" variant="subtle" onClick={() => onAround(line)}>
-          Show surrounding 30 s
+          Show nearby lines (30 s)
         </Button>
         <CopyButton variant="text" label="Copy line" text={line.text} />
       </div>
