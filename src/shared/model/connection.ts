@@ -97,11 +97,11 @@ export const endpoint = z.discriminatedUnion('kind', [
     })
     .refine(({ cert, key }) => cert !== '' || key === '', {
       path: ['cert'],
-      message: 'Choose the certificate file that belongs to the key.',
+      message: 'Choose the certificate file for this key.',
     })
     .refine(({ cert, key }) => key !== '' || cert === '', {
       path: ['key'],
-      message: 'Choose the key file that belongs to the certificate.',
+      message: 'Choose the key file for this certificate.',
     }),
   /** The simulated swarm. It runs inside Swarmdeck and listens on a private socket. */
   z.object({

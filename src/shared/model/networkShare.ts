@@ -8,7 +8,10 @@ const server = z
   .min(1, 'Enter the server’s name or address.')
   .max(255)
   .overwrite((host) => host.replace(/^\[(.*)\]$/, '$1'))
-  .regex(/^[A-Za-z0-9._:-]+$/, 'Enter a host name, an IP address, or a full address such as nas:/srv/data.')
+  .regex(
+    /^[A-Za-z0-9._:-]+$/,
+    'Enter a host name, an IP address, or a server and path such as nas:/srv/data.',
+  )
 /** Further mount options, as `mount -o` takes them. */
 const extra = z
   .string()

@@ -68,5 +68,5 @@ export function findNodeSubnetConflict(
 ): string | null {
   const first = nodes.find(({ address }) => isAddress(address) && isWithin(address, subnet))
   if (first === undefined) return null
-  return `${subnet} overlaps the nodes’ own network: ${first.hostname} has the address ${first.address}. Containers on this network would not be able to reach hosts in that range.`
+  return `${subnet} overlaps the nodes’ own network: ${first.hostname} has the address ${first.address}. Containers that use this subnet would not be able to reach hosts in that range.`
 }

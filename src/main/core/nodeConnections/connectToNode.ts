@@ -141,7 +141,7 @@ function summarizeFailures(failures: readonly Failure[]): AppError {
   if (!mostInformative)
     return new AppError(
       'nodeLink.none',
-      'Swarmdeck could not determine how to reach this node from the cluster’s connection settings.',
+      'The cluster’s connection settings do not provide a route to this node.',
     )
   const tried = failures.map(({ candidate, error }) => ({
     way: candidate.way,

@@ -49,7 +49,7 @@ export function createNetworkPreview(
           consequence(
             'hold',
             'The network will have no external access.',
-            'Tasks on this network can reach each other, but cannot use it to reach anything else.',
+            'Tasks can use this network only to reach each other.',
           ),
         ]
       : []),

@@ -65,7 +65,7 @@ export function assertNoOtherUpdate(all: readonly SwarmNode[], current: SwarmNod
   const other = all.find((node) => node.id !== current?.id && isUnfinished(node))
   if (other === undefined) return
   throw new AppError('engine.conflict', `An earlier update of ${other.hostname} has not finished.`, {
-    hint: `If that update is no longer running, update ${other.hostname} manually first, or set its availability back to ${getPreviousAvailability(other)}.`,
+    hint: `If the update has stopped, run it again manually for ${other.hostname}, or set the node’s availability back to ${getPreviousAvailability(other)}.`,
   })
 }
 
@@ -132,7 +132,7 @@ export function assertDrainable(
     if (!to.some(({ id }) => dataNodes.includes(id))) continue
     throw new AppError(
       'engine.conflict',
-      `${service.name} has local data on several nodes. Its task on ${node.hostname} would restart on another of those nodes and leave its data behind.`,
+      `${service.name} has local data on several nodes. Its task on ${node.hostname} would move to a different node and leave its data behind.`,
       {
         hint: `Limit the service’s replicas per node first, for example: docker service update --replicas-max-per-node 1 ${service.name}`,
       },

@@ -142,7 +142,7 @@ function toRoleError(error: unknown, operation: string): unknown {
   if (/would result in a loss of quorum/i.test(text)) {
     return new AppError(
       'swarm.quorumAtRisk',
-      `${operation} was refused by Docker because the swarm would lose its quorum.`,
+      `${operation} would break the quorum, so Docker refused the change.`,
       {
         hint: 'Bring the unavailable managers back online or add a manager first. Docker does not allow this change to be forced.',
         cause: error,

@@ -339,7 +339,7 @@ test('does not scale up if a second task is unsafe or cannot be placed', () => {
     'once: its restart condition is “none”',
   ])
   expect(previewLines(context, { scaleUpFirst: true })).toContain(
-    'db will be down briefly anyway. The service cannot run a second task because two tasks would write to pg at once.',
+    'db will still have brief downtime. The service cannot run a second task because two tasks would write to pg at once.',
   )
 })
 

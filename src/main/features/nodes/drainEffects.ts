@@ -149,7 +149,7 @@ function describeDowntime(
     ...unprotected.map(({ name, why }) =>
       consequence(
         'warn',
-        `${name} will be down briefly anyway.`,
+        `${name} will still have brief downtime.`,
         `The service cannot run a second task because ${why}.`,
       ),
     ),

@@ -132,7 +132,7 @@ export function findPlacementCauses(
 function suggestConstraintFix(constraints: readonly string[]): string {
   const labels = constraints.filter((each) => labelKeyOf(each) !== null && each.includes('=='))
   if (constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each.trim())))
-    return 'Replace the single-node constraint with a label that several nodes share.'
+    return 'Change the constraint to use a label that several nodes share.'
   if (constraints.some((each) => /^node\.role\s*==\s*manager/i.test(each.trim())))
     return 'Promote a second node to manager, or drop the constraint.'
   if (labels.length === constraints.length)
@@ -189,7 +189,7 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
     addCause(
       'database',
       'The service is a database with one replica.',
-      'Keep one replica, because replicas do not share data. For failover, use the database’s own replication.',
+      'Do not add replicas, because they would not share data. For failover, use the database’s own replication.',
     )
   } else if (replicas === 1) {
     const canScale = outcome === 'interrupted' && written.length === 0 && ports.length === 0

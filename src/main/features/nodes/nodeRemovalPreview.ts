@@ -71,7 +71,7 @@ export function* nodeRemovalPreview(
 function describeLocalVolumes(names: readonly string[]): string {
   const all = [...new Set(names)]
   if (all.length === 0) return ''
-  return `This includes ${formatList(all)}. Tasks that use ${all.length === 1 ? 'this volume will start with an empty volume' : 'these volumes will start with empty volumes'} on another node.`
+  return `This includes ${formatList(all)}. Tasks that use ${all.length === 1 ? 'this volume' : 'these volumes'} will start on another node without the data.`
 }
 
 function describeLeave(
@@ -89,7 +89,7 @@ function describeLeave(
         isDown
           ? consequence(
               'hold',
-              `${hostname} is reported as down but is still running, so it will be forced to leave the swarm.`,
+              `${hostname} will be forced to leave the swarm, because it is listed as down but is still running.`,
               `${routeNote} The node’s remaining swarm containers will stop.`,
             )
           : consequence('hold', `${hostname} will leave the swarm.`, routeNote),
@@ -99,8 +99,8 @@ function describeLeave(
       return [
         consequence(
           'warn',
-          `${hostname} is down, so Swarmdeck cannot run docker swarm leave on it.`,
-          `${describeConnectionFailure(reachability)}If the node comes back, it will still consider itself a member. In that case, run docker swarm leave --force on the node.`,
+          `${hostname} is down, so Swarmdeck cannot run “docker swarm leave” on it.`,
+          `${describeConnectionFailure(reachability)}If the node comes back, it will still consider itself a member. In that case, run “docker swarm leave --force” on the node.`,
         ),
       ]
     case 'replaced':

@@ -90,7 +90,7 @@ export function leaveStep(
   const wasDown = initialState === 'down'
   const timeoutMs = wasDown ? DOWN_NODE_LEAVE_TIMEOUT_MS : LEAVE_TIMEOUT_MS
   return {
-    title: `Leave the swarm on ${hostname}`,
+    title: `Make ${hostname} leave the swarm`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       let lastMessage = ''
       for await (const attempt of pollAttempts({ intervalMs: RETRY_DELAY_MS, signal })) {

@@ -211,7 +211,7 @@ function dataFindings(
     listData(true).flatMap(({ service, text }) => {
       const at = latestBackups.get(service) ?? null
       if ((at !== null) !== hasBackup) return []
-      return at === null ? text : `${text} (backup of ${formatUtcMinute(at)})`
+      return at === null ? text : `${text} (last backup: ${formatUtcMinute(at)})`
     }),
   )
   const others = formatList(
@@ -239,7 +239,7 @@ function dataFindings(
       : [
           finding(
             'idle',
-            `The local volumes of replicas on ${host} would be unavailable.`,
+            `Data that replicas store locally on ${host} would be unavailable.`,
             `${others}: ${data.filter(({ only }) => !only).length === 1 ? 'this service runs' : 'these services run'} on other nodes too, and each node has its own volume.`,
           ),
         ]),

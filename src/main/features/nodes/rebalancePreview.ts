@@ -88,7 +88,7 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
       `${count}${spec === undefined ? '' : formatPace(activeTasks.length, spec.update)}.`,
       moves === 0
         ? `Already balanced: ${distribution}.`
-        : `Currently ${distribution}. About ${pluralize(moves, 'task')} will move.`,
+        : `Current tasks: ${distribution}. About ${pluralize(moves, 'task')} will move.`,
     ),
     ...(spec !== undefined && causesDowntime(activeTasks.length, spec.update)
       ? [

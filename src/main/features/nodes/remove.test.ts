@@ -59,7 +59,7 @@ test('a worker is drained, leaves and is removed, and the preview lists the data
     '1 task will move. web',
     'web will be down briefly. All its tasks are on this node and will stop before their replacements start.',
     'node3 will leave the swarm. Swarmdeck will send the leave command to root@10.0.0.13.',
-    'Images, volumes and stopped containers will stay on the server. This includes pg. Tasks that use this volume will start with an empty volume on another node.',
+    'Images, volumes and stopped containers will stay on the server. This includes pg. Tasks that use this volume will start on another node without the data.',
     'The node and its labels will be deleted from the swarm. The server can rejoin as a new node.',
   ])
 })
@@ -99,7 +99,7 @@ test('removes a down manager without force', () => {
   ])
   expect(getPreview(context, null).commands).toEqual(['docker node demote node3', 'docker node rm node3'])
   expect(previewLines(context, null)).toContain(
-    'node3 is down, so Swarmdeck cannot run docker swarm leave on it. If the node comes back, it will still consider itself a member. In that case, run docker swarm leave --force on the node.',
+    'node3 is down, so Swarmdeck cannot run “docker swarm leave” on it. If the node comes back, it will still consider itself a member. In that case, run “docker swarm leave --force” on the node.',
   )
 })
 
@@ -114,7 +114,7 @@ test('forces a node to leave if it is down but directly reachable', () => {
     'docker node rm node3',
   ])
   expect(previewLines(context, reached)).toContain(
-    'node3 is reported as down but is still running, so it will be forced to leave the swarm. Swarmdeck will send the leave command to root@10.0.0.13. The node’s remaining swarm containers will stop.',
+    'node3 will be forced to leave the swarm, because it is listed as down but is still running. Swarmdeck will send the leave command to root@10.0.0.13. The node’s remaining swarm containers will stop.',
   )
 })
 
@@ -130,13 +130,13 @@ test('explains why a down node cannot be told to leave', () => {
   })
   const warning = 'If the node comes back, it will still consider itself a member'
   expect(previewLines(context, failed('ssh.authFailed')).join()).toContain(
-    `cannot run docker swarm leave on it. Sample error. ${warning}`,
+    `cannot run “docker swarm leave” on it. Sample error. ${warning}`,
   )
   const locked = new AppError('nodeLink.otherMachine', 'It does not say.', {
     details: { nodeId: '', state: 'locked' },
   })
   expect(previewLines(context, { kind: 'failed', error: locked }).join()).toContain(
-    `cannot run docker swarm leave on it. ${warning}`,
+    `cannot run “docker swarm leave” on it. ${warning}`,
   )
 })
 

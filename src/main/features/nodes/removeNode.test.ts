@@ -32,7 +32,7 @@ test('drains the node, makes it leave, waits until it is down and removes it', a
   expect(stepStates(last)).toEqual([
     'done: Drain node3',
     'done: Wait for tasks to leave node3',
-    'done: Leave the swarm on node3',
+    'done: Make node3 leave the swarm',
     'done: Wait until node3 is down',
     'done: Remove node3 from the list',
   ])
@@ -82,7 +82,7 @@ test('with force, removes a node whose connection drops without waiting for it t
     detail: 'node3 was removed. When the server is reachable, run docker swarm leave --force on it',
   })
   expect(stepStates(last).slice(2)).toEqual([
-    'skipped: Leave the swarm on node3',
+    'skipped: Make node3 leave the swarm',
     'skipped: Wait until node3 is down',
     'done: Remove node3 from the list',
   ])

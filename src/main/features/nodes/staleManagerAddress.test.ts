@@ -28,7 +28,7 @@ describe('a manager’s Raft address', () => {
     expect(() => assertNoStaleAddress(stale === null ? [] : [stale])).toThrow(
       expect.objectContaining({
         code: 'swarm.oldAddress',
-        message: expect.stringContaining('10.0.0.12, instead of 10.0.0.14'),
+        message: expect.stringContaining('10.0.0.14 but still advertises its old address, 10.0.0.12'),
         hint: expect.stringContaining('Update the manager’s address'),
       }),
     )

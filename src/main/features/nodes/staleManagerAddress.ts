@@ -79,7 +79,7 @@ export function assertNoStaleAddress(stale: readonly OldAddress[]): void {
   const { name, told: raftAddress, now: currentAddress } = first
   throw new AppError(
     'swarm.oldAddress',
-    `${name} still gives new managers its old address, ${hostOf(raftAddress)}, instead of ${hostOf(currentAddress)}. A new manager would be unable to connect, and the swarm would lose its quorum.`,
+    `${name} has moved to ${hostOf(currentAddress)} but still advertises its old address, ${hostOf(raftAddress)}. A new manager would be unable to connect, and the swarm would lose its quorum.`,
     { details: { forcible: true, nodeId: first.nodeId } },
   )
 }

@@ -101,7 +101,7 @@ export function describeLeftovers({ scaled, leftovers }: Cleanup, operation: Ope
   const descriptions = [
     ...[...scaled.pending.values()].map(
       ({ name, from, to }) =>
-        `${name} may still be scaled to ${to}. To scale it back, run: ${docker('service', 'scale', `${name}=${from}`)}`,
+        `The replica count of ${name} may still be ${to}. To restore the previous count, run: ${docker('service', 'scale', `${name}=${from}`)}`,
     ),
     ...[...scaled.restarted.values()].map(
       ({ name, from }) =>

@@ -114,7 +114,7 @@ function Subnets({ form: { subnets }, errors, onChange }: SubnetsProps) {
     <div className={classes.form} role="group" aria-label="Subnets">
       {subnets.length === 0 && (
         <p className={typography.note}>
-          If you add no subnet, Docker picks an unused subnet from its address pools.
+          If you do not add a subnet, Docker picks an unused subnet from its address pools.
         </p>
       )}
       {subnets.map((each, index) => {

@@ -57,8 +57,8 @@ export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) 
       <Checkbox label="Continue if tasks cannot move" {...form.checkbox('acceptDowntime')} />
       {losesQuorum && (
         <Checkbox
-          label="Accept that the swarm cannot be managed while a manager restarts"
-          description="A majority of managers (a quorum) must approve every change. With fewer than three managers, there is no majority during a restart."
+          label="Allow a temporary loss of quorum"
+          description="With fewer than three managers, you cannot manage the swarm while a manager restarts. Every change needs a majority of managers (a quorum)."
           {...form.checkbox('acceptQuorumLoss')}
         />
       )}

@@ -61,7 +61,7 @@ function offerRebalance(connectionId: string, services: readonly string[], nodes
     title: nodes === 1 ? 'The node accepts tasks again' : 'The nodes accept tasks again',
     message: (
       <>
-        <p>Swarm does not move tasks back from other nodes until their service restarts.</p>
+        <p>Tasks that moved to other nodes will stay there until you restart their service.</p>
         <Button size="xs" variant="default" mt={8} onClick={rebalance}>
           Rebalance {services.length === 1 ? services[0] : `${services.length} services`}…
         </Button>

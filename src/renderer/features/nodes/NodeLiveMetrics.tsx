@@ -18,7 +18,7 @@ export function NodeLiveMetrics({ nodeId }: { readonly nodeId: string }) {
       ? []
       : [
           {
-            label: 'Load over 1, 5 and 15 min',
+            label: 'Load average (1, 5, 15 min)',
             value: `${load.map((each) => each.toFixed(2)).join(', ')} on ${cores} ${cores === 1 ? 'core' : 'cores'}`,
           },
         ]),

@@ -140,7 +140,7 @@ export function NodesPage() {
       }
       empty={
         <EmptyState title="No nodes">
-          To add a node, get the docker swarm join command from a manager and run it on the server.
+          To add a node, get the “docker swarm join” command from a manager and run it on the new server.
         </EmptyState>
       }
     />

@@ -135,8 +135,8 @@ function ForwardResult({
   return (
     <div className={classes.opened}>
       <p>
-        Port {forward.port} of {forward.name} is available at <code>{address}</code> until you close it in the
-        “Forwarded ports” bar at the bottom of the window.
+        Port {forward.port} of {forward.name} is available at <code>{address}</code>. To stop forwarding, use
+        the “Forwarded ports” bar at the bottom of the window.
       </p>
       <div className={classes.buttons}>
         <CopyButton text={address} label="Copy the address" variant="text" />

@@ -237,7 +237,7 @@ function UntestedNodes({ test }: { readonly test: NetworkTest }) {
           <b>{name}</b> was not tested: {untested}
         </li>
       ))}
-      {skipped.length > 5 && <li>{formatCount(skipped.length - 5)} more not tested.</li>}
+      {skipped.length > 5 && <li>Other untested nodes: {formatCount(skipped.length - 5)}</li>}
     </ul>
   )
 }

@@ -118,7 +118,7 @@ export const unrestrictPorts = defineAction<'cluster.unrestrictPorts'>({
     consequences: [
       consequence(
         'warn',
-        'Anyone will be able to reach the swarm ports, unless another firewall blocks them.',
+        'The swarm ports will be open to anyone if no other firewall protects them.',
         'Overlay network traffic has no authentication.',
       ),
       consequence('ok', 'Other firewall rules will not be changed.'),

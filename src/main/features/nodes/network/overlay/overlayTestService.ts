@@ -155,7 +155,7 @@ export async function waitForTestTasks(
         'timeout',
         `The test container did not start on ${names} within ${options.timeoutMs / 1000} s.`,
         {
-          hint: `Check that the nodes can pull ${image}, or turn off the network test under Advanced.`,
+          hint: `Check that the nodes can pull ${image}, or turn off the network test under “Advanced”.`,
         },
       )
     },
@@ -196,12 +196,12 @@ const isMissingImage = (message: string): boolean =>
 function createStartError(name: string, image: string, reason: string | null, message: string): AppError {
   if (isMissingImage(message)) {
     return new AppError('image.unresolved', `${name} cannot pull the image ${image}: ${reason ?? message}.`, {
-      hint: 'Fix the problem on the node, or choose another image under Advanced. The image must include sh, nc and httpd. Then try again.',
+      hint: 'Fix the problem on the node and try again, or choose another image under “Advanced”. The image must include sh, nc and httpd.',
     })
   }
   if (isPoolOverlapError(message)) {
     return new AppError('engine.failed', `The test network overlaps a local Docker network on ${name}.`, {
-      hint: 'Find the local network with docker network ls, and recreate it with a subnet outside the swarm’s address pool.',
+      hint: 'Run “docker network ls” to find the local network, then recreate that network with a subnet outside the swarm’s address pool.',
     })
   }
   return new AppError('engine.failed', `The test container failed to start on ${name}: ${message}.`)
