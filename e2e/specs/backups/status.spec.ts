@@ -63,9 +63,9 @@ test('the page shows backups that need attention, and what to do about them', as
   await expect(screen.main.getByRole('row', { name: /Size dropped shop_db/ })).toBeVisible()
   await expect(screen.main.getByRole('row', { name: /Other swarm shop_db/ })).toBeVisible()
 
-  await screen.button('Accept size of shop_db').click()
+  await screen.button('Size is OK for shop_db').click()
   await expect(dialog.root).toContainText('no longer be protected')
-  await dialog.button('Accept size').click()
+  await dialog.button('Mark as expected').click()
   await expect(screen.main.getByRole('row', { name: /Backed up shop_db/ })).toBeVisible()
 
   rmSync(join(series, newest.file))

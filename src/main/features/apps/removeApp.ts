@@ -93,7 +93,7 @@ export async function previewRemoval(
         consequence(
           'hold',
           `The database ${name} will keep running and keep its data.`,
-          'Attach the database to another app, or open its service and remove the database on the Database tab.',
+          'You can attach the database to another app. To remove the database, open its service and go to the “Database” tab.',
         ),
       ),
       consequence(

@@ -50,7 +50,9 @@ export class AutoscalingTrigger {
     const usage = `${when.figure === 'cpu' ? 'CPU' : 'memory'} at ${Math.round(load.percent)}%`
     const { placed, reasons } = change > 0 ? load.checkCapacity(change) : { placed: change, reasons: [] }
     const shortage =
-      placed === change ? null : `No node has room for another task: ${formatList(reasons, 3) || 'none fits'}`
+      placed === change
+        ? null
+        : `No node has room for another task: ${formatList(reasons, 3) || 'no node meets the service’s requirements'}`
     if (placed !== 0) {
       const why =
         shortage === null

@@ -94,7 +94,8 @@ function parseRepetition(text: string, startDate?: string, startTime?: string): 
   // Do not read `every second day` as an interval in seconds. It means every other day.
   if (found === null || text.startsWith('every second ')) return null
   const minutes = minutesOf(found.groups?.['duration'])
-  if (minutes < 1 || !Number.isInteger(minutes)) throw invalidSchedule('Use an interval of whole minutes.')
+  if (minutes < 1 || !Number.isInteger(minutes))
+    throw invalidSchedule('The interval must be a whole number of minutes.')
   if (minutes > MAX_INTERVAL_DAYS * MINUTES_PER_DAY)
     throw invalidSchedule('Use an interval of at most a year.')
   const rest = text.replace(found[0], '')
@@ -112,7 +113,7 @@ function parseRepetition(text: string, startDate?: string, startTime?: string): 
   if (!fitsClock || startDate !== undefined) {
     if (window !== null || days.field !== '*' || offset !== undefined)
       throw invalidSchedule(
-        'To use specific days or a time window, choose an interval that divides evenly into an hour or a day, and omit the start date.',
+        'To limit a schedule to certain days or hours, omit the start date and use an interval that divides evenly into an hour or a day, such as 15 minutes or 6 hours.',
       )
     const { hour, minute } = parseTime(startTime ?? '00:00')
     return {

@@ -42,7 +42,7 @@ export function rulesByToken(ruleStore: RuleStore): Map<string, OwnedRule[]> {
 export function expiryWarning({ on, tokenId }: AutomationRule, tokens: readonly TokenState[]): string | null {
   const token = tokens.find(({ id }) => id === tokenId)
   if (!on || !token?.expiresAt || Date.parse(token.expiresAt) - Date.now() > EXPIRY_WARNING_MS) return null
-  return `${token.name}’s token expires on ${token.expiresAt.slice(0, 10)}. To keep the rule running, sign in with another token, then disable and re-enable the rule to take ownership of it.`
+  return `${token.name}’s token expires on ${token.expiresAt.slice(0, 10)}. To keep the rule running, become its owner: sign in with another token, then turn the rule off and on again.`
 }
 
 export function disableOrphanedRules({ ruleStore, tokens, audit }: AutomationDeps, caller: Caller): void {
@@ -55,7 +55,7 @@ export function disableOrphanedRules({ ruleStore, tokens, audit }: AutomationDep
     const reason = `${rule.changedBy ?? rule.by}’s token ${token === undefined ? 'was revoked' : 'expired'}`
     const problem = {
       code: token === undefined ? 'tokenRevoked' : 'tokenExpired',
-      text: `Disabled because ${reason}. Turn the rule on to become its owner, or remove it.`,
+      text: `Disabled because ${reason}. Remove the rule, or turn it on to become its owner.`,
       since: new Date().toISOString(),
     } as const
     ruleStore.save({ ...rule, on: false, problem }, null)

@@ -146,7 +146,7 @@ function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'
     )
   // `getNextTime` also throws for an invalid expression or time zone.
   if (when.kind === 'schedule' && getNextTime(when, new Date()) === null)
-    throw invalidSchedule('This date never occurs.')
+    throw invalidSchedule('This schedule would never run, because no date matches it.')
 }
 
 /**

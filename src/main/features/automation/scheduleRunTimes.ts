@@ -15,7 +15,7 @@ type Timing = Omit<Schedule, 'words'>
 export function readSchedule(text: string, timeZone: string, now = new Date()): Schedule {
   const { cron, words, interval } = parseSchedule(text)
   const next = getNextTime({ cron, timeZone }, now)
-  if (next === null) throw invalidSchedule('This date never occurs.')
+  if (next === null) throw invalidSchedule('This schedule would never run, because no date matches it.')
   if (interval === undefined) return { cron, words, timeZone }
 
   const { unit, count } = interval
@@ -108,7 +108,7 @@ function firstTimeFrom(timing: Timing, date: string): Date {
     throw invalidSchedule(`${date} is not a valid start date.`)
   let next = nextCronTime(timing, new Date(utcMidnight.getTime() - DAY_MS))
   while (next !== null && localDate(next, timing.timeZone) < date) next = nextCronTime(timing, next)
-  if (next === null) throw invalidSchedule('This date never occurs.')
+  if (next === null) throw invalidSchedule('This schedule would never run, because no date matches it.')
   return next
 }
 

@@ -75,7 +75,7 @@ export async function backUpVolume(
     await assertNoFloatingDatabaseTags(
       await steps.engine(signal),
       stoppedServices.map(({ id }) => id),
-      'Or edit the backup rule to pause the service instead of stopping it.',
+      'Alternatively, edit the backup rule to pause the service instead of stopping it.',
       signal,
     )
   let backup: StoredBackup | undefined

@@ -178,8 +178,8 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
     const size = small.empty === true ? 'was empty' : `was only ${formatPreciseBytes(small.bytes)}`
     const why =
       full === null
-        ? 'The newest backup is empty. If that is expected, click “Accept size”.'
-        : `One backup ${size}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or accept the smaller size.`
+        ? 'The newest backup is empty. If there is no data yet, click “Size is OK”.'
+        : `One backup ${size}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or click “Size is OK”.`
     problems.push({ state: 'undersized', why })
   }
   return problems

@@ -50,7 +50,7 @@ const CAUSES: readonly Cause[] = [
   [
     /max_allowed_packet/,
     'a row exceeds the maximum packet size of 1 GiB',
-    `Make the row smaller, or ${COPY_FILES_HINT}.`,
+    `Reduce the size of the database row, or ${COPY_FILES_HINT}.`,
   ],
   [
     /kernel versions 6\.19/,

@@ -67,7 +67,7 @@ export class Destinations {
       if (!(error instanceof AppError) || error.code !== 'backup.notFound') throw error
       throw new AppError(
         'backup.destinationRefused',
-        `${location.path} is empty or is not the folder that was set up for ${name}. Its disk may not be mounted.`,
+        `${location.path} is empty or is not the folder that was set up for the destination ${name}. Its disk may not be mounted.`,
         {
           hint: 'Mount the disk. If the disk is already mounted and the folder is correct, edit the destination and save it again.',
         },

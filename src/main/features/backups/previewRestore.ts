@@ -55,7 +55,7 @@ export async function previewRestore(
       : consequence(
           'warn',
           `${names} will restart with the new volume.`,
-          `Data that ${isSingleService ? 'the service has' : 'the services have'} written since ${backupTime} will not be in the new volume${from === volume ? '.' : `. That data will remain in ${from ?? ''}.`}`,
+          `Data written since ${backupTime} will not be in the new volume${from === volume ? '.' : `. That data will remain in ${from ?? ''}.`}`,
         ),
     ...(leftShare === null
       ? []
@@ -154,7 +154,7 @@ function getSourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTool
     warnings.push(
       consequence(
         'warn',
-        `This is a backup of ${backup.volume.name}, which has since been replaced by ${from}.`,
+        `This is a backup of the volume ${backup.volume.name}, which has since been replaced by ${from}.`,
       ),
     )
   if (backup.tested?.passed === false)

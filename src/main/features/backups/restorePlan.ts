@@ -270,7 +270,7 @@ async function planShare(
   if (unreachableTask !== undefined)
     throw new AppError(
       'volume.inUse',
-      `${unreachableTask.name} uses ${share.address} and its node is unreachable. Swarmdeck cannot verify that the task has stopped.`,
+      `The task ${unreachableTask.name} uses the share ${share.address} from an unreachable node. Swarmdeck cannot verify that the task has stopped.`,
       { hint: 'Reconnect or drain that node first.' },
     )
   const standalone = instances.flatMap(({ users: containers, hostname }) =>

@@ -41,7 +41,7 @@ export function findCurrentVolume(
   if (!serviceExists && firstMatch === undefined) return original
   return new AppError(
     'input.invalid',
-    `No service mounts ${original} anymore, and it is not clear which volume${service === null ? '' : ` of ${service}`} has replaced it.`,
+    `No service mounts ${original} anymore. Swarmdeck cannot tell which volume${service === null ? '' : ` of ${service}`} has replaced it.`,
     { field: 'into', hint: `${MANUAL_MOUNT_HINT} in the service.` },
   )
 }
@@ -99,7 +99,9 @@ export function findVolumeInUse(
   if (unreachableHostnames.length > 0)
     throw createError(`${volume} is in use on ${formatList(unreachableHostnames)}, which cannot be reached.`)
   if (first === undefined)
-    throw createError(`The volume ${volume} was not found on any reachable node where its services can run.`)
+    throw createError(
+      `The volume ${volume} was not found. Swarmdeck checked the reachable nodes where the volume’s services can run.`,
+    )
   if (candidates.length === 1) return first
   throw createError(
     `${formatList(candidates.map(({ node }) => node.hostname))} each have a volume named ${volume}.`,

@@ -77,7 +77,7 @@ describe('autolock', () => {
       tone: 'hold',
       text: 'Swarmdeck will delete the saved unlock key.',
       detail:
-        'All managers are reachable, so they no longer need the unlock key. Swarmdeck will keep a copy for each backup that requires the key.',
+        'All managers are reachable, so they no longer need the unlock key. If a backup needs the key, Swarmdeck will keep a copy.',
     })
     const accepted = await run(swarm, { kind: 'swarm.autolock', on: false }, tools)
     // No undo is offered, because it would turn autolock on with a new key that nobody has seen.

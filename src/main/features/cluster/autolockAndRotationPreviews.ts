@@ -102,7 +102,7 @@ function keyConsequencesWhenOff(isSaved: boolean, unreachable: readonly string[]
     consequence(
       'hold',
       'Swarmdeck will delete the saved unlock key.',
-      'All managers are reachable, so they no longer need the unlock key. Swarmdeck will keep a copy for each backup that requires the key.',
+      'All managers are reachable, so they no longer need the unlock key. If a backup needs the key, Swarmdeck will keep a copy.',
     ),
   ]
 }

@@ -31,7 +31,7 @@ export async function forceNewClusterPreview(
         lostManagerAddresses.length === 0
           ? 'The other managers will lose the manager role.'
           : `${formatList(lostManagerAddresses)} will lose the manager role.`,
-        'Continue only if the other managers are permanently lost. If they are still running and have quorum, their recent changes will be lost when they reconnect to this node.',
+        'Continue only if the other managers are permanently lost. If they still have quorum, reconnecting to this node will discard their recent changes.',
       ),
       outside
         ? consequence(

@@ -87,7 +87,7 @@ export function TriggerFields({ trigger, scaleTarget = null, isSubmitted = false
         </ol>
       )}
       <Checkbox
-        label="Catch up once if Swarmdeck was not running at the scheduled time"
+        label="If scheduled runs are missed, run once as soon as possible"
         checked={values.catchUp}
         onChange={(event) => change({ catchUp: event.currentTarget.checked })}
       />
@@ -158,8 +158,8 @@ function LoadFields({ trigger: { values, change, when }, scaleTarget }: TriggerF
       {renderNumberField('min', 'Min replicas')}
       {renderNumberField('max', 'Max replicas')}
       <p>
-        The target is a percentage of a task’s limit, or of the node’s capacity if there is no limit. The
-        service scales up immediately, and scales down after the load has stayed low for 5 minutes.
+        The target is a percentage of a task’s resource limit, or of the node’s capacity if there is no limit.
+        The service scales up immediately, and scales down after the load has stayed low for 5 minutes.
       </p>
       {scaleTarget && when?.kind === 'load' && <AutoscalingPreview {...scaleTarget} when={when} />}
     </div>

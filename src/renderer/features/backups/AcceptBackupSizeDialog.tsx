@@ -10,7 +10,7 @@ import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 
 export const openAcceptSize = (connectionId: string, data: DataWithBackups, onAccepted: () => void): void =>
-  openDialog(`Accept the backup size of ${data.name}?`, ({ close }) => (
+  openDialog(`Mark the backup size of ${data.name} as expected?`, ({ close }) => (
     <AcceptSize connectionId={connectionId} data={data} onAccepted={onAccepted} onClose={close} />
   ))
 
@@ -39,7 +39,7 @@ function AcceptSize({ connectionId, data: { dataId, copies }, onAccepted, onClos
     }))
   return (
     <ConfirmForm
-      intro="Accept only if the data is meant to be empty or smaller. If data was lost, restore a backup first."
+      intro="Continue only if the data is meant to be empty or smaller. If data was lost, restore a backup first."
       consequences={[
         ...retentionWarnings,
         {
@@ -48,7 +48,7 @@ function AcceptSize({ connectionId, data: { dataId, copies }, onAccepted, onClos
           detail: '',
         },
       ]}
-      confirm="Accept size"
+      confirm="Mark as expected"
       destructive={retentionWarnings.length > 0}
       busy={accept.isPending}
       error={accept.error === null ? null : errorData(accept.error)}

@@ -308,7 +308,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
             error={isIntegerInRange(copies, 1, 1000) ? undefined : 'Enter a number from 1 to 1000.'}
           />
           <NumberInput
-            label="Keep backups newer than (days)"
+            label="Minimum days to keep backups"
             {...form.field('days')}
             min={0}
             max={3650}

@@ -218,7 +218,7 @@ function RowItems({ data, onAcceptSize }: RowItemsProps) {
       </Menu.Item>
       {hasSizeWarning(data) && (
         <Menu.Item disabled={isDisabled} onClick={() => onAcceptSize(data)}>
-          Accept size…
+          Size is OK…
         </Menu.Item>
       )}
       <Menu.Divider />

@@ -151,13 +151,13 @@ export const backupColumns = ({
             size="xs"
             variant="default"
             disabled={blocked !== null}
-            aria-label={`Accept size of ${data.name}`}
+            aria-label={`Size is OK for ${data.name}`}
             onClick={(event) => {
               event.stopPropagation()
               onAcceptSize(data)
             }}
           >
-            Accept size…
+            Size is OK…
           </Button>
         )}
         {['none', 'outOfDate', 'untrusted', 'damaged'].includes(data.state) && (

@@ -50,7 +50,7 @@ describe('switching autolock on', () => {
     expect(close).toBeDisabled()
     await userEvent.keyboard('{Escape}')
     expect(screen.getByText(key)).toBeVisible()
-    await userEvent.click(screen.getByRole('checkbox', { name: 'I have stored it' }))
+    await userEvent.click(screen.getByRole('checkbox', { name: 'I have stored the key' }))
     await userEvent.click(close)
     await waitFor(() => expect(screen.queryByText(key)).toBeNull())
   })

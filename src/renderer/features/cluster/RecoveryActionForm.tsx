@@ -46,7 +46,7 @@ export function RecoveryActionForm(props: RecoveryActionFormProps) {
     >
       <TextInput
         label="Advertise address"
-        description="Other nodes connect to this address. Leave empty to reuse the previous address. If the previous address is unavailable, the node's current address is used."
+        description="Other nodes connect to this address. Leave empty to use the node's previous address if it is still available, or its current address if not."
         placeholder={defaultAddress}
         {...form.text('advertiseAddr')}
         {...monoText}

@@ -157,7 +157,7 @@ function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
           </ActionIcon>
           <Textarea
             label={`Certificate of CA ${index + 1}`}
-            description="The root certificate, in PEM format, that this CA uses to issue node certificates. Leave empty to use the swarm’s root certificate."
+            description="This CA’s root certificate, in PEM format. Leave empty to use the swarm’s root certificate."
             placeholder="-----BEGIN CERTIFICATE-----"
             value={ca.caCert}
             onChange={(event) => replace(index, { caCert: event.currentTarget.value })}

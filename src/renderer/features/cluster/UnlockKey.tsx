@@ -69,14 +69,14 @@ function KeyView({ connectionId, onClose, retry, isNew = false, setupId }: KeyVi
       {isFromSetup ? (
         <p className={classes.note}>
           No manager can provide the current key, so the swarm’s original key is shown. The original key works
-          unless it has been rotated.
+          only if it has never been rotated.
         </p>
       ) : (
         <SaveKeyCheckbox connectionId={connectionId} />
       )}
       {isNew && (
         <Checkbox
-          label="I have stored it"
+          label="I have stored the key"
           checked={stored}
           onChange={(event) => setStored(event.currentTarget.checked)}
           data-autofocus

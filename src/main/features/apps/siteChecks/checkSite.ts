@@ -93,7 +93,10 @@ export function findAppSite(app: App, domain: string | undefined, { services }: 
   const service = services.get(app.serviceId)
   const domains = readAppAddress(app.name, service?.labels ?? {})?.domains ?? []
   if (service === undefined || app.url === null || (domain !== undefined && !domains.includes(domain)))
-    throw new AppError('engine.notFound', `${app.name} has no address ${domain ?? ''}`.trimEnd())
+    throw new AppError(
+      'engine.notFound',
+      `${app.name} has no URL${domain ? ` with the domain ${domain}` : ''}`,
+    )
   const url = new URL(app.url)
   if (domain !== undefined) url.hostname = domain
   const isRouted = service.labels['traefik.enable'] === 'true'

@@ -59,7 +59,7 @@ test('diagnoses missing and wrong DNS records, and accepts a load balancer', () 
   })
   expect(diagnose({ kind: 'refused', address: node2.address })).toMatchObject({
     text: 'DNS points to node2',
-    hint: 'shop.example.com points to 203.0.113.12; traefik runs on node1.',
+    hint: 'shop.example.com points to 203.0.113.12. The proxy traefik runs on node1.',
     record,
   })
   const elsewhere = { ...response, address: '198.51.100.7' }

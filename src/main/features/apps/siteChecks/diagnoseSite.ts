@@ -100,7 +100,7 @@ export function diagnoseSite(
       'bad',
       'proxy',
       `${proxy.name} is not running`,
-      `Start ${proxy.name}. The domains that it routes are unreachable until it is running.`,
+      `Start ${proxy.name} to make its domains reachable again.`,
     )
   if (probe.kind === 'noRecord')
     return result(
@@ -140,7 +140,7 @@ export function diagnoseSite(
       'bad',
       'dns',
       node === undefined ? 'DNS points elsewhere' : `DNS points to ${node.hostname}`,
-      `${hostname} points to ${address}${node === undefined ? ', which is not a node in this swarm' : ''}; ${proxy?.name ?? ''} runs on ${formatList((proxy?.nodes ?? []).map((proxyNode) => proxyNode.hostname))}.${privateAddressHint}`,
+      `${hostname} points to ${address}${node === undefined ? ', which is not a node in this swarm' : ''}. The proxy ${proxy?.name ?? ''} runs on ${formatList((proxy?.nodes ?? []).map((proxyNode) => proxyNode.hostname))}.${privateAddressHint}`,
       { record },
     )
   if (probe.kind !== 'answer') {

@@ -92,13 +92,9 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
     const sender = senderOf(headers)
     const secret = secretOf(connectionId)
     // Use one error for all cases, so that a caller cannot find out whether the webhook exists.
-    const forbidden = new AppError(
-      'rpc.forbidden',
-      'The delivery is not signed with this webhook’s secret.',
-      {
-        hint: 'Copy the address and the secret from the Webhook panel of an app.',
-      },
-    )
+    const forbidden = new AppError('rpc.forbidden', 'The request is not signed with this webhook’s secret.', {
+      hint: 'Copy the address and the secret from the Webhook panel of an app.',
+    })
     if (sender === null || secret === null) throw forbidden
     const recordDelivery = (repository: string, state: WebhookDelivery['state'], result: string): string => {
       const event = state === 'refused' ? '' : sender.event
@@ -140,7 +136,7 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
       return recordDelivery(
         '',
         'ignored',
-        'The signature is valid, but the delivery does not specify a repository.',
+        'The signature is valid, but the payload does not specify a repository.',
       )
     const followers = followed().filter(
       (each) => each.connectionId === connectionId && matchesRepository(each.url, repository),
@@ -154,7 +150,11 @@ export function createWebhooks({ deps, store, clusters }: Core, { followed, onPu
           : 'The cluster is not connected.',
       )
     const names = formatList(followers.map(({ follower }) => follower))
-    const result = recordDelivery(repository, 'accepted', `Started checking ${repository} for ${names}.`)
+    const result = recordDelivery(
+      repository,
+      'accepted',
+      `Checking ${repository} for new commits to deploy to ${names}.`,
+    )
     onPush()
     return result
   }

@@ -16,13 +16,13 @@ export function MissingSecrets({ secrets, values, onChange }: MissingSecretsProp
   if (secrets.length === 0) return null
   return (
     <fieldset className={classes.secrets} data-covered={!isShown || undefined}>
-      <legend>Secrets that the restore needs</legend>
+      <legend>Required secrets</legend>
       {secrets.map(({ name, services, isDatabasePassword }) => {
         const value = values.get(name) ?? ''
         const notes = [
           services.length > 0 && `Used by ${formatList(services, 3)}.`,
           isDatabasePassword
-            ? 'You can choose a new password, unless the restore plan asks for the previous password.'
+            ? 'If the restore plan asks for the previous password, enter it. Otherwise, you can choose a new one.'
             : 'Enter the secret’s current value.',
           /\s$/.test(value) && 'The trailing space or line break will become part of the secret.',
         ]

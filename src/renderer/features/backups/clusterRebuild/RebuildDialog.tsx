@@ -124,8 +124,9 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
           tone="warn"
           title={`${destination.name} has no backup that can recreate ${stack === undefined ? 'a cluster' : `stack ${stack}`}`}
         >
-          A backup can recreate services only if it covers a whole stack (or all data) and is stored at a
-          destination with a passphrase. You can restore individual volumes and databases on the Backups page.
+          Services can be restored from a backup only if it covers a whole stack (or all data) and is stored
+          at a destination with a passphrase. You can restore individual volumes and databases on the Backups
+          page.
         </AttentionNotice>
       )}
       {definition === undefined ? (
