@@ -133,8 +133,8 @@ export function checkNewBackups(
 }
 
 /**
- * Checks that no backup was deleted too early. A rule may delete only backups that it created, and only if
- * enough newer backups remain. Manual backups are treated as if they belonged to one rule.
+ * Checks that no backup was deleted too early. A rule may delete only its own backups, and only if enough
+ * newer ones remain. All manual backups count as one extra rule.
  */
 export function checkPruning(
   before: readonly Backup[],
@@ -156,8 +156,8 @@ export function checkPruning(
 }
 
 /**
- * Checks that the action succeeded or was rejected, unless a failure was injected. Without this check, the test
- * would pass even if every action failed.
+ * Checks that an action fails only when the test injected a failure. A rejected action does not count as
+ * failed. Without this check, the test would pass even if every action failed.
  */
 export function checkOutcome({ status, detail }: Outcome, hadFailure: boolean): Violation[] {
   if (status === 'succeeded' || status === 'refused' || (hadFailure && status !== 'stuck')) return []

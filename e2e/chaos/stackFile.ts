@@ -9,8 +9,8 @@ export const initialLocations: Readonly<Record<WorkloadName, Location>> = mapWor
 }))
 
 /**
- * `revision` returns the value of a workload's `revision` container label. Deploying with a different value
- * restarts that workload.
+ * `revision` supplies a container label for each workload. Change the label to make a deploy restart that
+ * workload.
  */
 export function stackFile(
   locations: Readonly<Record<WorkloadName, Location>>,

@@ -23,8 +23,8 @@ export interface Action {
    */
   readonly withoutFailure?: boolean
   /**
-   * If the step injects a failure, it uses this one instead of a random one. Set this for actions that a
-   * random failure would rarely affect.
+   * A specific failure to inject instead of a random one. Set this for actions that a random failure would
+   * rarely affect. Steps without a failure ignore it.
    */
   readonly failure?: Omit<ScheduledFailure, 'durationMs'>
   /** An action that has to run first, as a separate step. */

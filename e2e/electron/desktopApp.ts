@@ -48,10 +48,8 @@ export class DesktopApp {
   }
 
   /**
-   * Starts the app unless it is already running. Does not wait for a window. `options` apply to this start
-   * only.
-   * The app may run as a different user than the test, so that user first gets ownership of the home and data
-   * folders.
+   * Starts the app if it is not running, without waiting for a window. `options` apply to this start only. If
+   * the app runs as another user, that user is made the owner of the home and data folders.
    */
   async launch(options: LaunchOptions = {}): Promise<ElectronApplication> {
     this.session.giveToUser(this.#rootDir)

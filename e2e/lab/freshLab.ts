@@ -12,13 +12,13 @@ const IN_USE_EXIT_CODE = 3
 const letters = 'abcdefghijklmnopqrstuvwxyz'
 
 /**
- * True if this machine can run labs (real test swarms). In that case, the test scripts set one of these
- * variables.
+ * True if this machine can run labs (real test swarms). The test scripts signal this with an environment
+ * variable.
  */
 export const canStartLab = 'SWARMDECK_OWN_LABS' in process.env || 'SWARMDECK_LAB' in process.env
 
 export interface FreshLabOptions {
-  /** How many hosts run the same operating system as this computer. They are numbered from node1. */
+  /** The number of regular hosts (node1, node2, …). They run the same operating system as this computer. */
   readonly hosts: number
   /**
    * Additional hosts, as a map from hostname to operating system image. `bare` has no Docker installed. The

@@ -1,6 +1,6 @@
-// Redeploys the stack with a changed container label. The action uses either the original stack file or an
-// up-to-date version. The original file simulates an outdated file in a CI pipeline: it still names the
-// volumes and nodes that were used before any data was moved.
+// Redeploys the stack with a changed container label. Sometimes the action deploys the original stack file,
+// as an outdated CI pipeline would. That file still names the volumes and nodes from before any data was
+// moved.
 import type { Random } from '../random.ts'
 import { initialLocations, stackFile } from '../stackFile.ts'
 import type { Action } from '../step.ts'

@@ -33,8 +33,8 @@ export interface AppDeps {
   readonly host: 'desktop' | 'browser'
   readonly version: string
   /**
-   * The folder for all files that the app writes. The only exception is known_hosts, which the app updates at
-   * the user's request.
+   * The folder that the app writes its files to. Outside it, the app changes only known_hosts, at the user's
+   * request.
    */
   readonly dataDir: string
   /** The folder that contains .ssh and .docker. */

@@ -4,8 +4,8 @@ import type { ActionTools } from './actions/actionTools.ts'
 import type { Lease } from './store/crossProcessLease.ts'
 
 /**
- * The object that the factory in a feature's `index.ts` returns. The factory may add services for other
- * features to this object.
+ * The return value of each feature's `index.ts` factory. It may also include services that other features
+ * use.
  */
 export interface Feature {
   readonly handlers?: Partial<Handlers>

@@ -1,4 +1,5 @@
-// Volume and database backups, and their destinations. Actions create, test, restore and remove backups.
+// Reads volume and database backups, and manages their destinations. To create, test, restore or remove a
+// backup, use an action.
 import { z } from 'zod'
 import { backUpData } from '../actions/backups.ts'
 import { reference } from '../actions/describeAction.ts'
@@ -27,9 +28,8 @@ export const backupsContract = {
    */
   newest: query(onConnection, z.array(newestBackup)),
   /**
-   * Lists the cluster definitions (configuration backups) of all swarms, newest first. A token that is
-   * limited to specific clusters sees only this swarm's definitions. Unavailable destinations are skipped if
-   * `destination` is omitted.
+   * Lists the configuration backups (cluster definitions) of all swarms, newest first. A cluster-scoped token
+   * sees only this swarm's backups. If `destination` is omitted, every available destination is read.
    */
   definitions: query(
     onConnection.extend({ destination: destinationName.optional() }),
@@ -45,10 +45,9 @@ export const backupsContract = {
     consequence,
   ),
   /**
-   * A sudden drop in backup size suggests data loss, so it raises an alert and protects the previous backup
-   * from pruning. This call confirms that the drop is expected, which clears the alert and the protection.
-   * Can throw AppError `backup.notFound` or `connection.readOnly`, or with an error from the
-   * destination.
+   * Confirms that a sudden drop in backup size is expected. Until then, Swarmdeck treats the drop as possible
+   * data loss: it raises an alert and does not prune the previous backup.
+   * Can throw AppError `backup.notFound`, `connection.readOnly`, or an error from the destination.
    */
   acceptSize: command(onConnection.extend({ dataId: z.string().min(1).max(2000) }), z.void()),
   /**

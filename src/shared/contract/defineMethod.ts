@@ -13,8 +13,8 @@ interface StackInputRule<I extends Schema> {
   /** Returns the objects that must belong to the token's stacks. */
   about(input: z.output<I>): StackResources
   /**
-   * If true, a read-only call, such as an action preview, is checked as if it changed the objects. The token
-   * must have access to every stack that shares them.
+   * If true, the call needs the same access as changing the objects, even if it only reads them (an action
+   * preview, for example). If several stacks share an object, the token needs access to all of them.
    */
   readonly toChange?: boolean
 }

@@ -5,7 +5,7 @@ import { command, query } from './defineMethod.ts'
 import { stackIndependent } from './stackAccessRules.ts'
 
 export const peopleContract = {
-  /** Sorted by name. Callers see only themselves unless they are an admin of all clusters. */
+  /** Sorted by name. An admin of all clusters sees everyone. Other callers see only themselves. */
   list: query(z.void(), z.array(person), {
     clusters: 'none',
     show: (all, { role, clusters }) =>

@@ -26,8 +26,8 @@ export type RebuildProposal = z.infer<typeof rebuildProposal>
 
 export const rebuildContract = {
   /**
-   * Suggests a replacement for each old node, and lists the secrets that the user must enter.
-   * Can throw AppError `input.invalid` or `engine.notFound`, or with a `backup.*` error.
+   * Suggests a replacement for each old node, and lists the secrets that the user must enter. Can throw
+   * AppError `input.invalid`, `engine.notFound` or `backup.*`.
    */
   propose: query(onConnection.extend({ scope: rebuildScope }), rebuildProposal, {
     role: 'admin',

@@ -8,9 +8,9 @@ const secret = z.string().min(1, 'Enter the password or token.').max(16_384)
 export const registriesContract = {
   list: query(z.void(), z.array(registryLogin), { clusters: 'none' }),
   /**
-   * Verifies the credentials through the cluster's Docker Engine (POST /auth) and stores them encrypted. The
-   * cluster pulls the images, so the check must use its proxies, CAs and network access.
-   * Can throw AppError `registry.refused` or `registry.unreachable`, or with a connection error.
+   * Verifies the credentials and stores them encrypted. The check runs on the cluster (POST /auth), so that
+   * it uses the same proxies, CAs and network as image pulls.
+   * Can throw AppError `registry.refused`, `registry.unreachable`, or a connection error.
    */
   logIn: command(
     z.object({

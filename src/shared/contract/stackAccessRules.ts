@@ -35,7 +35,7 @@ export const filterByStack = {
     all.filter((each) => isInStackScope(scope, each)),
 }
 
-/** Removes other stacks' services from the list of services that use a secret or config. */
+/** Each secret or config lists the services that use it. This hides services outside the token's stacks. */
 export const filterObjectUsers = (
   object: SwarmObject,
   scope: TokenStackScope,

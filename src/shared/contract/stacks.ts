@@ -96,8 +96,8 @@ export const stacksContract = {
        */
       versionObjects: z.boolean().optional(),
       /**
-       * If true, unchanged services also receive the current registry credentials. Credentials that the
-       * registry rejects are not renewed.
+       * If true, the deploy also updates the registry credentials of unchanged services. If the registry
+       * rejects the new credentials, those services keep their old ones.
        */
       renewCredentials: z.boolean().optional(),
     }),

@@ -57,8 +57,8 @@ export const standaloneContract = {
     { needs: ({ folder }) => (folder === undefined ? { clusters: 'none' } : { role: 'admin' }) },
   ),
   /**
-   * Lists the variables that the Compose files use but that have no value in the files or on the host. `held`
-   * is the ID that `standalone.hold` returned.
+   * Lists the unset variables in the Compose files. A variable counts as set if the files or the host define
+   * it. `held` is the ID that `standalone.hold` returned.
    */
   unset: query(onConnection.extend({ project: stackName, held: z.string().min(1) }), z.array(z.string())),
 }

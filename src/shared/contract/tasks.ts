@@ -93,8 +93,8 @@ export const tasksContract = {
   /** Resolves when all files are in place. */
   uploadEnd: command(onUpload, z.void(), { ...uploadAccess, stacks: stackIndependent }),
   /**
-   * Cancels the upload. If the container has a shell, the upload uses temporary file names, so canceling
-   * leaves existing files intact.
+   * Cancels the upload. Existing files stay intact if the container has a shell, because the upload then
+   * writes to temporary files.
    */
   uploadCancel: command(onUpload, z.void(), { ...uploadAccess, stacks: stackIndependent }),
 }

@@ -93,8 +93,8 @@ export const volumesContract = {
   ),
   profiles: query(z.object({}).optional(), z.array(shareProfile), { clusters: 'none' }),
   /**
-   * Saves a network share as a profile. `password` defaults to the profile's current password or, for a new
-   * profile, to the password of the profile given in `passwordOf`.
+   * Saves a network share as a profile. If `password` is omitted, an existing profile keeps its password, and
+   * a new one copies it from the profile `passwordOf`.
    * Throws AppError `object.name` if the name is taken.
    */
   saveProfile: command(

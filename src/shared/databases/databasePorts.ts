@@ -18,8 +18,7 @@ export const isDatabase = ({ image, labels }: ImageAndLabels): boolean =>
   databaseKindOf(image, labels) !== null || OTHER_IMAGES.test(image)
 
 /**
- * A standard database port is recognized regardless of the image, because custom builds and connection poolers
- * use the same ports.
+ * Standard ports such as 5432 count for any image, because custom builds and connection poolers use them too.
  */
 export const isDatabasePort = (service: ImageAndLabels, target: number): boolean =>
   STANDARD_PORTS.has(target) || isDatabase(service)

@@ -52,8 +52,8 @@ const retainedDatabaseSchema = z.object({
   others: z.array(storedData),
 })
 /**
- * Describes a database whose service was removed but whose data was kept. The Docker secret with the password is
- * kept too, because it is needed to access the data. This record is stored as a label on that secret.
+ * Describes a removed database whose data was kept. This record is stored as a label on the database's
+ * password secret, which is kept so that the data stays accessible.
  */
 export type RetainedDatabase = z.infer<typeof retainedDatabaseSchema>
 export const readRetainedDatabase = (labels: Labels): RetainedDatabase | null =>

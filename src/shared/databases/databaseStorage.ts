@@ -72,8 +72,8 @@ export interface ServerSettings {
 export interface DataLayout {
   readonly folder: string
   /**
-   * The image's `VOLUME` paths. Docker creates an anonymous volume at each path, so data written there does
-   * not reach a volume that is mounted at a parent folder.
+   * The image's `VOLUME` paths. Mounting a named volume at a parent folder does not capture their data,
+   * because Docker still creates an anonymous volume at each path.
    */
   readonly volumes: readonly string[]
   /** A file or folder that exists in `folder` whenever the server has data. */

@@ -65,7 +65,7 @@ export const alwaysOnMove = z.object({
   heartbeat: z.enum(['none', 'moves', 'hostHasOwn', 'local']),
   /** Whether passwords are copied. */
   passwords: z.boolean(),
-  /** SSH accounts, such as `root@10.20.0.11`, on which the always-on host's SSH key will be authorized. */
+  /** The SSH accounts, such as `root@10.20.0.11`, that will receive the always-on host's public key. */
   logins: z.array(z.string()),
   /** Why the cluster cannot be moved, or null if it can. */
   obstacle: z.string().nullable(),

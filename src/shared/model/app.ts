@@ -36,7 +36,8 @@ export const appOverrides = z.object({
     .optional(),
   port: z.number().int().min(1).max(65_535).optional(),
   /**
-   * An empty command skips the build step. Languages that require a build use the detected command instead.
+   * An empty command skips the build step. If the language cannot run without a build, empty means the
+   * detected command.
    */
   build: commandLine.optional(),
   /** If empty, the detected command is used. */
@@ -173,8 +174,8 @@ export const app = z.object({
       /** Whether `percent` increases automatically in steps. */
       grows: z.boolean(),
       /**
-       * The current version's baseline: error lines logged per minute before the canary received traffic.
-       * Null if unknown.
+       * How many errors per minute the current version logged before the canary received traffic. Null if
+       * unknown.
        */
       errorsBefore: z.number().nullable(),
       /** Why traffic was automatically moved off the canary. Empty if it was not. */

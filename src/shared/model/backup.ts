@@ -116,13 +116,13 @@ export const backupManifest = z.object({
   /** The last test or restore of this backup. */
   tested: restoreTest.optional(),
   /**
-   * The last test result for this data, copied from an earlier backup so that deleting that backup does not
-   * lose it.
+   * The latest test result of an earlier backup of the same data. This copy keeps the result available after
+   * that backup is deleted.
    */
   earlierTest: restoreTest.optional(),
   /**
-   * When the user accepts a drop in size, this is set to the small backup's creation time. Drops up to this
-   * time are no longer reported. Later backups inherit the value.
+   * The creation time of the last backup whose drop in size the user accepted. Only drops after this time are
+   * reported. New backups inherit the value.
    */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })

@@ -28,8 +28,8 @@ export const isWorthRetrying = (error: AppError, connectedBefore: boolean): bool
   (connectedBefore && (startupErrorCodes.has(error.code) || isInconclusiveAuthFailure(error)))
 
 /**
- * Whether the SSH server closed the connection without rejecting the credentials. The credentials may still
- * be valid. While a server boots or shuts down, pam_nologin disconnects all users except root.
+ * Whether the SSH server disconnected without rejecting the credentials, which may therefore be valid. For
+ * example, pam_nologin disconnects non-root users while a server boots or shuts down.
  */
 export const isInconclusiveAuthFailure = ({
   code,

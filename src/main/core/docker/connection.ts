@@ -32,8 +32,8 @@ export class EngineConnection {
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
   /**
-   * When the current connection attempt started. Used to restart a stale attempt after the computer wakes up.
-   * Null once the server has prompted the user, because a restart would repeat the prompt.
+   * When the current attempt started, so that a stale attempt can be restarted after sleep. Set to null when
+   * the server prompts the user, which prevents a restart and a second prompt.
    */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined

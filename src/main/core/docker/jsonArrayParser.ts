@@ -21,8 +21,7 @@ export class JsonArrayParser {
       return []
     }
     const items = parseItems(Buffer.concat([...this.#rest, chunk.subarray(0, end)]).toString('utf8'))
-    // The unparsed remainder must start with the comma, because `parseItems` always drops the first character
-    // (an opening bracket or a comma).
+    // Keep the comma at the start of the remainder. `parseItems` expects a leading `[` or `,` and drops it.
     this.#rest = [chunk.subarray(end)]
     return items
   }

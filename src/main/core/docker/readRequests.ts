@@ -124,8 +124,8 @@ function dial(
       {
         path: `${request.path}?`,
         method: 'GET',
-        // Pass a copy, because docker-modem deletes keys from this object. Pass it even if the query is
-        // empty. Otherwise, docker-modem leaves the trailing `?` in the path.
+        // docker-modem deletes keys from `options`, so pass a copy. An empty object is still required:
+        // without it, docker-modem leaves a trailing `?` in the path.
         options: { ...request.query },
         abortSignal: signal,
         isStream,

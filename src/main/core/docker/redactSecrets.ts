@@ -37,8 +37,8 @@ function redactValue(value: unknown): unknown {
 }
 
 /**
- * Operation details show only the prefix of a join token or unlock key, and a user may copy that shortened
- * value. Throws AppError `input.invalid` if `secret` is shortened.
+ * Throws AppError `input.invalid` if `secret` is only the prefix of a join token or unlock key. Operation
+ * details show these prefixes, so a user may paste one by mistake.
  */
 export function assertNotRedacted(secret: string, field: 'joinToken' | 'key'): void {
   if (!secret.includes('…')) return

@@ -29,8 +29,8 @@ export class ResponseComparer {
   }
 
   /**
-   * Call when the response has ended. Returns the bytes that still need parsing. `add` holds back bytes that
-   * match the previous response, so they are returned here if the new response turns out to be shorter.
+   * Call when the response has ended. Returns any bytes that still need parsing. There are such bytes only if
+   * the response is a prefix of the previous one, because `add` then never saw a difference.
    */
   end(): readonly Buffer[] {
     return this.#chunks !== null || this.isSame ? [] : this.#markChanged()

@@ -61,9 +61,8 @@ export class SshLink {
   }
 
   /**
-   * True if callers must share the 10 sessions that sshd allows per connection (MaxSessions). This happens on
-   * a shared connection without socket forwarding, because each Docker request then runs as a remote command
-   * and uses one session.
+   * True if the connection is shared and cannot forward sockets. Each Docker request then runs as a remote
+   * command, and competes with other callers for sshd's 10 sessions (MaxSessions).
    */
   get competesForSessions(): boolean {
     return this.#session.isShared && !this.#session.forwardsSockets

@@ -172,8 +172,8 @@ function toTlsError(
         cause,
       },
     )
-  // Detect a server that does not use TLS. Node reports a specific error code if a read fails, but only EPROTO
-  // if a write fails, so the message is checked too.
+  // Detect a server that does not use TLS. The error code is enough after a failed read. After a failed
+  // write, Node reports only EPROTO, so check the message too.
   if (
     !secured &&
     /wrong.version.number|http.request|packet.length.too.long|unexpected.eof/i.test(

@@ -21,8 +21,8 @@ const MAX_QUEUE_WAIT_MS = 8000
 const RESERVED_REQUEST_SOCKETS = 2
 
 /**
- * All sockets come from `dial`, regardless of the request's host. Because `dial` is synchronous, Node enforces
- * `maxSockets` correctly: requests over the limit wait up to 8 s for a free socket.
+ * All sockets come from `dial`, regardless of the request's host. Requests over the `maxSockets` limit wait
+ * up to 8 s for a free socket. `dial` must be synchronous for Node to enforce that limit.
  */
 export class TransportAgent extends http.Agent {
   readonly #dial: Dial

@@ -118,8 +118,8 @@ export interface Branches {
 
 /**
  * Lists the branches with their latest commits. Throws the same errors as `getLatestCommit`.
- * @param only limits the query to this branch. Always pass it when looking for one branch: very long Git
- * output is truncated, so the full list might not include that branch.
+ * @param only the one branch to look up. Do not search the full list instead, because a very long list is
+ * truncated.
  */
 export async function listBranches(
   inputUrl: string,

@@ -187,7 +187,7 @@ async function startLocalCommand(
       child.stdin.destroy()
       child.stdout.resume()
       child.stderr.resume()
-      // A command with a watchdog process needs no signal: the watchdog stops the command when stdin closes.
+      // If the command has a watchdog process, closing stdin already stops it. Other commands must be killed.
       if (!hasExited && !command.hasWatchdog) stopProcessTree(child, { env })
     },
   }

@@ -15,7 +15,8 @@ export interface ShellCommand {
   readonly args: readonly string[]
   /**
    * The first data written to stdin: the sudo password (if any), a random marker line, the script and any
-   * text input. The password is sent twice, because one sudo process verifies it and another runs the script.
+   * text input. The password is sent twice, because sudo runs twice: first to test the password, then to run
+   * the script.
    */
   readonly preface: string
   /**
@@ -41,7 +42,8 @@ export interface ShellCommand {
 const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
   [
     'LC_ALL=C; export LC_ALL; s=$1; shift; echo; echo "$1-"; echo >&2; echo "$1-" >&2',
-    // `$$` tells `innerScript` which process group to kill on abort. `exec sudo` keeps the same process ID.
+    // `$$` is this shell's PID, which `exec sudo` preserves. `innerScript` uses it to kill the process group
+    // on abort.
     ...(asRoot
       ? [
           `if [ "$(id -u)" -ne 0 ]; then command -v sudo >/dev/null || { echo there is no sudo >&2; exit 1; }; ${hasPassword ? sudoWithPassword : ''}exec sudo -n /bin/sh -c "$s" sh "$@" $$; fi`,
@@ -51,12 +53,12 @@ const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
   ].join('; ')
 
 /**
- * Tests the password in a separate sudo process before the script starts. The password and the script both
- * arrive on stdin. sudo reads one byte at a time, so a correct password leaves the script unread. After a
- * wrong password, however, sudo would try the next two lines as passwords.
+ * Tests the password in a separate sudo process, so that sudo never mistakes the script for a password. Both
+ * arrive on stdin. sudo reads one byte at a time and stops after a correct password, but after a wrong one it
+ * would try the next two lines.
  *
- * A second prompt means that the password was wrong. The test process is then killed, because closing its
- * stdin would count as another failed attempt, and three failed attempts lock the account.
+ * If sudo prompts again, the password was wrong and the test process is killed. Merely closing its stdin
+ * would count as another failed attempt, and three failed attempts lock the account.
  */
 const sudoWithPassword = [
   'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || { (unset p; IFS= read -r p;',

@@ -63,9 +63,8 @@ export async function startSshCommand(
     status,
     ended,
     kill: () => {
-      // If the command has a watchdog process, closing the channel is enough to stop the command. A command
-      // without a watchdog needs SIGTERM. Send the signal before closing the channel, because OpenSSH (7.9
-      // and later) forwards signals only while stdin is open.
+      // If the command has no watchdog process, closing the channel will not stop it, so send SIGTERM. Do
+      // this first, because OpenSSH (7.9 and later) forwards signals only while stdin is open.
       if (!hasExited && !command.hasWatchdog) channel.signal('TERM')
       channel.close()
       // Discard the remaining output, because unread data would keep the SSH session open. First remove any

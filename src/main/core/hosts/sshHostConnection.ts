@@ -37,9 +37,8 @@ const TRANSFER_GRACE_MS = 60_000
 const POLL_INTERVAL_MS = 500
 
 /**
- * One open SSH connection to a host. If the host stops responding, new work uses a new connection. Existing
- * terminals and forwarded ports cannot move to that connection, so they stay on this one until TCP times out,
- * as they would with the ssh command.
+ * One open SSH connection to a host. If the host stops responding, new work uses a new connection. Open
+ * terminals and forwarded ports stay on the old one until TCP times out, as with the ssh command.
  */
 export class SshHostConnection {
   readonly #ssh: SshLink

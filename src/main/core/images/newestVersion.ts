@@ -7,9 +7,8 @@ interface Version {
   readonly tag: string
   readonly numbers: readonly number[]
   /**
-   * The upgrade level for each position in `numbers`. For example, `['major', 'minor']` means that a change
-   * in the first number is a major upgrade and a change in the second is a minor upgrade. A change in any
-   * later number is a patch.
+   * The meaning of each entry in `numbers`. With `['major', 'minor']`, version 1.2.3 has major 1 and minor 2.
+   * Any further number is a patch.
    */
   readonly steps: readonly UpgradeLevel[]
   /** The tag's format: prefix, component count and variant. Only tags with the same format are compared. */
@@ -56,9 +55,9 @@ export const isNewerVersion = (tag: string, otherTag: string): boolean =>
   findNewerVersions(otherTag, [tag], '').length > 0
 
 /**
- * Returns the tags to offer as upgrades, best first. If there are newer tags with the same major version as
- * `tag`, returns only the newest of them. Otherwise, returns the newest tag of each later major version. The
- * result is empty if `tag` is not a version.
+ * Returns the tags to offer as upgrades, best first. Offers only the latest release of the current major
+ * version if `tag` is behind it. Otherwise, offers the latest release of each later major version. The result
+ * is empty if `tag` is not a version.
  */
 export function findUpgradeTags(
   tag: string,

@@ -31,8 +31,8 @@ export interface LogContext {
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, SwarmNode>
   /**
-   * Direct connections to nodes, by node ID. They are preferred, because reading logs through a manager takes
-   * three times as long and fails if the node was recently disconnected.
+   * Direct connections to nodes, by node ID. Prefer these to the manager, which takes three times as long and
+   * cannot read the logs of a recently disconnected node.
    */
   readonly nodeEngines?: ReadonlyMap<string, Engine>
   /** Reconnects to the node, if the log target is a node. */

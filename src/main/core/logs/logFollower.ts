@@ -83,10 +83,7 @@ export class LogFollower {
   readonly #streams = new Map<string, FollowedStream>()
   readonly #pendingWork = new Set<Promise<void>>()
   readonly #serviceNamesById = new Map<string, string>()
-  /**
-   * The tasks that the client knows about, by ID. The value is true if the client was notified that the task
-   * has stopped.
-   */
+  /** Maps each task ID sent to the client to whether that task was reported as stopped. */
   readonly #reportedTasks = new Map<string, boolean>()
   /** Stopped tasks whose logs do not need to be read again. */
   readonly #fullyReadTaskIds: Set<string>
@@ -398,8 +395,7 @@ export class LogFollower {
    * fetches its last log line and checks whether the stream delivered that line.
    */
   async #checkSilentTasks(engine: Engine, context: LogContext, signal: AbortSignal): Promise<void> {
-    // Skip the check if the logs are read directly from the node. A stream can stall without an error only if
-    // it goes through a manager.
+    // Only streams that go through a manager can stall silently, so a direct connection needs no check.
     if (this.#getNodeEngine !== null) return
     const now = Date.now()
     const silent = context.tasks

@@ -101,7 +101,7 @@ async function* readAndSort(
   const waiting = [...tasks]
   const worker = async (): Promise<void> => {
     for (let task = waiting.shift(); task !== undefined; task = waiting.shift()) {
-      // Read at least one line even if `tail` is 0, because the last existing line marks where new lines begin.
+      // Even if `tail` is 0, read the last line, so that live streaming can tell old lines from new ones.
       const tail = Math.max(1, request.tail)
       const { lines, hasOlder } = await readTail(engine, task, context, { ...request, tail }, notes, signal)
       isTruncated ||= hasOlder

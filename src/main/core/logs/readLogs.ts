@@ -129,8 +129,7 @@ async function connectToNodes(
 
 /**
  * Finds the services whose log driver prevents Docker from reading their logs.
- * @param isEmpty true if no lines were read. Services that use the default log driver are checked only in
- * that case.
+ * @param isEmpty true if no lines were read, in which case the default log driver is checked too
  */
 async function findUnreadableServices(
   engine: Engine,

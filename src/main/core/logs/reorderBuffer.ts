@@ -93,9 +93,8 @@ export class ReorderBuffer {
 }
 
 /**
- * Splits the buffer into lines that are ready to send (sorted) and lines that must wait. A line is ready if
- * it arrived by `arrivalCutoff`. To keep the output in order, all other lines up to the timestamp of the
- * newest ready line are sent too.
+ * Splits the buffer into lines to send now (sorted) and lines that must wait. Every line that arrived by
+ * `arrivalCutoff` is sent. A later arrival is sent too if holding it back would put the output out of order.
  */
 export function splitReady(
   lines: readonly BufferedLine[],

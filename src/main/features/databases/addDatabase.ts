@@ -288,8 +288,8 @@ export const add = defineAction<'database.add'>({
         yield { detail: `Pulling ${withoutDigest(image)}`, log: warnings }
         const outcome = yield* waitUntilRunning(database, stepTools, signal)
         isRunning = outcome.state === 'done'
-        // When a database is removed but its data is kept, labels on the password secret record the data's
-        // location. The new service has taken over that data, so the labels are no longer needed.
+        // The new service has taken over a removed database's data. Clear the labels on the password secret
+        // that recorded where that data was kept.
         if (isRunning && retained !== null)
           await labelSecretOrConfig(
             engine,

@@ -123,8 +123,8 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
       return yield* updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal)
-    // The app is already failing, perhaps because it needs a second database, so Docker may roll this update
-    // back. Apply the update twice, so that a rollback leaves the database attached.
+    // The app is already failing (it may need a second database), so Docker may roll this update back. A
+    // rollback restores the previous spec. Update twice, so that the previous spec includes the database too.
     await updateServiceSpec(engine, app.ID, { apply }, signal)
     await updateServiceSpec(engine, app.ID, { apply }, signal)
     return {

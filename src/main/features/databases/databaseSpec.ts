@@ -33,7 +33,10 @@ const SHARED_MEMORY = { type: 'tmpfs', target: '/dev/shm', sizeBytes: 256 * 2 **
 export const layoutOf = (engine: DatabaseEngine, image: string) =>
   serverConfigs[engine].layout(majorOf(engine, image) ?? '')
 
-/** Keeps the database on the node with its volume. A single-node swarm needs this too, as more nodes may join. */
+/**
+ * Pins the database to the node that stores its volume. Even a single-node swarm needs this, because more
+ * nodes may join later.
+ */
 const nodeConstraint = ({ id, hostname }: SwarmNode, nodes: readonly SwarmNode[]): string =>
   nodes.filter((each) => each.hostname === hostname).length === 1 && /^[\w.-]+$/.test(hostname)
     ? `node.hostname==${hostname}`

@@ -12,7 +12,7 @@ import { acceptWithSteps } from './databaseSteps.ts'
 import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
 
-/** If the data is to be removed too, throws when its location is unknown or its node is unreachable. */
+/** With `withData`, throws if the data's location is unknown or its node is unreachable. */
 async function planRemoval({ service, withData }: ActionOf<'database.remove'>, context: ActionContext) {
   const found = await findDatabase(service, context)
   const data = getCurrentData(found)

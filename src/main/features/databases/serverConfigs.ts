@@ -11,11 +11,14 @@ export interface ServerConfig {
   /** The volume's mount path, and the variables that point the server to it. */
   readonly layout: (major: string) => { readonly folder: string; readonly env?: Record<string, string> }
   /**
-   * The health check command. It connects over TCP, which the server does not accept until the database is
-   * initialized. The check passes even if the password is wrong.
+   * The health check command. It uses TCP, because the server accepts TCP connections only after
+   * initialization. The check passes even if the password is wrong.
    */
   readonly check: (passwordPath: string) => string
-  /** A command that runs in the upgraded server after the dump is loaded. Fails unless the app's credentials work. */
+  /**
+   * A command that runs in the upgraded server after the dump is loaded. It fails if the app's credentials
+   * are rejected.
+   */
   readonly afterLoad: (passwordPath: string) => string
 }
 

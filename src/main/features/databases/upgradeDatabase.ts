@@ -66,8 +66,8 @@ async function planUpgrade(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
-    // The volume name identifies each stored version of the database, so it must be unique. Exclude the other
-    // versions' names explicitly, because their volumes may be on a different node.
+    // Stored versions of the database are identified by volume name. Avoid their names too, even if those
+    // volumes are on another node.
     record.others.map((each) => each.volume),
   )
   const [oldVersion, newVersion] = [

@@ -17,8 +17,8 @@ type InstallAction = ActionOf<'cluster.installSshKey'>
 const NODE_TIMEOUT_MS = 90_000
 
 /**
- * Appends the key to authorized_keys, unless the key is already there. An existing entry may have
- * restrictions such as `command=`, and adding an unrestricted entry would bypass them.
+ * Appends the key to authorized_keys only if it is missing. A second entry would bypass any restrictions on
+ * the existing one, such as `command=`.
  */
 const APPEND_KEY_SCRIPT = String.raw`
 set -e
@@ -69,8 +69,8 @@ async function installKey(
     await logIn()
     return false
   } catch (error) {
-    // Install the key only if the login failed because the server does not accept the key yet. Installing the
-    // key cannot fix other errors, such as a missing passphrase.
+    // Installing the key helps only if the server rejected it. Rethrow other errors, such as a missing
+    // passphrase.
     if (!(error instanceof AppError) || error.code !== 'ssh.authFailed') throw error
   }
   await shell.runOrThrow(APPEND_KEY_SCRIPT, { signal, input: keyLine })

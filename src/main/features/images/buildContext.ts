@@ -41,7 +41,7 @@ export interface FolderOptions {
   readonly dockerfile?: string
   /** Paths to include recursively, regardless of the ignore file. */
   readonly alwaysInclude?: readonly string[]
-  /** Subfolders of the `alwaysInclude` paths that the ignore file can still exclude. */
+  /** Exceptions to `alwaysInclude`. The ignore file still applies to these subfolders. */
   readonly except?: readonly string[]
   /** File modes and symbolic links as recorded by Git. Set only if the folder is in a Git checkout. */
   readonly index?: GitIndex

@@ -169,8 +169,8 @@ async function pullBases(
   const isBeforeDocker23 = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
   for (const image of images) {
     const { registry } = parseImage(image)
-    // Docker 23 and later prefer a local base image. For consistency, older versions pull an image from a
-    // TLS-verified registry only if the image is missing locally.
+    // Before Docker 23, pull from a secure registry only if the image is missing locally. This matches later
+    // versions, which prefer a local base image.
     const inspectRequest = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
     const isMissing = (): Promise<boolean> =>
       engineRequest(engine, inspectRequest, signal).then(

@@ -29,8 +29,8 @@ export interface NodeResult {
 }
 
 /**
- * Keeps the response small. Each copy of an image on a node lists the services that need it, and this limit
- * is divided evenly among those lists.
+ * Limits the service names listed for one image, to keep the response small. The list is repeated for every
+ * node, so each node gets an equal share of this limit.
  */
 const MAX_LISTED_SERVICES = 5_000
 const MIN_LISTED_SERVICES_PER_NODE = 10

@@ -57,8 +57,8 @@ const DAY_MS = 24 * 3_600_000
 const RETRY_AFTER_MS = 10 * 60_000
 const CONCURRENCY = 4
 /**
- * A higher version counts as obsolete if it was built at least this long before the current image. A smaller
- * gap is normal, because publishers keep rebuilding the older versions that they maintain.
+ * A tag with a higher version number is obsolete if its build is at least this much older than the current
+ * image. A smaller gap is normal, because publishers keep rebuilding lower versions that they still maintain.
  */
 const MAX_BUILD_AGE_GAP_MS = 365 * DAY_MS
 const MAX_MAJOR_CHECKS = 3

@@ -135,8 +135,8 @@ export async function readNodeContents(
 const DISK_USAGE_TIMEOUT_MS = 30_000
 
 /**
- * Docker 20.10 always measures volumes, so the disk usage request can time out. The fallback is the image
- * list, which lacks the sizes of shared layers and of the build cache.
+ * If the disk usage request times out, falls back to the image list, which lacks the sizes of shared layers
+ * and the build cache. This can happen on Docker 20.10, which always measures volumes too.
  */
 async function readSpaceUsed(
   engine: Engine,

@@ -40,7 +40,7 @@ const SECOND_READ_DELAY_MS = 1_000
 /** How long a poll waits for slow nodes before it publishes its results, as a fraction of the poll interval. */
 const POLL_WAIT_RATIO = 0.3
 /**
- * Late results are published in batches. This is how long a batch collects results, as a fraction of the poll
+ * How long to collect responses from slow nodes before publishing them together, as a fraction of the poll
  * interval.
  */
 const LATE_BATCH_RATIO = 0.1

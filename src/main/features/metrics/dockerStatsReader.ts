@@ -10,8 +10,8 @@ import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 /** Stats are slow: some Docker versions take a second per container. */
 const MAX_PARALLEL_REQUESTS = 5
 /**
- * Stats requests are expensive for Docker, so the pause after a reading is this many times as long as the
- * reading took.
+ * Stats requests are expensive for Docker. After each reading, pause for its duration multiplied by this
+ * factor.
  */
 const COOLDOWN_FACTOR = 4
 

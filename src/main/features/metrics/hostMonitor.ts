@@ -26,8 +26,8 @@ const MAX_PARALLEL_CHECKS = 4
 /** Smaller offsets cannot be distinguished from network latency. */
 const MAX_CLOCK_SKEW_MS = 5_000
 /**
- * A node normally renews its certificate after 50% to 80% of the certificate's lifetime. A certificate that
- * is still in use after 85% of its lifetime means that the renewal has failed.
+ * Nodes renew their certificate 50% to 80% of the way through its lifetime. Past 85%, the renewal is assumed
+ * to have failed.
  */
 const RENEWAL_OVERDUE_RATIO = 0.85
 

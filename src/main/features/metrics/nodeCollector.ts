@@ -59,8 +59,8 @@ export class NodeCollector {
   }
 
   /**
-   * Takes one reading. Does nothing if another read is running, has just finished, or failed recently.
-   * Never rejects: a failure is stored in `error`.
+   * Takes one reading. Does nothing during another read, right after one, or while backing off after a
+   * failure. Never rejects: a failure is stored in `error`.
    */
   async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<void> {
     const isTooSoon = performance.now() < Math.max(this.#retryAt, this.#readAt + MIN_INTERVAL_MS)

@@ -55,9 +55,8 @@ export function DesktopEvents() {
 }
 
 /**
- * Prevents Alt shortcuts from focusing the menu bar. Electron does not see keys that the page handles, so it
- * treats a shortcut such as Alt+Left as a press of Alt alone. Pressing Alt alone focuses the menu bar, which
- * then captures the next keystrokes.
+ * Prevents shortcuts such as Alt+Left from focusing the menu bar. When the page handles the Left key,
+ * Electron sees only the Alt press. It then focuses the menu bar, which captures the next keystrokes.
  */
 function keepFocusAfterAltShortcuts(): () => void {
   const stop = new AbortController()

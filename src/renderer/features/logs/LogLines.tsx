@@ -72,8 +72,8 @@ export function LogLines(props: LogLinesProps) {
    */
   const topRow = useRef({ key: 0, ms: 0, into: 0 })
   /**
-   * True if the user scrolled down or grabbed the scrollbar. Reaching the end of the log resumes follow mode
-   * only if this is true, so programmatic scrolling never resumes it.
+   * True if the user scrolled down or grabbed the scrollbar. Follow mode should resume when the user scrolls
+   * to the end, but not when code does.
    */
   const isUserScrolling = useRef(false)
   /**
@@ -101,8 +101,8 @@ export function LogLines(props: LogLinesProps) {
     getScrollElement: () => viewport.current,
     estimateSize: (index) => (days.has(index) ? LINE_HEIGHT_PX + DAY_HEADER_HEIGHT_PX : LINE_HEIGHT_PX),
     overscan: following ? 4 : 20,
-    // The virtualizer caches measured row heights by key, so fixed-height rows can use their index as the
-    // key. The dependency on `rows` makes the virtualizer recompute its layout when the rows change.
+    // Measured rows need a stable key, because the virtualizer caches their heights by key. Fixed-height rows
+    // can use their index. Depending on `rows` makes the virtualizer recompute its layout when they change.
     getItemKey: useCallback(
       (index: number) => (isMeasured ? (rows[index]?.line.key ?? index) : index),
       [rows, isMeasured],
@@ -155,8 +155,7 @@ export function LogLines(props: LogLinesProps) {
     if (!following || rows.length === 0) return
     isUserScrolling.current = false
     virtualizer.scrollToIndex(rows.length - 1, { align: 'end' })
-    // If the row count is unchanged, the scroll position does not move and no scroll event fires. The top row
-    // may still have changed, so record it here.
+    // Record the top row here too. It can change without a scroll event if the row count stays the same.
     rememberTopRow()
   }, [following, rows, viewportHeight, virtualizer, rememberTopRow])
   useEffect(() => {

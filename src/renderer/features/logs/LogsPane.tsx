@@ -194,8 +194,8 @@ export function LogsPane({ target }: LogsPaneProps) {
               onOpenTrace={filters.expandTrace}
               onAtEnd={(atEnd) => {
                 if (!atEnd) follow(false)
-                // Scrolling to the bottom resumes following new lines, unless the user has selected a time range
-                // or the stream has ended.
+                // Resume following at the bottom, but only if the stream is still open and no time range is
+                // selected.
                 else if (span === null && stream.state !== 'ended') follow(true)
               }}
             />

@@ -42,7 +42,7 @@ export function ColumnHeaders({ columns, stamps, withDate }: ColumnHeadersProps)
   )
 }
 
-/** Returns the text for the Message column. The line's error field is appended unless it has its own column. */
+/** Returns the text for the Message column. If the error field has no column of its own, it is appended. */
 export function summaryOf({ message, cause, fields }: LineFields, columns: readonly LogColumn[]): string {
   const omitCause = cause === null || columns.some(({ name }) => fields.get(name) === cause)
   return [message ?? '', ...(omitCause ? [] : [cause])].filter((part) => part !== '').join(': ')

@@ -35,8 +35,8 @@ export class LineSearch {
   #hits = new Map<number, Hits>()
   #queuedLines: DisplayLine[] = []
   /**
-   * The key of the last line that was queued for searching. New lines are detected by key instead of by
-   * timestamp, because keys follow arrival order and lines can arrive late.
+   * The key of the last line queued for searching. Any line with a higher key is new. Timestamps would not
+   * work for this, because a line can arrive late.
    */
   #lastQueuedKey = -1
 

@@ -6,8 +6,8 @@ import type { LogSearch } from './searchHits.ts'
 const MAX_LITERALS = 20
 
 /**
- * Returns strings for prefiltering the log: a line can match the search only if it contains at least one of
- * them. Returns an empty array if the pattern has no such strings.
+ * Returns strings for prefiltering the log. Every matching line contains at least one of them:
+ * `timeout|refused` gives `timeout` and `refused`. Returns an empty array if the pattern has no such strings.
  */
 export function getRequiredLiterals({ text, isRegex, matchCase }: LogSearch): readonly string[] {
   if (!isRegex) return usableOrNull([toSearchableLiteral(text, matchCase)]) ?? []

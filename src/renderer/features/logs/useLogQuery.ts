@@ -1,5 +1,5 @@
-// Holds the search text and the range of log lines to load. They share a hook because a search of older logs
-// on the nodes changes both.
+// Holds the search text and the range of lines to load. They share a hook because “Search history” changes
+// both.
 import { useDebouncedCallback } from '@mantine/hooks'
 import { useState } from 'react'
 import { allLines, DEFAULT_RANGE, DEFAULT_COMBINED_RANGE, type LogRange } from './logRange.ts'

@@ -203,8 +203,8 @@ function Charts({
               marks={marks}
               // All charts have the same markers, so only the first chart's markers are keyboard-focusable.
               hasMarkStops={index === 0}
-              // Gaps mark periods without metrics, such as while Swarmdeck was closed. The restarts chart has
-              // no gaps, because Swarm itself keeps track of recent restarts.
+              // Gaps mark periods without metrics, such as while Swarmdeck was closed. The restarts chart
+              // needs none, because Swarm records recent restarts even then.
               gaps={chart.id === 'restarts' ? none : gaps}
               cursor={cursor}
               onCursor={setCursor}

@@ -191,10 +191,6 @@ function boundsOf(
 
 type Series = MetricsHistory['cpu'][number]
 
-/**
- * If `isSum` is true, returns a single line for the total, drawn in `color`. Otherwise, each series gets a
- * line in a different color.
- */
 function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = false): ChartSeries {
   const breakdown = all.filter((series) => series.name !== '')
   const total = all.find((series) => series.name === '')?.values ?? null

@@ -30,8 +30,8 @@ export function buildCharts({ times, lines }: HistoryData, subject: Subject, cor
       const row = values[measure].map((value) => (Number.isNaN(value) ? null : rounded(value * factor)))
       const name = nameOf(key)
       const known = byName.get(name)
-      // Sum series with the same name. A task that moved has one series per node. These series overlap
-      // briefly after a start-first update, which runs the old and new containers at the same time.
+      // A task that moved between nodes has one series per node, all with the same name. Sum them, because
+      // both containers run at once during a start-first update.
       byName.set(name, known ? sumRows([known, row]) : row)
     }
     return byName

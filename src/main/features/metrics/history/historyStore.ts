@@ -12,8 +12,8 @@ import {
 } from './series.ts'
 
 /**
- * A time range of one series. `values` is grouped by metric: all values of the first metric come before all
- * values of the second. NaN marks missing data.
+ * A time range of one series. `values` is grouped by metric: all CPU values, then all memory values, and so
+ * on. NaN marks missing data.
  */
 export interface Block {
   readonly grain: number
@@ -28,10 +28,7 @@ export interface StoredBlock extends Block {
 export interface BlockFile {
   /** Returns the blocks of a node, service or stack that end after `from`. `grain` is an index into `resolutions`. */
   read(connectionId: string, subject: Subject, grain: number, from: number): StoredBlock[]
-  /**
-   * If a block has gaps, the values already stored for those gaps are kept, because another process or an
-   * earlier run may have written them.
-   */
+  /** Gaps in a block do not erase stored values, which may come from another process or an earlier run. */
   write(connectionId: string, blocks: readonly StoredBlock[]): void
 }
 
@@ -80,9 +77,9 @@ export class HistoryStore {
       const series = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, series)
       for (const [grain, { slotMs, keptMs, isPersistent }] of resolutions.entries()) {
-        // Skip a resolution if the sample is already past its retention period. Skip the 10-second resolution
-        // if polls are 20 seconds or more apart: it would only repeat values, at a cost of 100 MB of memory
-        // per hour for 10,000 services.
+        // Skip this resolution if the sample has already expired there. Also skip the 10-second resolution if
+        // polls are at least 20 s apart. Storing the repeated values would waste 100 MB of memory per hour
+        // for 10,000 services.
         if (to + keptMs < Date.now() || (!isPersistent && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
