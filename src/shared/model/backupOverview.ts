@@ -27,8 +27,8 @@ export const backupSummary = backupManifest
     origin: z.enum(['rule', 'manual', 'legacy']).optional(),
     fileProblem: fileProblem.optional(),
     /**
-     * True if the backup is empty or much smaller than an earlier one, and the user has not confirmed that this is
-     * expected.
+     * True if the backup is empty or much smaller than an earlier one. Cleared once the user confirms that
+     * the size is expected.
      */
     undersized: z.boolean().optional(),
     /**
@@ -69,7 +69,7 @@ export const dataWithBackups = clusterData.extend({
   /** Explains the problem in one or two sentences. Null if there is no problem. */
   why: z.string().nullable(),
   /**
-   * The name of the swarm that made the backups, or null for this swarm. Two swarms can have the same name.
+   * If another swarm made the backups, this is that swarm's name. Otherwise null. Swarm names are not unique.
    */
   cluster: z.string().nullable(),
   /**

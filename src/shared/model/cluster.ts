@@ -101,7 +101,7 @@ export const clusterHealth = z.object({
   /** Intentional, temporary activity such as updates and drains. Does not affect `overall`. */
   ongoing: z.array(healthReason),
   quorum: z.object({ managers: z.number().int(), reachable: z.number().int(), needed: z.number().int() }),
-  /** The time of the cluster state from which the health was computed. */
+  /** The timestamp of the cluster state that was evaluated. */
   asOf: z.iso.datetime(),
 })
 export type ClusterHealth = z.infer<typeof clusterHealth>
@@ -205,8 +205,8 @@ export type ConnectionSummary = z.infer<typeof connectionSummary>
  */
 export const swarmEvent = z.object({
   /**
-   * Unique within a swarm. Repeated task exits are combined into one event, which keeps its ID when it is
-   * emitted again.
+   * Unique within a swarm. If a task exits repeatedly, Swarmdeck updates one event and emits it again with
+   * the same ID.
    */
   id: z.string(),
   /** The time of the event, according to this computer's clock. */

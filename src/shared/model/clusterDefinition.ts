@@ -10,8 +10,8 @@ import { registrySecret } from './registry.ts'
 const strings = z.record(z.string(), z.string())
 
 /**
- * A backed-up Docker object. `id` is its ID in the original swarm, which the saved service specs refer to.
- * `spec` is the request body that recreates the object.
+ * A backed-up Docker object. `spec` is the request body that recreates it. The original `id` is kept because
+ * saved service specs refer to the object by ID.
  */
 const savedObject = z.object({
   id: z.string(),
@@ -50,7 +50,7 @@ export type SavedService = z.infer<typeof savedService>
 const savedSecret = savedObject.extend({ value: z.string().nullable() })
 export type SavedSecret = z.infer<typeof savedSecret>
 
-/** One volume on one node. Unlike the options in a data backup's manifest, `options` includes passwords. */
+/** One volume on one node. `options` includes passwords, which data backup manifests omit. */
 const savedVolume = z.object({
   name: z.string(),
   nodeId: z.string(),
@@ -115,7 +115,7 @@ export const clusterDefinition = z.object({
    */
   rules: z.array(z.looseObject({ id: z.string(), name: z.string() })),
   /**
-   * `registries`, `gitServers` and `buildSecrets` are empty unless the user chose to back up secret values.
+   * `registries`, `gitServers` and `buildSecrets` are filled only if the user chose to back up secret values.
    */
   registries: z.array(z.object({ server: z.string(), username: z.string(), secret: registrySecret })),
   /** `credentials` has the form `USER:TOKEN`. */

@@ -17,8 +17,7 @@ export const sshAuth = z.discriminatedUnion('kind', [
     passphrase: z.string().nullish(),
   }),
   /**
-   * Password authentication. The password also answers a keyboard-interactive login if the server sends a
-   * single hidden prompt.
+   * The password is also used for a keyboard-interactive login that asks a single question with hidden input.
    */
   z.object({ kind: z.literal('password'), password: z.string().nullish() }),
   /** Keyboard-interactive: the user responds to the server's prompts, such as for one-time codes. */
@@ -49,8 +48,8 @@ export const sshHop = z.object({
 export type SshHop = z.infer<typeof sshHop>
 
 /**
- * SSH secrets are indexed by hop: 0 for the target host, and 1 and up for its jump hosts. This special index
- * stands for the sudo password on the target host.
+ * The index under which the target host's sudo password is stored. SSH secrets use index 0 for the target
+ * host, and 1 and up for its jump hosts.
  */
 export const SUDO_HOP = -1
 

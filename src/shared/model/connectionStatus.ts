@@ -72,7 +72,10 @@ export function getClusterStatus(summary: ConnectionSummary): ConnectionStatus {
   return assertNever(summary.overall)
 }
 
-/** The status of a working connection with no usable swarm. Not being in a swarm is not an error. */
+/**
+ * The status to show if Docker responds but the swarm is unusable. A host that has not joined a swarm is not
+ * shown as an error.
+ */
 function problemStatus(code: ErrorCode): ConnectionStatus {
   switch (code) {
     case 'swarm.none':

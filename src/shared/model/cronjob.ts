@@ -16,7 +16,10 @@ export type CronjobProposal = z.infer<typeof cronjobProposal>
 export const cronjobProposals = z.object({
   /** Services that already have a rule are left out. */
   proposals: z.array(cronjobProposal),
-  /** Set if swarm-cronjob is still running in the cluster, because adding the rules would then run each job twice. */
+  /**
+   * A warning that swarm-cronjob is still running, or null. With both swarm-cronjob and the suggested rules
+   * active, each job would run twice.
+   */
   warning: z.string().nullable(),
 })
 export type CronjobProposals = z.infer<typeof cronjobProposals>

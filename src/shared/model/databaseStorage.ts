@@ -21,11 +21,11 @@ export const databaseStorage = z.object({
   folder: z.string(),
   /** The named volume or bind mount that holds the data folder. */
   mount: dataMount.nullable(),
-  /** The target of `mount`, or the path where a volume must be mounted. */
+  /** The container path of `mount`. If there is no mount, this is the path at which to add one. */
   mountAt: z.string(),
   /**
-   * A mount that appears to hold the database's files but does not. It is on a parent of the data folder, and
-   * Docker mounts an anonymous volume below it, which receives the files instead.
+   * A mount that looks as if it holds the database's files, but does not. For example, the user mounts
+   * /var/lib/postgresql, but Docker puts the `data` subfolder in a separate anonymous volume.
    */
   hiddenMount: dataMount.nullable(),
   /** If `mount` is null, explains why and names the path to mount. */

@@ -103,7 +103,7 @@ export type ImageInventory = z.infer<typeof imageInventory>
 export const newerTag = z.object({
   /** For example, `nginx:1.27`. */
   image: z.string(),
-  /** The newest version with the same tag format. Null if there is no newer one. */
+  /** The newest tag that has the same format as the current tag. Null if the current tag is the newest. */
   tag: z.string().nullable(),
   step: z.enum(['patch', 'minor', 'major']).nullable(),
   /** The digest that the current tag now points to. Null if the registry did not report it. */

@@ -29,7 +29,10 @@ export const logItem = z.discriminatedUnion('kind', [
    * A message about the stream itself, such as a warning that the lines of an unreachable node are missing.
    */
   z.object({ kind: z.literal('note'), at: z.iso.datetime(), text: z.string() }),
-  /** The log driver does not support reading. Includes an explanation and the Docker command that fixes it. */
+  /**
+   * Sent if the log driver does not support reading logs. Includes an explanation and a Docker command that
+   * fixes the problem.
+   */
   z.object({
     kind: z.literal('unreadable'),
     serviceId: z.string(),

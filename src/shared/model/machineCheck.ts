@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 
 /**
- * The commands, run as root, that make a fix survive a reboot. Empty if the commands are unknown. Omitted if the
- * fix is already permanent.
+ * Root commands that make a fix survive a reboot. An empty list means that Swarmdeck does not know how. The
+ * field is omitted if the fix is already permanent.
  */
 const keep = z.array(z.string()).optional()
 

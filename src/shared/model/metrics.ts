@@ -98,11 +98,11 @@ export const metricsHistory = z.object({
   times: z.array(z.number()),
   cpu: z.array(series),
   memory: z.array(series),
-  /** Used disk space in bytes. Empty unless the subject is a node. */
+  /** Used disk space in bytes. Filled only for nodes. */
   disk: z.array(series),
   /** The series `in` and `out`, in bytes per second. */
   network: z.array(series),
-  /** The service's usage on each node, with one series per hostname. Empty unless the subject is a service. */
+  /** One series per hostname. Filled only for services. */
   byNode: z.object({ cpu: z.array(series), memory: z.array(series) }),
   /** The current per-task limits and reservations, in the charts' units. */
   bounds: z.object({

@@ -55,10 +55,7 @@ export const cifsShare = z.object({
     .min(1, 'Enter the share’s name.')
     .max(255)
     .transform((name) => name.replace(/^\/+/, '')),
-  /**
-   * The username, or empty for guest access. A name such as `ACME\web` also sets the domain if `domain` is
-   * empty.
-   */
+  /** Empty for guest access. In a name such as `ACME\web`, the prefix `ACME` is the default for `domain`. */
   user: z.string().trim().max(255).default(''),
   domain: z.string().trim().max(255).default(''),
   version: z.enum(['auto', ...cifsVersions]).default('auto'),

@@ -41,6 +41,8 @@ export const swarmNode = z.object({
 })
 export type SwarmNode = z.infer<typeof swarmNode>
 
-/** Docker before version 25 accepts a health check's start interval, but uses the regular interval instead. */
+/**
+ * Before version 25, Docker silently ignores a health check's start interval and uses the regular interval.
+ */
 export const ignoresStartInterval = ({ engineVersion }: Pick<SwarmNode, 'engineVersion'>): boolean =>
   Number.parseInt(engineVersion, 10) < 25

@@ -36,7 +36,7 @@ export const serviceRelocation = z.object({
 export type ServiceRelocation = z.infer<typeof serviceRelocation>
 
 export const actionPreview = z.object({
-  /** The target's name, in case the action refers to it by ID. */
+  /** The display name of the action's target. The action itself may contain only an ID. */
   subject: z.string().optional(),
   /** A question or a statement, such as `Drain node3?` */
   title: z.string(),

@@ -47,8 +47,8 @@ export type RegistrySecret = z.infer<typeof registrySecret>
 
 export const registryLogin = z.object({
   /**
-   * The registry, such as `docker.io`. Empty if this entry stands for a global credential helper that could
-   * not list its registries.
+   * The registry, such as `docker.io`. If a global credential helper cannot list its registries, it gets a
+   * single entry with an empty `server`.
    */
   server: z.string(),
   /** Empty if only the credential helper knows the username. */

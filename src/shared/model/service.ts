@@ -77,7 +77,7 @@ export const updateState = z.enum([
 export type UpdateState = z.infer<typeof updateState>
 
 /**
- * A task that was rescheduled because its node went down. The data in its local volumes is still on the old
+ * A task that restarted on a new node because its old node went down. Its local volumes stayed on the old
  * node.
  */
 export const withoutData = z.object({
@@ -120,9 +120,7 @@ export type ServiceHealth = z.infer<typeof serviceHealth>
 export const crashLoop = z.object({
   /** Restarts since the loop began. */
   restarts: z.number().int(),
-  /**
-   * True if there may have been more restarts than `restarts` shows. Swarm keeps only a limited task history.
-   */
+  /** True if `restarts` is only a lower bound, because Swarm keeps a limited task history. */
   atLeast: z.boolean(),
   /** ISO time of the first exit. */
   since: z.string(),
@@ -217,8 +215,8 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
 
 /**
- * Marks a regular service that Swarmdeck has run as a job. Such a service is normally recognized by its
- * replica count of 0, but the first run raises that count.
+ * Marks a regular service that is used as a job. Before the first run, Swarmdeck recognizes such a service by
+ * its 0 replicas. Running it raises the replica count, so this label identifies it from then on.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 
@@ -235,8 +233,8 @@ export const isRunOnce = ({ mode, restart, labels }: Pick<Service, 'mode' | 'res
   ((mode.kind === 'replicated' && mode.replicas === 0) || hasJobLabel({ labels }))
 
 /**
- * Whether a run-once service is between runs. Do not stop such a service by scaling it to 0, because
- * restoring its replica count afterward would trigger an unscheduled run.
+ * Whether a run-once service is between runs. Avoid temporarily scaling such a service to 0: scaling it back
+ * up would start an unscheduled run.
  */
 export const isIdleRunOnce = (service: Service): boolean => service.running === 0 && isRunOnce(service)
 

@@ -47,8 +47,7 @@ export const mountSetting = z.object({
   /** Applies only to tmpfs. */
   sizeBytes: nonNegativeInt.nullable().default(null),
   /**
-   * The target path of an existing mount before it was edited. Swarmdeck uses this path to find the original
-   * mount and preserve its other options.
+   * The mount's target path before the edit. Used to find the existing mount and preserve its other options.
    */
   was: name.optional(),
 })

@@ -58,8 +58,8 @@ export function lastReadFromGit(
   const readAt = (origin: GitOrigin): string => origin.readAt ?? ''
   const latest = origins.reduce((found, each) => (readAt(each) > readAt(found) ? each : found))
   if (latest.readAt !== undefined) return latest
-  // Older releases did not record `readAt`. Use the newest revision that introduced a new commit, because a
-  // repeated commit indicates a rollback.
+  // Older releases did not record `readAt`. A revision that repeats an earlier commit is assumed to be a
+  // rollback, so return the newest revision that does not.
   return origins.find(({ commit }, index) =>
     origins.slice(index + 1).every((older) => older.commit !== commit),
   )
@@ -82,9 +82,12 @@ export const stackSource = z.object({
    * file that uses profiles must first be adapted for Swarm.
    */
   choosesProfiles: z.boolean().optional(),
-  /** Paths of secret files that are left out of `files`. The secrets already deployed from them stay unchanged. */
+  /**
+   * The paths of secret files that are omitted from `files`. The deploy keeps the existing Docker secrets for
+   * these files.
+   */
   kept: z.array(filePath).max(500).optional(),
-  /** The ID of a revision whose variables are inherited, unless `env` overrides them. */
+  /** The ID of the revision to inherit variables from. Values in `env` take precedence. */
   variablesOf: z.string().max(100).optional(),
   /** Names of variables to skip when inheriting from the `variablesOf` revision. */
   withoutVariables: z.array(z.string()).max(1000).optional(),

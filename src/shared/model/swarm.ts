@@ -64,8 +64,8 @@ export const joinRole = z.enum(['worker', 'manager'])
 export type JoinRole = z.infer<typeof joinRole>
 
 /**
- * Describes a manager that was restored from a backup onto a new host, but is still listed in the Raft state
- * with the address of the original host. Both addresses have the form `host:port`.
+ * After a manager is restored onto a new host, the Raft state can still contain its old address. This holds
+ * the old and current addresses, each as `host:port`.
  */
 export const oldAddress = z.object({
   nodeId: z.string(),

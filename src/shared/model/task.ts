@@ -47,8 +47,8 @@ export const task = z.object({
   containerId: z.string().nullable(),
   image: z.string(),
   /**
-   * How many earlier tasks in the same slot are known to have exited unexpectedly. Global services have no
-   * slots, so their tasks are counted per node.
+   * The number of known unexpected exits of earlier tasks in the same slot. For a global service, exits on
+   * the same node are counted instead.
    */
   restarts: z.number().int(),
   /** When the current state began (Status.Timestamp). */

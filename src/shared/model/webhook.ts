@@ -30,7 +30,7 @@ export const publicAddress = z
 export const webhook = z.object({
   /** False in the desktop app, which cannot receive webhooks because it does not listen on a port. */
   isServed: z.boolean(),
-  /** True if the webhook is enabled, which is the case whenever it has a secret. */
+  /** A webhook is enabled if it has a secret. */
   isOn: z.boolean(),
   /** Whether the webhook's secret is saved, so that it survives a restart of Swarmdeck. */
   isSaved: z.boolean(),

@@ -34,8 +34,8 @@ export function findSiteTargets(service: Labeled, proxy?: Labeled & ProxyPorts):
   for (const text of label.split(/,?\s+|,(?=\w+:\/\/)/)) {
     if (text === '' || text === 'true') continue
     const parsed = parseUrl(text)
-    // The port in a Traefik URL can be wrong, for example behind a load balancer. The user can correct it by
-    // adding a URL with the same host and path to the label.
+    // A URL in the label can override a Traefik route that has the same host and path. This lets the user
+    // correct the port, for example behind a load balancer.
     const route = routes.find(({ url }) => hostAndPath(url) === hostAndPath(parsed.url))
     const isOverride =
       route !== undefined &&

@@ -34,7 +34,7 @@ export interface ParsedAddress extends ParsedHop {
 }
 
 /**
- * The ssh options that take an argument. If an option were missing here, its argument would be parsed as the
+ * The ssh options that take an argument. The parser needs this list to avoid mistaking an argument for the
  * host.
  */
 const optionsWithArgument = 'BbcDEeFIiJLlmOopQRSWw'

@@ -154,10 +154,7 @@ export class ClusterNodeConnections {
     return fallback === null ? this.#getSavedHost() : this.host(fallback.nodeId, signal)
   }
 
-  /**
-   * Returns the managers available for failover: all known managers, except the manager that the connection
-   * settings point to.
-   */
+  /** Returns the failover candidates: all known managers except the one in the connection settings. */
   otherManagers(): readonly NodeConnectionRow[] {
     const saved = this.#getSavedNodeId()
     return this.#knownNodes.all().filter(({ manager, nodeId }) => manager && nodeId !== saved)
@@ -208,9 +205,9 @@ export class ClusterNodeConnections {
   }
 
   /**
-   * Connects to a manager and checks that Docker responds. Uses the manager's custom endpoint or the route
-   * that worked last time. Returns null if the manager has neither. Does not verify the node ID, because that
-   * check takes 20 s if the swarm has no leader.
+   * Connects to a manager through its custom endpoint or its last working route, and checks that Docker
+   * responds. Returns null if neither exists. The node ID check is skipped, because it takes 20 s in a swarm
+   * with no leader.
    */
   async #tryKnownRoute(row: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate | null> {
     const way = (await this.#routes.getCandidates(row)).find(
@@ -304,8 +301,8 @@ export class ClusterNodeConnections {
       return (
         state === undefined ||
         state.state === 'untested' ||
-        // Retry after any failure, unless the node rejected the credentials. A node that previously needed a
-        // login prompt may now connect, because it can reuse the SSH session of the cluster connection.
+        // Never retry rejected credentials. Other failures are worth retrying: for example, a node that
+        // needed a login prompt may now be able to reuse the cluster connection's SSH session.
         (state.state === 'failed' && state.error.code !== 'ssh.authFailed')
       )
     }

@@ -8,8 +8,8 @@ export function connectNodes(
   links: Pick<AllNodeConnections, 'connectAll'>,
 ): () => void {
   /**
-   * The time at which each cluster last connected. A new time means that the cluster has reconnected, so
-   * Swarmdeck connects to its nodes again.
+   * When each cluster last connected. Used to detect a reconnect, after which the nodes must be connected
+   * again.
    */
   const lastHandledSince = new Map<string, string>()
   return clusters.onChange(() => {

@@ -14,7 +14,7 @@ import type { RouteCandidate } from './routeCandidates.ts'
 export interface NodeConnectionDeps {
   candidates(): Promise<readonly RouteCandidate[]>
   open(candidate: RouteCandidate): Host
-  /** Closes a host that is no longer needed, unless the cluster connection uses the same host. */
+  /** Closes a host that is no longer needed. A host that the cluster connection also uses stays open. */
   release(candidate: RouteCandidate, host: Host): Promise<void>
   /** Like `release`, but waits for active work to finish. */
   drain(candidate: RouteCandidate, host: Host): Promise<void>
@@ -23,7 +23,7 @@ export interface NodeConnectionDeps {
   onChange(): void
 }
 
-/** After checking that a host has the expected node ID, skip that check for this long. */
+/** How long a successful check of a host's node ID stays valid. */
 const IDENTITY_CACHE_MS = 5_000
 
 export class NodeConnection {
@@ -67,7 +67,7 @@ export class NodeConnection {
     return (await this.#connection.get(signal)).host
   }
 
-  /** Returns the handler for login prompts during `runInteractive`. At other times, returns null. */
+  /** Returns the handler for login prompts, or null outside of `runInteractive`. */
   readonly getPrompter = (): PromptUser | null =>
     this.#interactiveOperations > 0 ? (question) => this.#promptUser(question) : null
 

@@ -79,7 +79,7 @@ export class AllNodeConnections implements NodeConnections {
   }
 
   /**
-   * Whether the swarm has enough managers to keep its quorum if the manager in the connection settings fails.
+   * Whether the swarm would keep its quorum after losing the manager that the connection settings point to.
    */
   couldLead(connectionId: string): boolean {
     return this.#getLinks(connectionId).otherManagers().length >= 2

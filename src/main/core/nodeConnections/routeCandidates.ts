@@ -162,8 +162,8 @@ const isUsableAddress = (address: string): boolean =>
   !address.startsWith('127.')
 
 /**
- * Identifies the network path to a node: the host and port of each jump host and of the node itself. If one
- * attempt cannot reach the node, the other attempts that use the same path are skipped.
+ * Identifies the network path to a node by the host and port of each hop. Later attempts skip a path that has
+ * already proved unreachable.
  */
 export const getRouteKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh'
@@ -171,8 +171,8 @@ export const getRouteKey = ({ endpoint }: RouteCandidate): string =>
     : JSON.stringify(endpoint)
 
 /**
- * Returns a string that identifies the SSH credentials. Once the server has rejected a set of credentials,
- * other attempts that would use the same credentials are skipped.
+ * Identifies a set of SSH credentials, so that later attempts can skip credentials that the server has
+ * rejected.
  */
 export const getCredentialsKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh' ? `${hopName(endpoint)} ${JSON.stringify(endpoint.auth)}` : JSON.stringify(endpoint)

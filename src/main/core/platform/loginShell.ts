@@ -14,9 +14,9 @@ interface LoginShellOptions extends Pick<ProcessOptions, 'env'> {
 }
 
 /**
- * Returns the variables to merge into `process.env`: PATH, SSH_AUTH_SOCK and DOCKER_*. The result is empty
- * unless the app was started on macOS without a terminal.
- * This function never rejects. If the shell fails, the usual install folders are still added to PATH.
+ * Returns the variables to merge into `process.env`: PATH, SSH_AUTH_SOCK and DOCKER_*. They are returned only
+ * if the app was started on macOS without a terminal. Never rejects: if the shell fails, the usual install
+ * folders are still added to PATH.
  */
 export async function loginShellEnvironment(options: LoginShellOptions): Promise<Record<string, string>> {
   const { platform, env } = options
@@ -40,9 +40,9 @@ function readShellVariables(options: LoginShellOptions): Promise<Record<string, 
     const shell = options.env['SHELL'] || '/bin/zsh'
     const id = randomUUID()
     const marker = `<${id}>`
-    // Print the environment with awk, which works the same in every shell. A marker separates the variables
-    // from other output. awk builds the marker from pieces, so the marker does not appear in the output if
-    // the shell echoes this command.
+    // awk prints the environment the same way in every shell. A marker separates the variables from other
+    // output. It is split into pieces here, so that a shell that echoes this command does not print a false
+    // marker.
     const program = `BEGIN { m = "<" "${id}" ">"; for (name in ENVIRON) printf "%s%s=%s", m, name, ENVIRON[name]; print m m }`
     // Pass -i because only an interactive zsh reads .zshrc. csh and tcsh reject -l together with other flags.
     const flags = shell.endsWith('csh') ? ['-i', '-c'] : ['-i', '-l', '-c']

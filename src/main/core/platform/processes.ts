@@ -68,9 +68,9 @@ export function planSpawn(command: Command, options: ProcessOptions, exists = is
   }
   const [program, ...args] = command
   if (!isWindows(options)) return { file: program, args }
-  // Always pass `spawn` an absolute path, because it would search the working directory for a bare name. A
-  // program that is not in PATH is assumed to be in System32. If that file does not exist, `spawn` fails with
-  // the usual ENOENT.
+  // Given a bare name, `spawn` would search the working directory, so always pass an absolute path. For a
+  // program that is not in PATH, try System32. If it is not there either, `spawn` fails with the usual
+  // ENOENT.
   const file = win32.isAbsolute(program)
     ? program
     : (findProgram(program, options, exists) ?? systemProgram(`${program}.exe`, options))

@@ -68,8 +68,8 @@ export async function findProxy(
     return {
       ...proxyConfig,
       network: proxyConfig.network || (attachedNetwork?.name ?? ''),
-      // If Swarmdeck manages Traefik, every app also gets a plain HTTP route, which the redirect to HTTPS
-      // overrides. The redirect can therefore be turned on or off without updating any apps.
+      // If Swarmdeck manages Traefik, every app also gets a plain HTTP route. The HTTPS redirect overrides
+      // that route, so the redirect can be turned on or off without updating any apps.
       plainEntryPoint: isManaged ? 'web' : null,
     }
   }

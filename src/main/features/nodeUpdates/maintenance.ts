@@ -63,13 +63,13 @@ export function readWorkload(context: NodeContext): Work<Workload> {
       ({ serviceId }) => serviceId,
     )
     const countRunning = (id: string) => running.get(id)?.length ?? 0
-    // Do not wait for services that are already crashing. They would fail the node update for an unrelated
-    // reason.
+    // Do not wait for services that were already crashing. The node update would otherwise fail because of a
+    // problem that it did not cause.
     const stableIds = ids.filter((id) => state.services.get(id)?.health !== 'crashLooping')
     const expected = new Map(stableIds.map((id) => [id, countRunning(id)]))
     if (isUnfinished(node) && node.availability === 'drain') {
-      // An earlier attempt already drained the node, so there are no tasks to count. Estimate that each
-      // global service, and each service with a pending task, will start one task here.
+      // An earlier attempt already drained the node, so its original tasks are unknown. Assume that it ran
+      // one task of every service that is global or has a pending task.
       const pendingServiceIds = new Set(
         drain.tasks.filter(({ phase }) => phase === 'pending').map(({ serviceId }) => serviceId),
       )

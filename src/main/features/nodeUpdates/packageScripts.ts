@@ -101,8 +101,8 @@ export function selectPackages({ packages, dockerMajor }: PendingUpdates, allows
 }
 
 /**
- * Packages are held back with an apt preferences file in the job's folder instead of `apt-mark hold`, which
- * would stay in effect after a crash.
+ * Holds packages back with a temporary apt preferences file. `apt-mark hold` is avoided because its holds
+ * would remain after a crash.
  */
 export function buildInstallScript(
   manager: PackageManager,

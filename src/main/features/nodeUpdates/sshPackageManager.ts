@@ -47,9 +47,9 @@ const MAX_FAILED_POLLS = 60
 
 const printLockState = `if [ ! -e ${LOCK_PATH} ] || flock -n ${LOCK_PATH} true; then echo idle; else echo busy; fi`
 /**
- * Runs the installation while holding the lock. With `flock -o`, daemons started by a package do not inherit
- * the lock. The proxy variables are loaded from a file, because a systemd unit does not inherit the
- * environment of the SSH session.
+ * Runs the installation under a lock. `flock -o` stops daemons that a package starts from inheriting the
+ * lock. Proxy variables come from a file, because the script may run as a systemd unit, outside the SSH
+ * session's environment.
  */
 const jobScript = `cd "$1" || exit; . ./proxy; rm proxy; flock -o ${LOCK_PATH} sh install >log 2>&1; echo $? >exit`
 

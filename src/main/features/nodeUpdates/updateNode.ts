@@ -81,8 +81,8 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
       : yield* upgrade(context, (state) => {
           run.nodeState = `${hostname} is drained, and ${state}${suffix}`
         })
-    // The user stopped a resumed update before it changed anything. Keep the node drained, because the earlier
-    // failed attempt may have left it broken.
+    // Keep the node drained: the previous attempt may have left it broken, and the user stopped this attempt
+    // before it changed anything.
     if (changes === null && isResumed) return { state: 'stopped' }
     yield* restoreNode(context, workload)
     if (changes === null) return { state: 'stopped' }

@@ -126,8 +126,8 @@ export function assertDrainable(
   action: UpdateAction,
 ): void {
   for (const { service, to } of moves.filter(hasLocalData)) {
-    // Reject the drain if a replica would move to a node that holds another replica's data. A placement
-    // constraint cannot prevent this move, because a constraint allows the same nodes for every replica.
+    // A replica must not move to a node that holds another replica's data. Placement constraints cannot
+    // prevent that, because they apply to the whole service, so the drain is rejected.
     const dataNodes = findTaskNodes(tasks, service.id)
     if (!to.some(({ id }) => dataNodes.includes(id))) continue
     throw new AppError(

@@ -180,8 +180,8 @@ export const nodeActions = {
 }
 
 /**
- * Checks that a new manager would be able to reach the existing managers. Throws AppError
- * `swarm.oldAddress` if the swarm still has an outdated address for one of them, unless `force` is set.
+ * Throws AppError `swarm.oldAddress` if the swarm has an outdated address for a manager, because the promoted
+ * node could not reach that manager. `force` overrides this check.
  */
 async function checkPromotion(
   engine: Engine,

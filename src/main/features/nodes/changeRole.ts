@@ -55,8 +55,8 @@ export async function changeRole(
   return {
     ...common,
     follow: { kind: 'roleSettles', nodeId: id, role, connected },
-    // Demoting the node that Swarmdeck is connected to cannot be undone, because a worker cannot handle the
-    // request to promote it again.
+    // Offer no undo if Swarmdeck is connected through the demoted node. As a worker, that node cannot handle
+    // a promotion request.
     undo:
       connected && role === 'worker'
         ? null

@@ -153,10 +153,7 @@ async function setAvailability(
   )
 }
 
-/**
- * Creates a step that is already done. It lets the progress view list a change that was made before the other
- * steps started.
- */
+/** Creates an already completed step, so that the progress view can list a change that was made up front. */
 const completedStep = (title: string, detail: string): Step => ({
   title,
   async *run() {

@@ -48,10 +48,7 @@ export interface ServiceMove {
   readonly to: readonly SwarmNode[]
   /** Why some tasks cannot be placed. Empty if all can. */
   readonly why: string
-  /**
-   * For each of the other nodes, the reason that it cannot accept the unplaced tasks. Empty if all tasks are
-   * placed.
-   */
+  /** Why each of the other nodes cannot take the remaining tasks. Empty if every task has a new node. */
   readonly refused: readonly PlacementFailure[]
   /** Named volumes whose data stays on the node when the tasks move. */
   readonly localVolumes: readonly string[]
@@ -61,9 +58,9 @@ export interface ServiceMove {
    */
   readonly hostPaths: readonly string[]
   /**
-   * True if the drain stops all running tasks of the service, so the service is down until a replacement
-   * starts. When several nodes are drained together, the flag is set only for the service's node with the
-   * lowest ID, so that the service is scaled up only once.
+   * True if the drain stops all of the service's running tasks, which causes downtime. If those tasks are on
+   * several nodes that are drained together, only the node with the lowest ID gets the flag. This prevents
+   * scaling the service up twice.
    */
   readonly runsOnlyHere: boolean
 }
@@ -172,8 +169,8 @@ export function* planMoves(
     }
     return moves
   }
-  // Nodes drained together compete for the remaining capacity, so first place the tasks of nodes with lower
-  // IDs.
+  // Nodes that are drained together compete for capacity. They are planned in ID order, so first reserve
+  // capacity for the tasks of the earlier nodes.
   for (const id of earlierNodeIds(context)) yield* movesFrom(id)
   const moves = yield* movesFrom(node.id)
   capacity.releaseAll()
@@ -181,15 +178,15 @@ export function* planMoves(
 }
 
 /**
- * Returns the IDs of the nodes that are drained together with `node` and sort before it. Each node is planned
- * separately, so a fixed order keeps their plans consistent.
+ * Returns the other nodes in this drain that have a lower ID than `node`. Each node gets its own plan, and
+ * using the same order in every plan keeps the plans consistent.
  */
 const earlierNodeIds = ({ node, together }: DrainContext): string[] =>
   [...together].filter((id) => id < node.id).sort()
 
 /**
- * Plans the moves of the services that run only on this node. As a shortcut, the placement simulation is
- * skipped if another node would still have room for the service after taking all of this node's tasks.
+ * Plans the moves of the services that run only on this node. The full placement simulation is skipped if a
+ * service is certain to fit, meaning that one other node has room for it on top of this node's entire load.
  */
 export function* planSingleNodeMoves(
   context: DrainContext,
@@ -320,9 +317,8 @@ const findDataLeftBehind = (
 })
 
 /**
- * Predicts what SwarmKit does with the service's tasks when their node is drained. A drain does not stop a
- * job's running tasks. (For a global job, SwarmKit does react to the drain, but only after one of the job's
- * tasks finishes.)
+ * Predicts what SwarmKit does with the service's tasks during a drain. Job tasks keep running. One exception
+ * is not modeled: SwarmKit stops a global job's task as soon as another task of that job finishes.
  */
 function fateOf({ mode, restart }: Service): ServiceMove['fate'] {
   if (isJob({ mode })) return 'finishes'

@@ -48,9 +48,8 @@ export interface ServiceImpact {
 }
 
 /**
- * Predicts how the failure of `node` affects a service. Returns null for jobs. A global service never gets
- * the outcome `fewer`: it runs one task per available node, so losing a node does not leave it short of
- * replicas.
+ * Predicts how the failure of `node` affects a service. Returns null for jobs. The outcome is never `fewer`
+ * for a global service, because its desired task count drops along with the node count.
  */
 export function impactOf(
   move: ServiceMove,
@@ -99,8 +98,8 @@ export function findPlacementCauses(
       (constraint) => !available.some((each) => meetsConstraints(each.node, [constraint])),
     )
     const blocking = unmet.length === 0 ? service.constraints : unmet
-    // When Swarmdeck deploys an app, it puts this label on the nodes that have the app's image. Do not
-    // suggest adding the label manually, because tasks would fail on a node without the image.
+    // The constraint requires a label that Swarmdeck sets on nodes that have the app's image. Do not suggest
+    // adding the label manually, because the node would still lack the image.
     if (blocking.some(isImageConstraint)) {
       const remedy =
         'Connect another node on the Nodes page, then deploy the app again to copy the image to that node.'

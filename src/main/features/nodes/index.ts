@@ -59,10 +59,7 @@ export { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
 export { mergeLabels } from './updateNode.ts'
 
 interface NodesFeatureDeps {
-  /**
-   * This process runs scheduled network tests for some clusters. Returns the connection IDs of those
-   * clusters.
-   */
+  /** Returns the IDs of the connections for which this process runs scheduled network tests. */
   readonly watched: () => readonly string[]
 }
 

@@ -33,7 +33,7 @@ export interface RemovePlan {
    * notified.
    */
   readonly leave: 'told' | 'down' | 'replaced' | 'unreached'
-  /** Completes the hint "Run docker swarm leave …", for example with "on it". */
+  /** The end of the hint "Run docker swarm leave …", which says where to run the command. */
   readonly leaveLocation: string
 }
 

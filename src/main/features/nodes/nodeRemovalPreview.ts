@@ -125,8 +125,8 @@ function describeLeave(
 }
 
 /**
- * Returns the connection error to show to the user. An error saying that a different server responded is
- * omitted, because it may be wrong: a locked node does not report its ID, so it causes the same error.
+ * Returns the connection error to show. Hides `nodeLink.otherMachine` because it can be a false alarm: a
+ * locked node does not report its ID, so it looks like a different server.
  */
 const describeConnectionFailure = (reachability: NodeReachability | null): string =>
   reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine'

@@ -87,9 +87,8 @@ export async function changeNode(
       )
       return before
     } catch (error) {
-      // While the managers reconnect, an update can time out and still be applied. Remember the spec that was
-      // sent. If the next read shows that spec, the update succeeded, and it must not be mistaken for someone
-      // else's change.
+      // While the managers reconnect, an update can time out but still be applied. Remember the spec that was
+      // sent, so that the retry does not mistake this update for someone else's change.
       if (isManagerTimeout(error) && Date.now() < deadline) {
         sent = { before, spec }
         attempt -= 1

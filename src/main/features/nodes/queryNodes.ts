@@ -11,13 +11,12 @@ import { findShareHang } from '../../core/state/health/shareMounts.ts'
 
 const MAX_CONCURRENT_NODES = 8
 /**
- * Limits the time spent on partial results. The pause after each result is this many times as long as the
- * caller took to process it.
+ * Throttles partial results. If the caller takes 10 ms to process a result, the next one is delayed by 50 ms.
  */
 const YIELD_PAUSE_FACTOR = 5
 /**
- * A hung network share can make Docker stop responding. A node's shares are checked this long before its
- * query times out, so that the timeout error can name the cause.
+ * Check a node's network shares this long before its query times out. A hung share can block Docker, and the
+ * timeout error should name that cause.
  */
 const SHARE_CHECK_LEAD_MS = 10_000
 

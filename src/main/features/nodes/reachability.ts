@@ -58,9 +58,8 @@ export async function checkReachability(
 }
 
 /**
- * Like `checkReachability`, but also verifies the node ID if the node is reported as down. Swarmdeck forces
- * such a node to leave the swarm. Another server may have taken over the node's address, and must not receive
- * that command.
+ * Like `checkReachability`, but also verifies the ID of a node that is reported as down. Another server may
+ * have taken over its address, and Swarmdeck must not force that server to leave its swarm.
  */
 export async function checkReachabilityForLeave(
   tools: Pick<ActionTools, 'nodeHost'>,

@@ -68,8 +68,8 @@ function restartStep(service: Service, onDone: () => void): Step {
   return {
     title: `Restart ${name}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      // `service` is a snapshot from the start of the rebalance. If there was a reason to skip the service
-      // then, skip it even if that reason no longer applies.
+      // This check uses the service's state from the start of the rebalance. `restartOnce` checks its current
+      // state.
       const skipReason = getSkipReason(service)
       if (skipReason !== null) return { state: 'skipped', detail: skipReason }
       const restart = restartOnce(id)

@@ -120,10 +120,7 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
   ]
 }
 
-/**
- * Returns the reason why a restart would not rebalance the service. Returns null if a restart might rebalance
- * it.
- */
+/** Explains why restarting the service would not rebalance it, or returns null if a restart might help. */
 export function getSkipReason({
   mode,
   health,

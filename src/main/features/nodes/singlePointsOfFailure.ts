@@ -77,8 +77,8 @@ function* findSinglePoints(state: FailureAnalysisState): SliceableWork<SinglePoi
       const causes = causesOf(impact, context)
       const losesData = causes[0]?.kind === 'volume'
       const host = nameOf(node)
-      // If this node's failure also breaks the quorum, say so in `effect` but not in `causes`. The quorum is
-      // listed as a separate point of failure.
+      // Mention a lost quorum only in `effect`. It is left out of `causes` because the quorum has its own
+      // entry in the results.
       const effect = quorumLost
         ? `If ${host} fails, the service will be down until the node is back, because Docker cannot reschedule tasks without a quorum.`
         : impact.outcome === 'down'

@@ -32,9 +32,8 @@ export function findStaleAddress(
 }
 
 /**
- * Finds the managers whose Raft address is outdated. To avoid unnecessary connections, a manager is queried
- * directly only if its Raft address differs from its node address in the node list. Unreachable managers are
- * assumed to be fine.
+ * Finds the managers whose Raft address is outdated. Connects only to managers whose Raft address and node
+ * address differ. Unreachable managers are assumed to be fine.
  */
 export async function findStaleAddresses(
   engine: Engine,

@@ -102,8 +102,7 @@ export function createTemporaryScaleUp(
     if (all.length === 0) return { state: 'skipped', detail: 'Nothing to scale down' }
     const skipped: string[] = []
     for (const each of all) {
-      // Always pass true for `isRetry`, so that a service that is already back at its original replica count
-      // is treated as restored.
+      // With `isRetry` set to true, a service that already has its original replica count counts as restored.
       const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
         scaleIfUnchanged(engine, each.id, each.to, each.from, true, timeoutSignal),
       )

@@ -115,8 +115,8 @@ export async function setLabels(
 }
 
 /**
- * Actions cannot contain the key `__proto__`. Omitting that label does not delete it from the node, because
- * an action changes only the labels that differ between its `from` and `labels`.
+ * Removes the `__proto__` label, which actions do not allow. The node keeps the label, because an action
+ * ignores labels that are in neither `from` nor `labels`.
  */
 const withoutProtoKey = (labels: Labels): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => key !== '__proto__'))

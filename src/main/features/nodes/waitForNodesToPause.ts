@@ -7,8 +7,8 @@ import { retryRequest, type StepProgress, type Outcome, type Step } from '../../
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 
 /**
- * Stop waiting if no further node is paused for this long. Some nodes may never pause, because each node has
- * its own pause action, which can be rejected.
+ * Give up if this much time passes without another node pausing. Each node is paused by a separate action,
+ * which may have been rejected.
  */
 const PROGRESS_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 500

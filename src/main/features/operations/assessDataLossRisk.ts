@@ -68,8 +68,9 @@ export async function assessDataLossRisk(
   if (servicesWithData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestartedServices(action, context))
   const affectedServices = servicesWithData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  // Assess the current specs instead of the new specs, so that a volume being unmounted is included. If the
-  // restart moves the service to another node and the user later mounts the volume again, it will be empty.
+  // Assess the current specs, which still include any volume that the action unmounts. That volume is at risk
+  // too: if the restart moves the service to another node, mounting the volume again would give it an empty
+  // one.
   return assessChanges(await readNoOpChanges(affectedServices, true, context), context)
 }
 
@@ -172,8 +173,8 @@ async function assessNodeChange(action: NodeAction, context: AssessmentContext):
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
   const servicesOnNode = new Set(tasks.map(({ serviceId }) => serviceId))
-  // If a node is being removed, also include services that have no task on the node but may be waiting for it
-  // to return. Record the location of their data now, because removing a node also deletes its task history.
+  // A service with missing replicas may be waiting for this node to return. Include it, so that the location
+  // of its data is recorded before the removal deletes the node's task history.
   const mayWaitForNode = ({ running, desired, constraints }: Service): boolean =>
     action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
   const affected = servicesWithData.filter(

@@ -69,8 +69,8 @@ export function dataLossGuard({ actions, store, journal, state }: DataGuardDeps)
     return {
       ...body,
       consequences: [...body.consequences, ...pinNotices],
-      // `note` explains how to undo the action. Hide it, because an undo cannot recover data that is written
-      // after the action runs.
+      // Hide the undo instructions in `note`, because an undo cannot recover data that is written after the
+      // action runs.
       ...(dataRisks.length > 0 && { dataRisks, destructive: true, note: null }),
     }
   }

@@ -1,6 +1,6 @@
-// Describes the state of a node after a swarm restore or `--force-new-cluster` was interrupted. A script on
-// the node rolls the change back unless Swarmdeck confirms it (see raftState/dockerRestartScript.ts). Swarmdeck sends
-// that confirmation just before the node can become the leader.
+// Describes the state of a node after a swarm restore or `--force-new-cluster` was interrupted. Swarmdeck
+// confirms such a change just before the node can become the leader. Without that confirmation, a script on
+// the node rolls the change back (see raftState/dockerRestartScript.ts).
 import { basename, dirname } from 'node:path/posix'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
@@ -44,8 +44,8 @@ export function describeInterruptedRecovery({
     }
   }
   const detail = `It is not known whether ${name} is the leader`
-  // The Cluster page cannot offer a recovery if Docker was restarted with swarm mode inactive, so the hint
-  // gives the Docker command instead.
+  // If Docker restarted with swarm mode inactive, the Cluster page offers no recovery. Show the Docker
+  // command instead.
   const isOutsideSwarm = steps.some((step) => isOutsideSwarmDetail(step.detail))
   const continueHint = isOutsideSwarm
     ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm on that node in any other way will erase the existing swarm data.`

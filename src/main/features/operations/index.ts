@@ -34,8 +34,8 @@ export function createOperationsFeature(
   const replicaStore = createReplicaChangeStore(store.database)
   const unfinished = createOperationJournal(store.database)
   const locations = createPinStore(store.database)
-  // A CLI command does not run long enough to recover the operations that a crashed process left behind. Hide
-  // those operations from the CLI, so that the app recovers them at its next start.
+  // Leave crash recovery to the app's next start, because a CLI command exits too soon to finish it. The CLI
+  // therefore sees no abandoned operations.
   const recoverable = <Journal extends { abandoned(): unknown }>(journal: Journal): Journal =>
     deps.isOneShot ? { ...journal, abandoned: () => [] } : journal
   const actions = createActionRegistry(actionTable)

@@ -67,8 +67,8 @@ describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
 
     // Create the target volume here, in case Swarmdeck was killed before creating it.
     await docker('volume', 'create', 'data-2')
-    // Retrying the migration fails, because the partly copied volume already has the target name. The user
-    // must be able to remove that volume, even though the container that was copying the data still exists.
+    // The retry fails because the first attempt left a partly copied target volume. The user must be able to
+    // remove that volume, even though the copy container still exists.
     const retry = { ...action, stopFirst: true }
     await expect(swarmdeck.preview(connection, retry)).rejects.toMatchObject({ field: 'name' })
     const removePartial: ActionInput = {

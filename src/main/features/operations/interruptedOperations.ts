@@ -65,8 +65,7 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   // Removing a manager demotes it first, so an interrupted removal can leave it as a worker.
   const isDemoted = action.kind === 'node.remove' && action.was === 'manager' && node.role === 'worker'
   if (!isDemoted && node.availability === previousAvailability && node.state === 'ready') return 'nothing'
-  // Omit `from` (the availability that the action expects the node to have), so that the undo works whether
-  // the node was left paused or drained.
+  // Omit `from`, so that the undo works whether the node was left paused or drained.
   const restoreAvailability = {
     kind: 'node.availability',
     node: node.id,
@@ -159,8 +158,8 @@ export function reportInterrupted({ unfinished, clusters, operations }: Interrup
   const isPartlyUndone = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
     offeredUndos.get(id)?.kind === 'node.role' && undo?.kind === 'node.availability'
   /**
-   * While a node is down, its interrupted operation cannot be undone. Returns true if the operation was
-   * reported without an undo but can now be undone. The report then needs an update.
+   * No undo is offered while a node is down. Detects that an undo has since become possible, so that the
+   * report can be updated.
    */
   const hasNodeRecovered = (id: string, { undo }: Exclude<RemainingEffect, string>): boolean =>
     offeredUndos.get(id) === null && undo !== null

@@ -18,7 +18,7 @@ export interface UnfinishedOperation {
 export interface OperationJournal {
   /** Saves the operation without its log, which may contain command output. */
   note(operation: Operation, who: string, leftovers?: readonly string[]): void
-  /** Deletes the operation's entry, unless the entry still holds state that was saved with `setRecovery`. */
+  /** Deletes the operation's entry. An entry that still has recovery state (see `setRecovery`) is kept. */
   forget(id: string): void
   /**
    * Saves the state needed to resume an operation after an interruption. The entry is kept, even across

@@ -50,8 +50,8 @@ export class OperationList implements Listed {
   }
 
   /**
-   * Finds the operations that a successful removal makes obsolete: all other finished operations on the
-   * removed object. For a stack, this includes operations on its services. Returns their IDs.
+   * After an object is removed, its other finished operations are obsolete. Returns their IDs. For a stack,
+   * this includes operations on its services.
    */
   findObsolete({ id, connectionId, action, target, state }: Operation): string[] {
     if (state !== 'converged' || !action.kind.endsWith('.remove')) return []

@@ -277,8 +277,8 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     const scaled = specOf('act-keep')
     docker('service', 'update', '--detach', '--image', image('web:2.0'), 'act-keep')
     const byDocker = specOf('act-keep')
-    // Retry, because the previous update is still in progress. The CLI fails if Docker changes the service's
-    // update status between the CLI's read and write.
+    // Retry, because the previous update is still modifying the service, which can cause a version conflict
+    // in the CLI.
     const old = ['--image', image('web:1.0'), '--no-resolve-image', 'act-keep']
     await eventually(() => void docker('service', 'update', '--detach', ...old))
     const op = await expectConverged({ kind: 'service.image', service: 'act-keep', image: image('web:2.0') })

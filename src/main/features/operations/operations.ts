@@ -345,10 +345,7 @@ export class Operations {
   }
 }
 
-/**
- * If the action deploys a new version of a service in a single update, returns that service. Otherwise
- * returns null.
- */
+/** Returns the service that the action deploys in a single update, or null for other actions. */
 function findUpdatedService(action: Action): string | null {
   if (action.kind === 'app.switch') return action.app
   return action.kind === 'service.image' || action.kind === 'service.edit' ? action.service : null

@@ -11,7 +11,7 @@ import { withSiteGuard } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { OperationList } from './operationList.ts'
 import { describePublishedUrls } from './publishedUrls.ts'
 
-/** The expected maximum delay between Docker applying a change and Docker responding to the request. */
+/** How long Docker's response may lag behind the change that it confirms. */
 const RESPONSE_GRACE_MS = 500
 
 interface ProgressTrackerDeps {
@@ -158,12 +158,12 @@ export class ProgressTracker {
   }
 
   /**
-   * Finds a later operation on the same service or stack. The result tells the caller whether the newer
-   * change came from Swarmdeck or from another tool.
+   * Finds a later Swarmdeck operation on the same service or stack. Null means that the newer change came
+   * from another tool.
    */
   async #findSuperseding(id: string): Promise<Operation | null> {
-    // Wait briefly, because the newer operation may not be in the list yet. An operation is listed only after
-    // Docker responds to its request, but a poll can see the operation's effect earlier.
+    // Give the newer operation time to appear in the list. It is added only when Docker responds, which can
+    // be after a poll has already seen the change.
     await pause(RESPONSE_GRACE_MS)
     const { connectionId, target } = this.#list.get(id)
     const all = this.#list.all()

@@ -26,7 +26,9 @@ const DOCKER_HUB_AUTH_ADDRESS = 'https://index.docker.io/v1/'
 
 /** Describes a set of stored credentials, without the password or token. */
 export interface DockerCredentialEntry {
-  /** Empty if this entry only reports that the default credential helper (`credsStore`) failed. */
+  /**
+   * Empty in the placeholder entry that reports a failure of the default credential helper (`credsStore`).
+   */
   readonly server: string
   readonly username: string
   readonly source: 'dockerConfig' | 'helper'

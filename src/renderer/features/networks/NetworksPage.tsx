@@ -128,8 +128,8 @@ function networkColumns(connectionId: string): readonly Column<NetworkRow>[] {
       characters: ({ services }) => services[0]?.name.length ?? 0,
       sortBy: ({ services }) => services.length,
       text: ({ services }) => services.map((service) => service.name).join(' '),
-      // A link to each service would overflow this cell, so several services get one link to the network's
-      // page.
+      // If several services are attached, link to the network's page. One link per service would overflow the
+      // cell.
       cell: ({ network, services }) => {
         const [first] = services
         if (first === undefined) return <Dash label="no services" />

@@ -23,8 +23,8 @@ export function ForceCheckbox({ force, onChange, label, consequence }: ForceChec
 }
 
 /**
- * Returns render functions for the two locations of the force checkbox. The checkbox first appears below the
- * error message. If the user checks it and the error disappears, the checkbox moves into the form.
+ * Returns a render function for each place where the force checkbox can appear. It starts below the error
+ * message. Checking it can clear the error, and it then moves into the form to stay visible.
  */
 export function createForceSlots(props: ForceCheckboxProps): {
   readonly inForm: (error: AppErrorData | null) => ReactNode

@@ -87,8 +87,8 @@ interface DiskUsageProps {
 
 export function DiskUsage({ disk: { parts: categories, notes }, used, total }: DiskUsageProps) {
   const dockerBytes = categories.reduce((sum, { bytes }) => sum + bytes, 0)
-  // The space used by non-Docker files, clamped to 0. Docker's total can exceed the file system's, because
-  // the two count links and sparse files differently.
+  // The space used by non-Docker files. The difference can be negative, because Docker and the file system
+  // count links and sparse files differently.
   const otherBytes = used === null ? 0 : Math.max(0, used - dockerBytes)
   const rows = [
     ...categories.map(({ kind, bytes, largest }) => ({

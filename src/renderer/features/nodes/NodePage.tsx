@@ -65,8 +65,8 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   const spec = useQuery({ ...nodeInspectQuery(client, connectionId, node.id), enabled: tab === 'spec' })
   const runningCount = liveTasks.filter((task) => task.phase === 'running').length
   const health = useClusterSelect((state) => state.health)
-  // A down node may still be running containers. Docker also reports a node that has left the swarm as down,
-  // but its containers have stopped, so exclude it.
+  // Docker reports both unreachable nodes and nodes that left the swarm as down. Only an unreachable node may
+  // still be running containers.
   const isDown = node.state === 'down' && !findDepartedNodes(health).has(node.id)
   const allTasks = taskHistory.data === undefined ? null : markDepartedTasksStopped(taskHistory.data, health)
   const possiblyRunning = isDown ? (allTasks?.filter(mayStillRun) ?? null) : null

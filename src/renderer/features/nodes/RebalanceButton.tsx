@@ -13,10 +13,7 @@ import { useDisabledReason } from '../actions/useDisabledReason.ts'
  * button. Checking on every cluster update would be too slow.
  */
 const MAX_LIVE_CHECK_SERVICES = 500
-/**
- * The maximum number of services in one rebalance action. If more services are unbalanced, the action takes
- * those that have the most tasks to move.
- */
+/** The maximum number of services in one rebalance. Services with the most tasks to move have priority. */
 const MAX_SERVICES_PER_ACTION = 500
 const balancedMessage = 'Already balanced'
 

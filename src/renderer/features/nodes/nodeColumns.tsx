@@ -247,8 +247,8 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
 const countRestarts = ({ tasks }: NodeRow): number => tasks.reduce((sum, task) => sum + task.restarts, 0)
 
 /**
- * Returns the problem to show in a node's table row. This is Docker's message if the node is not responding,
- * or else a disk, memory or network problem.
+ * Returns the problem to show in a node's table row. Docker's message about an unresponsive node takes
+ * priority over disk, memory and network problems.
  */
 export function nodeReason(row: NodeRow): RowReason | null {
   const { status } = statusOfRow(row)

@@ -15,8 +15,8 @@ import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
 /**
- * A cluster with up to this many nodes gets a tile for every node. The limit is the grid's 40 cells, minus
- * two for the quorum tile. A larger cluster shows only TRUNCATED_TILES nodes.
+ * The grid has 40 cells, and the quorum tile takes two. A cluster with more nodes than this shows only
+ * TRUNCATED_TILES of them.
  */
 const MAX_TILES = 38
 const TRUNCATED_TILES = 18

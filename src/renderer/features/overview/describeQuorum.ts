@@ -5,7 +5,6 @@ export interface QuorumDescription extends LabeledStatus {
   readonly sentence: string
 }
 
-/** Returns a status and text such as `3 of 3 managers reachable. Changes need a majority of 2, so 1 can fail.` */
 export function describeQuorum({ managers, reachable, needed }: ClusterHealth['quorum']): QuorumDescription {
   const count = `${reachable} of ${managers} ${managers === 1 ? 'manager' : 'managers'} reachable.`
   const spare = reachable - needed

@@ -71,8 +71,8 @@ export function healthSentence(
 }
 
 /**
- * Moves the first problem of each kind to the front of the list. The headline names only the first few
- * problems, so without this step many crashing services could hide a node failure.
+ * Moves one problem of each kind to the front, because the headline names only the first few. Otherwise, many
+ * crashing services could hide a node failure.
  */
 function interleaveByKind(reasons: readonly HealthReason[]): readonly HealthReason[] {
   const groups = [...Map.groupBy(reasons, ({ kind }) => kind).values()]

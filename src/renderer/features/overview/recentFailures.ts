@@ -1,5 +1,5 @@
-// Selects the latest failure of each service or node, newest first. A failure is listed for a day. If the
-// service or node has recovered, the failure is listed for only an hour.
+// Selects the latest failure of each service or node, newest first. Failures are listed for a day, or for an
+// hour if the service or node has recovered.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
 export interface Failure {

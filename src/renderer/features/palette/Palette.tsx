@@ -143,8 +143,8 @@ function Entry({ entry, focused }: Pick<EntriesProps, 'focused'> & { readonly en
   const openTerminal = useOpenTerminal()
   const act = useActionDialog(effect.kind === 'act' ? effect.connectionId : '')
   const choose = () => {
-    // Restore focus before running the command. If the command opens a dialog, the dialog would otherwise try
-    // to return focus to the closed palette.
+    // Restore focus first. Otherwise, a dialog that the command opens would later try to return focus to the
+    // closed palette.
     if (focused.current instanceof HTMLElement) focused.current.focus({ preventScroll: true })
     if (effect.kind === 'open' || effect.kind === 'press') void navigate(effect.to)
     if (effect.kind === 'press') pressWhenShown(effect.to, effect.button)

@@ -54,10 +54,7 @@ export function findPaletteEntries(
   )
   const current = orderedStates.find(({ connection }) => connection.id === currentConnectionId)
   const groups = new Map<string, { readonly entry: PaletteEntry; readonly distance: number }[]>()
-  /**
-   * Returns a function that adds the entries of one cluster. Entries rank lower if their cluster is not the
-   * current cluster.
-   */
+  /** Returns a function that adds a cluster's entries. Entries from the current cluster rank highest. */
   const addEntryFor =
     ({ connection }: PaletteClusterState): AddEntry =>
     (entry, distance) =>

@@ -35,8 +35,8 @@ export function parsePortOwners(output: string): ReadonlyMap<string, string> {
         .find((word, index) => index > 0 && /:\d+$/.test(word))
       const port = local?.split(':').at(-1)
       const name = /users:\(\("([^"]+)"/.exec(line)?.[1] ?? /\s\d+\/([^\s:]+)/.exec(line)?.[1]
-      // Skip dockerd, which is not a conflict. If dockerd listens on these ports, the server has already
-      // started to join a swarm.
+      // dockerd is not a conflict: it listens on these ports only because the server has already started to
+      // join a swarm.
       if (proto === undefined || port === undefined || name === undefined || name === 'dockerd') return []
       return [[`${port}/${proto}`, name]]
     }),

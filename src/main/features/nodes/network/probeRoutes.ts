@@ -173,7 +173,8 @@ async function probeTcpRoutes<R extends NetworkRoute>(
   await connectAll(routes)
   if (isRetry) return results
   /**
-   * Probes the routes again. Returns the number of connections that the kernel refused on each target node.
+   * Probes the routes again. Returns how many connections each target's kernel refused because the port was
+   * closed.
    */
   const countKernelRefusals = async (all: readonly R[]): Promise<ReadonlyMap<string, number>> => {
     const targets = [...new Set(all.map(({ to }) => to))]

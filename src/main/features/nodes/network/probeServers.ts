@@ -151,8 +151,8 @@ function toProbeOutcome(
   cause: PacketLossCause | undefined,
 ): Partial<ReachProbe> {
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = result ?? {}
-  // A route that only Swarmdeck's own firewall rules block counts as open, because the setup adds the sender
-  // to the allow list before the sender joins the swarm.
+  // Treat the route as open if only Swarmdeck's own firewall rules block it. Setup will add the sending
+  // server to the allow list before that server joins.
   const isAllowedBySetup =
     target.facts.hasPortRules === true && cause?.place.includes(restrictionChain) === true
   if (state === 'open' || state === 'closed' || isAllowedBySetup)

@@ -76,7 +76,8 @@ it('submits the host keys and shared credentials for all unconnected nodes at on
   expect(row('node2').getByText('Host key not confirmed')).toBeVisible()
   expect(row('node3').getByText('Login refused')).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
-  // Nothing is sent yet: node2's host key is not verified, and the other nodes have no user name.
+  // This click must send no request, because node2's host key is not verified and the other nodes have no
+  // user name.
   await connect()
   expect(await screen.findByText('Enter a user name.')).toBeVisible()
   expect(view.inputsOf('nodes.setLogin')).toEqual([])

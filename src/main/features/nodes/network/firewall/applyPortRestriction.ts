@@ -105,8 +105,8 @@ async function runTest(
 }
 
 /**
- * Lists the node pairs that are blocked in `after` but not in `before`. Also lists the pairs that `after`
- * could not test. Both tests must list the same nodes in the same order.
+ * Lists the node pairs that are newly blocked or could not be tested after the change. Both tests must list
+ * the same nodes in the same order.
  */
 export function findRegressions(before: NetworkTest, after: NetworkTest): string[] {
   return after.nodes.flatMap((from, row) =>

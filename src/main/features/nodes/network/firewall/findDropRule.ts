@@ -44,8 +44,8 @@ export function findDropRule(
       place: resolveLocation(increased.place, after.frontend),
       isConfirmed: true,
     }
-  // No packet counter increased, so the cause may be a rule that has no counter. Guess among those rules,
-  // preferring a rule that names the port or the peer.
+  // No counter increased, so guess among the rules that have no counter. Prefer a rule that names the port or
+  // the peer.
   const rulesWithoutCounters = candidates.filter(({ packets }) => packets === null)
   const matchingRule = pickBestRule(rulesWithoutCounters.filter(({ fit: score }) => score > 0))
   if (matchingRule !== undefined)
@@ -79,8 +79,8 @@ function scoreRule(rule: string, { port, peer, direction }: DroppedPackets): num
   if (ports.length > 0 && !matchesPort) return null
   const addressPattern = direction === 'in' ? /(?:^|\s)(?:-s|saddr) (\S+)/ : /(?:^|\s)(?:-d|daddr) (\S+)/
   const other = addressPattern.exec(rule)?.[1]?.replace(/\/(32|128)$/, '')
-  // Ignore the rule if it names one IP address that is not the peer's. Keep the rule if it names a subnet,
-  // because the subnet may contain the peer.
+  // A rule for a different IP address cannot be the cause. A rule for a subnet can, because the subnet may
+  // contain the peer.
   if (other !== undefined && other !== peer && /^[\d.]+$/.test(other)) return null
   return Number(matchesPort) + Number(other === peer)
 }

@@ -40,7 +40,7 @@ export async function hasRestrictedPorts(
 }
 
 /**
- * Removes Swarmdeck's firewall rules, unless the server is still in a swarm. Returns true if rules were
+ * Removes Swarmdeck's firewall rules if the server is no longer in a swarm. Returns true if rules were
  * removed.
  */
 export async function removeRulesAfterLeave(host: Host, signal: AbortSignal): Promise<boolean> {

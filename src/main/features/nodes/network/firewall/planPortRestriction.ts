@@ -89,8 +89,8 @@ export async function planPortRestriction(
       'host.rootNeeded',
       `Swarmdeck cannot change the firewall on ${describeFailures(skipped)}.`,
     )
-  // The saved lists are merged and copied to every node, so someone could open the ports everywhere by
-  // editing one worker's list. The workers' lists are therefore used only if the managers' lists are empty.
+  // Use the workers' allow lists only if the managers' lists are empty. The merged list is copied to every
+  // node, so trusting workers would let anyone who controls one worker open the ports everywhere.
   const managerLines = ready.flatMap(({ id, role }) => (role === 'manager' ? (lists.get(id) ?? []) : []))
   const savedLines = [
     ...new Set(managerLines.length > 0 ? managerLines : [...lists.values()].flatMap((list) => list ?? [])),

@@ -16,9 +16,9 @@ export const allowListPath = `${folder}/allowed`
 export const extraMarker = 'extra'
 export const restrictionChain = 'SWARMDECK-INPUT'
 
-// The script uses iptables, which Swarm requires on every node. It puts its rules in the `security` table,
-// which the kernel evaluates after the rules of ufw, firewalld and nftables. The script's rules only see
-// packets that those firewalls have accepted, so they never open a port that another firewall closes.
+// The script uses iptables, which Swarm requires on every node. Its rules go in the `security` table, which
+// sees only packets that ufw, firewalld and nftables have already accepted. The script therefore cannot open
+// a port that those firewalls block.
 const script = String.raw`# Written by Swarmdeck. Restricts the swarm ports to the addresses in ${allowListPath}.
 set -eu
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
@@ -139,8 +139,8 @@ export function getShellLines(command: ScriptCommand): string[] {
 }
 
 /**
- * A node reverts new firewall rules after this many seconds, unless Swarmdeck confirms them first. Swarmdeck
- * confirms the rules after a network test, which takes longer in a larger swarm.
+ * How long Swarmdeck has to test and confirm new firewall rules before a node reverts them. The test takes
+ * longer in a larger swarm.
  */
 export const getTrialSeconds = (nodeCount: number): number => 120 + 5 * nodeCount
 

@@ -8,7 +8,7 @@ import type { Host } from '../../../../core/hosts/host.ts'
 export type RuleLocation =
   | { readonly tool: 'ufw' }
   /**
-   * If the zone has deny rules, a new accept rule needs a higher priority, because deny rules win by default.
+   * In firewalld, deny rules win by default. If the zone has any, a new accept rule needs a higher priority.
    */
   | { readonly tool: 'firewalld'; readonly zone: string; readonly hasDenyRules: boolean }
   | { readonly tool: 'nft'; readonly family: string; readonly table: string; readonly chain: string }

@@ -36,8 +36,8 @@ export interface OverlayProbeOptions {
   readonly options: Readonly<Record<string, string>>
   readonly getNodeEngine: (nodeId: string) => Promise<Engine>
   /**
-   * Called if Swarmdeck cannot connect to a node. Returns true if the test may skip the routes from that
-   * node.
+   * Called if Swarmdeck cannot connect to a node. Return true to continue the test without sending requests
+   * from that node.
    */
   readonly canSkipNode: (nodeId: string) => boolean
   /** How long to retry a failing route. */
