@@ -28,8 +28,7 @@ const SERVICE_COUNT = 100
  */
 const WARM_UP_HOURS = 4
 /**
- * Swarm keeps a history of five tasks per slot. Update only a few services, so that each one is updated often
- * enough to fill its task history during the warm-up.
+ * Update only a few services, so that their task histories (five tasks per slot) fill up during the warm-up.
  */
 const UPDATED_SERVICE_COUNT = 8
 

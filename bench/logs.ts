@@ -92,10 +92,9 @@ async function createLoggingService(lab: Lab, name: string, program: string): Pr
 }
 
 /**
- * Sets the CPU priority (nice value) of the test node's processes. Unlike a real node, the test node runs on
- * this machine and competes with the benchmark for CPU time.
- * Linux schedules the processes of a session as one group (an autogroup), so this sets the priority of each
- * group. The benchmark's own group is skipped.
+ * Sets the CPU priority (nice value) of the test node, which competes with the benchmark for this machine's
+ * CPU. Linux schedules each session as one group (an autogroup), so the priority is set per group, skipping
+ * the benchmark's own.
  */
 const setNodePriority = (lab: Lab, nice: number): Promise<string> =>
   lab.exec(

@@ -138,7 +138,7 @@ async function timeScript(lab: FreshLab, ssh: string): Promise<number> {
   return performance.now() - start
 }
 
-/** Throws unless the swarm has five ready nodes, including three managers. */
+/** Asserts that the swarm has five ready nodes, including three managers. */
 async function checkSwarm(lab: FreshLab): Promise<void> {
   const nodes = await lab.exec('node1', 'docker', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}')
   const lines = nodes.trim().split('\n')

@@ -58,7 +58,7 @@ interface UnfinishedOperation {
 }
 
 export const INTERRUPTED_DETAIL = 'Swarmdeck exited during the deploy'
-/** The build history stores this text, so the wording of every release must be recognized. */
+/** Includes the wording of earlier releases, which may still be stored in the build history. */
 const INTERRUPTED_DETAILS = new Set([INTERRUPTED_DETAIL, 'Swarmdeck was closed in the middle'])
 /**
  * A deploy is no longer resumed after this many interruptions, because the deploy itself may be crashing

@@ -61,7 +61,7 @@ export const saveDockerfile = (
     return { commit: newCommit, subject }
   })
 
-/** Returns Git options that make Swarmdeck the author, unless this computer has a Git identity configured. */
+/** Returns Git options that make Swarmdeck the author if this computer has no Git identity. */
 const getAuthorOptions = (git: Git): Promise<string[]> =>
   git(['-c', 'user.useConfigOnly=true', 'var', 'GIT_AUTHOR_IDENT']).then(
     () => [],

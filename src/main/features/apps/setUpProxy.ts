@@ -203,8 +203,8 @@ export async function previewProxy(
 }
 
 /**
- * True if the request has the same proxy settings as the deployed Traefik. The action then only updates
- * Traefik's other options to the defaults of this Swarmdeck release.
+ * True if the user changed no settings. In that case, the action only brings Traefik's arguments up to date
+ * with this Swarmdeck release.
  */
 const hasSameSettings = (labels: Readonly<Record<string, string>>, request: SetUpProxy): boolean =>
   JSON.stringify(readProxySettings(labels)) === JSON.stringify(proxySettings.parse(request))

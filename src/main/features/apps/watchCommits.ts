@@ -254,8 +254,8 @@ export class CommitWatch {
 }
 
 /**
- * Returns the commit to deploy automatically, or null if there is none. Commits that the user skipped are
- * ignored. Each commit is deployed only once, unless Swarmdeck exited in the middle of its deploy.
+ * Returns the commit to deploy automatically, or null if there is none. Ignores commits that the user
+ * skipped. A commit is retried only if Swarmdeck exited during its deploy.
  */
 export function commitToDeploy(
   { app, service, readOnly, isChanging }: Omit<WatchedApp, 'connectionId'>,

@@ -11,7 +11,7 @@ import { parseListeners, type Listener } from './healthCheck.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const POLL_INTERVAL_MS = 3000
-/** The configured port is reported as wrong once the app has listened only on other ports for this long. */
+/** If the app listens on other ports but not the configured one, report a wrong port after this long. */
 const WRONG_PORT_AFTER_MS = 30_000
 /** How long to wait for the port to open. A task without a health check is "running" before it listens. */
 const STARTUP_GRACE_MS = 20_000

@@ -256,8 +256,7 @@ it('an alert-triggered rule runs when the alert fires, on the affected nodes', a
   await eventually(() => expect(outcomes()).toEqual(['done']))
   automation.check(new Date())
   expect(started.at(-1)).toEqual({ ...freeSpace, nodes: ['n4'] })
-  // The alert is handled even though Swarmdeck restarts first, and even though the alert's time is in the
-  // past, as if the clock had been set back.
+  // Backdate the alert, as if the clock had been set back, then restart Swarmdeck. The rule must still run.
   full('n5', Date.now() - 3_600_000)
   automation.check(new Date())
   const next = startProcess()

@@ -248,8 +248,8 @@ export class Automation {
   }
 
   /**
-   * Records an error from checking a rule as that rule's `problem`. The error is not rethrown, so the other
-   * rules are still checked. The next successful check clears the problem.
+   * Stores the error as the rule's `problem` until the next successful check. Does not rethrow, so that the
+   * remaining rules are still checked.
    */
   #reportError(rule: AutomationRule, error: unknown): void {
     if (rule.problem?.code !== 'internal')

@@ -59,8 +59,7 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   const started = new Map<string, { readonly created: Promise<void>; readonly ran: Promise<unknown> }>()
   let isClosed = false
 
-  // Failures are ignored, because the sample rules usually do not exist yet at startup, and removing a
-  // missing rule fails.
+  // Ignore errors, because at startup there are usually no sample rules to remove.
   const removeAll = () =>
     Promise.allSettled(SAMPLES.map((each) => client.automation.remove({ id: idOf(each) })))
 

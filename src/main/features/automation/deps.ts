@@ -29,10 +29,7 @@ export interface AutomationDeps {
   readonly listAutoscaled: (connectionId: string) => readonly AutoscaledService[] | null
   /** Whether the action would restart a job that is still running, no matter who started it. */
   readonly isJobRunning: (connectionId: string, action: Action) => boolean
-  /**
-   * If none of a job's tasks can start, returns the reason. Returns null if tasks can start or if the action
-   * does not run a job.
-   */
+  /** Explains why none of the job's tasks can start. Returns null if the action has no stalled job. */
   readonly getStallReason: (connectionId: string, action: Action) => string | null
   readonly isConnected: (connectionId: string) => boolean
   /** Returns the alerts that an alert rule has raised since the given cursor, oldest first. */

@@ -50,8 +50,9 @@ export function imageRuleTools(ruleStore: RuleStore, { ruleId }: Caller): Pick<A
 }
 
 /**
- * Sets `lastImage` and `except` on the actions of a new or edited rule. An edit keeps `lastImage` as long as
- * the target image is the same, so that the rule does not revert a newer release that someone else deployed.
+ * Sets `lastImage` and `except` on the actions of a new or edited rule. The rule uses `lastImage` to avoid
+ * reverting a release that someone else deployed, so an edit resets the field only if the target image
+ * changes.
  * @param currentImage returns undefined if the cluster is unreachable or has no such service
  */
 export function withImageState(

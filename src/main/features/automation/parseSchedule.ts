@@ -55,8 +55,8 @@ function parseCron(input: string): ParsedSchedule {
     throw invalidSchedule(
       'A rule runs at most once a minute. In the seconds field, use a single number from 0 to 59.',
     )
-  // This parser reads the first of six fields as seconds, but some cron dialects add a year at the end
-  // instead. Their fields are shifted by one, which shows as a `?` in the hour or month position.
+  // Reject cron dialects whose sixth field is a year, such as `0 3 * * ? 2026`. This parser takes the first
+  // of six fields as seconds, so the `?` would land in the hour or month field.
   if (fields[1] === '?' || fields[3] === '?')
     throw invalidSchedule(
       'Use “?” only in the day-of-month or day-of-week field. With six fields, the first field is the seconds.',
@@ -161,7 +161,7 @@ interface Days {
   readonly fields: string
   readonly words: string
   readonly everyDays?: number
-  /** Converts a 12-hour value to 24-hour time. For example, with `every evening`, 7 becomes 19. */
+  /** Converts an hour to 24-hour time. For example, with `every evening`, 7 becomes 19. */
   readonly toHour?: (hour: number) => number
   readonly defaultTimes?: string
 }

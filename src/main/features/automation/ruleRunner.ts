@@ -257,9 +257,8 @@ export class Runner {
       failures.length > 1 ? `; ${failures.length} of ${pluralize(actions.length, 'action')} failed` : ''
     const errorCode = first.error?.code
     const exitCode = first.exitCode ?? first.error?.details?.['exitCode']
-    // A conflict before the deploy starts means that another Swarmdeck instance or user changed the stack first.
-    // The run then counts as skipped. A conflict during the deploy counts as a failure, because the commit is
-    // already recorded and will not be retried.
+    // Count the run as skipped if someone else changed the stack before the deploy started. A later conflict
+    // is a failure, because by then the commit is recorded and will not be retried.
     const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict' && operations.length === 0
     // Retry only if the error occurred before Docker accepted the deploy. A deploy that failed after that point
     // would fail the same way again.

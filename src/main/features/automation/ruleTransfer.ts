@@ -43,8 +43,8 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
               'engine.conflict',
               'Another cluster on the host already has a rule with the same ID.',
             )
-          // If the transfer is a retry, the rule may already have run on this host. Keep its run history and,
-          // if it is enabled, its next run time, so that a finished run is not repeated.
+          // If the transfer is a retry, the rule may already have run on this host. Keep this host's history
+          // and (for an enabled rule) next run time, so that the run is not repeated.
           const hasRuns = ruleStore.runs(rule.connectionId, 1, rule.id).length > 0
           const due = hasRuns && existing?.rule.on === true ? existing.nextAt : nextAt && new Date(nextAt)
           ruleStore.save(rule, due || null)

@@ -110,8 +110,8 @@ export class Rules {
 }
 
 /**
- * Whether a change affects what the rule does, and therefore needs validation. Renaming or disabling a rule
- * needs none, so both work even if the rule is invalid.
+ * Whether a change affects what the rule does. Only such changes are validated, so that an invalid rule can
+ * still be renamed or disabled.
  */
 export const changesBehavior = ({ on, when, actions, overlap }: Partial<AutomationDraft>): boolean =>
   on === true || when !== undefined || actions !== undefined || overlap !== undefined

@@ -49,8 +49,8 @@ export function getNextTime({ interval, ...timing }: Timing, after: Date): Date 
   }
   const dayOf = (time: Date): number => Date.parse(localDate(time, timing.timeZone)) / DAY_MS
   const startDay = dayOf(new Date(startMs))
-  // Find the next cron time that falls on every Nth day from the start date. Limit the search, because there
-  // may be no such time.
+  // Find the next cron time on a scheduled day (every Nth day from the start date). Limit the search, because
+  // there may be no such time.
   for (let from = after, tries = 0; tries < 100; tries += 1) {
     const next = nextCronTime(timing, from)
     if (next === null) return null

@@ -55,8 +55,8 @@ export function checkSchedule(
 }
 
 /**
- * Prevents a duplicate run after the system clock is set back slightly, by using the last run's start time as
- * the current time.
+ * Returns the last run's start time instead of `now` if the system clock was set back slightly. This prevents
+ * the same run from starting twice.
  */
 function notBeforeLastRun(ruleStore: RuleStore, rule: AutomationRule, now: Date): Date {
   const lastStart = new Date(ruleStore.latestRun(rule.id)?.beganAt ?? 0)

@@ -294,8 +294,8 @@ function markAbandoned(
 }
 
 /**
- * A node whose volumes could not be listed counts as a failure if it may hold service data. In a backup of
- * all data, so does any such node that is still up, because standalone containers may have data there.
+ * Handles nodes whose volumes could not be listed. Such a node is a failure if it may hold service data. A
+ * backup of all data also covers standalone containers, so it fails for every such node that is still up.
  */
 function checkUnreadNodes(
   services: readonly Service[],
@@ -333,8 +333,8 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
     // Swarm moved a task off this node, but its data is still here.
     if (withoutData.some(({ node }) => node === nodeId)) return true
     if (running > 0 && running >= desired) return false
-    // A service that is scaled to 0 has no tasks to show where its data is. If one of its volumes was found
-    // on no other node, the volume may be on this node.
+    // A service that is scaled to 0 has no tasks to show where its data is. Assume that a volume is on this
+    // node if it was not found anywhere else.
     return nodeTasks.length > 0 || local.some((name) => (nodesByVolume.get(name) ?? []).length === 0)
   })
 }

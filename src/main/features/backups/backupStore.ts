@@ -104,8 +104,8 @@ export function createBackupStore({
   }
 
   /**
-   * Returns a function that converts a cache entry to a `StoredBackup`. It adds the swarm ID to backups from
-   * earlier releases, if the ID is known. If the volume has moved since the backup, it sets the new location.
+   * Returns a function that converts a cache entry to a `StoredBackup`. The conversion fills in the swarm ID,
+   * which earlier releases did not record, and the current location of a volume that has moved.
    */
   const toStoredBackup = (destination: string): ((cached: Omit<CachedBackup, 'version'>) => StoredBackup) => {
     const { legacyOwners = [] } = destinations.find(destination)
@@ -391,8 +391,8 @@ const toSafeName = (name: string): string =>
 const manifestPathOf = (path: string): string => path.replace(/\.[^/]*$/, '.json')
 
 /**
- * The file names go in the error's hint. They must stay out of the message, because alerts display it and the
- * files may belong to another cluster.
+ * Put the file names in the hint, not the message. Alerts display the message, and the files may belong to
+ * another cluster.
  */
 const unreadableManifestsError = (paths: readonly string[]): AppError =>
   new AppError(

@@ -40,7 +40,7 @@ volumes: { pg: {}, posts: {}, cache: {}, uploads: {} }
 secrets: { db: { file: ./db.txt } }
 `
 
-/** Runs a command in the service's task on any node. Throws unless exactly one task is running. */
+/** Runs a command in the service's task on any node. Exactly one task must be running. */
 function inTask(service: string, ...args: string[]): string {
   const filter = `name=${stack}_${service}.1.`
   const found = [1, 2, 3].flatMap((node) =>

@@ -151,8 +151,8 @@ export function openCatalog(
     const unclaimed = backupStore.listCached().filter(({ swarmId }) => swarmId === undefined)
     for (const [name, stored] of Map.groupBy(unclaimed, ({ destination }) => destination)) {
       const claims = claimLegacyBackups(stored, clusters.all())
-      // Read the destination again in each iteration. The `save` call below triggers a nested `claimLegacy`
-      // call, so an earlier iteration may already have updated this destination's `legacyOwners`.
+      // Reread the destination, because its `legacyOwners` may have changed during this loop: each `save`
+      // below triggers a nested `claimLegacy` call.
       const saved =
         claims.length === 0 ? undefined : destinationStore.list().find((each) => each.name === name)
       const owners = saved?.legacyOwners ?? []

@@ -49,8 +49,8 @@ export function computeCoverage(
     const ids = [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].map((node) =>
       dataIdOf({ source: { kind: 'volume', volume, node }, name: volume, share: null }),
     )
-    // A network share that was created separately looks like a local volume in the service spec. A backup of
-    // a share with this name therefore counts too, for every node.
+    // Also accept a backup of a network share with this name, for any node. If the share's volume was created
+    // separately, the service spec makes it look like a local volume.
     return newest(volume, ({ dataId }) => ids.includes(dataId) || dataId.startsWith('share:'))
   }
   const found = new Map<string, string | null>()

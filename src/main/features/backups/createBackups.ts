@@ -75,8 +75,8 @@ export async function createBackups(
     async *run(signal, steps) {
       if (item.kind === 'missing') throw item.error
       const abandoned = item.kind === 'volume' ? item.abandoned : undefined
-      // If the service has switched to another volume, a scheduled backup of its old volume must fail.
-      // Otherwise the rule would report success while the service's current volume has no backup.
+      // Fail a scheduled backup of a volume that the service no longer uses. Otherwise the rule would report
+      // success while the service's current data has no backup.
       if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
       const backup = yield* backUp(item, { ...shared, steps }, signal)
       bytes += backup.bytes
@@ -181,7 +181,7 @@ async function* backUp(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, StoredBackup> {
   let hasStarted = false
-  // The byte count does not show whether a dump has started, because it stays at 0 while the node's
+  // Track the start explicitly. The byte count can stay at 0 after a dump has started, because the node's
   // compressor buffers its output.
   const onStart = (): void => void (hasStarted = true)
   for (let attempt = 1; ; attempt += 1) {

@@ -6,8 +6,8 @@ import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseTools {
   /**
-   * A script that writes the dump to stdout. It does not compress the dump, because the pipe would hide the
-   * dump tool's exit code.
+   * A script that writes the uncompressed dump to stdout. Piping it to a compressor would hide the dump
+   * tool's exit code.
    */
   readonly dump: string
   /** A script that stops the dump identified by the `SWARMDECK_DUMP` variable, which releases its locks. */
@@ -196,8 +196,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     env: [`MARIADB_ROOT_PASSWORD=${password}`, `MYSQL_ROOT_PASSWORD=${password}`],
     inheritedEnv: [],
     inheritsArgs: true,
-    // The temporary server must use the service's --port. The MariaDB image saves the port in the data
-    // folder, and its health check later connects to the saved port.
+    // Copy --port, because the MariaDB image saves the port in the data folder and later uses it for the
+    // service's health check.
     inheritedOptions: ['--port', '--lower-case-table-names', '--innodb-page-size'],
     folderOption: '--datadir',
     ready: [
@@ -264,8 +264,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ready: 'redis-cli ping | grep -q PONG',
     loadsFile: true,
     load: [
-      // Also write an append-only file. Redis with `appendonly yes` ignores the dump file, so without an
-      // append-only file it would start empty.
+      // Also write an append-only file. With `appendonly yes`, Redis ignores the dump file and would
+      // otherwise start empty.
       'redis-cli config set appendonly yes >/dev/null || exit',
       'while redis-cli info persistence | grep -Eq "aof_rewrite_(in_progress|scheduled):1"; do sleep 0.2; done',
       'redis-cli info persistence | grep -q aof_last_bgrewrite_status:ok || { echo "the append-only file could not be written" >&2; exit 1; }',

@@ -1,5 +1,5 @@
-// Detects backups that contain no files, tables or keys. Comparing a backup's size with the previous backup
-// is not enough, because the size barely changes if a small data set is lost.
+// Detects backups that contain no files, tables or keys. The size check alone would miss these if the data
+// set was small, because losing it barely changes the backup's size.
 import { zstdDecompressSync } from 'node:zlib'
 import type { DataKind } from '../../../shared/model/backup.ts'
 

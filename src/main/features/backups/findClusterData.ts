@@ -84,9 +84,8 @@ export const isRunningOn = ({ users }: NodeVolume): boolean =>
 export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
 
 /**
- * Avoids backing up a volume that a database dump already covers. A local volume with the same name on
- * another node holds different data, so that node stays in `volume.on` if a running container uses the volume
- * there.
+ * Leaves out data that a database dump already covers. Local volumes with the same name on other nodes hold
+ * different data, so they are still backed up if a running container uses them.
  */
 function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)

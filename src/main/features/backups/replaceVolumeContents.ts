@@ -1,6 +1,6 @@
-// Replaces the data of a local volume with a backup that has been unpacked into a staging volume. The swap
-// renames Docker's data folders, which is instant and needs no extra space. The old data moves directly to a
-// third volume and never passes through the staging volume, so the staging volume is always safe to remove.
+// Replaces a local volume's data with a backup that was unpacked into a staging volume. The swap renames
+// Docker's data folders, so it is instant and needs no extra space. The old data goes straight to a third
+// volume, so removing the staging volume can never lose it.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'

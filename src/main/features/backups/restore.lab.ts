@@ -240,8 +240,8 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     await addDestination(setup)
     await setup.close()
 
-    // Pause the restore just before it replaces the data. A restore waits for running backups, which it
-    // recognizes by container name, so create a container that is named like a backup container.
+    // Hold the restore just before it replaces the data, by faking a running backup. A restore waits for any
+    // container whose name starts with `swarmdeck-backup-`.
     const blocker = 'swarmdeck-backup-rs-blocker'
     const image = dockerOn(2, 'inspect', '-f', '{{.Image}}', containerOf(2, 'rs-crash'))
     dockerOn(2, 'create', '--name', blocker, '--volume', 'rs-crash:/data', image)

@@ -251,9 +251,8 @@ export class Restore {
     const { copies, logins } = this.#tools
     const host = await this.#tools.nodeHost(node.id, signal)
     const staging = await this.#prepare(host, signal)
-    // If the target is a network share, a file backup is uploaded directly to a staging folder on the share.
-    // A database dump is loaded into the staging volume on the node's local disk first, because the running
-    // database is still using the share.
+    // When restoring to a network share, files go directly to a staging folder there. A database dump is
+    // first loaded on the node's local disk, because the running database is still using the share.
     const folder = share === null || staging === null ? null : shareStagingFolder(staging.staging)
     const isUpload = folder !== null && server === null
     const target = {
@@ -423,8 +422,8 @@ export class Restore {
   }
 
   /**
-   * Returns true if the swap script has exited without leaving a mix of old and restored files. Returns false
-   * if that cannot be determined.
+   * Returns true only if the swap script is known to have exited without leaving a mix of old and restored
+   * files.
    */
   async #isShareIntact(host: Host, staging: Staging): Promise<boolean> {
     const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)

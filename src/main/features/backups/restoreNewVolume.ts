@@ -43,8 +43,8 @@ export async function* restoreIntoNewVolume(
     )
     if (result.status === EXIT_SHARE_HAS_FILES)
       return { state: 'skipped', detail: `${address} is not empty, so its backup was not loaded` }
-    // On an NFS export with root_squash, root may be unable to read a share that the service's user can
-    // read. The share may be intact, so this is not a failure.
+    // This is not a failure: with root_squash on an NFS export, root can be denied access to a share that
+    // works fine for the service's user.
     if (result.status === EXIT_SHARE_UNREADABLE && /permission denied|can't cd/i.test(result.output))
       return {
         state: 'skipped',

@@ -63,7 +63,7 @@ export interface RestorePlan {
   readonly server: Omit<NewServer, 'volume'> | null
   /** Where the database's service keeps its data. Null if the service is gone. */
   readonly database: DatabaseStorage | null
-  /** The services that the restore stops while it replaces the data, or switches to the new volume. */
+  /** The services that the restore either stops (in-place restore) or switches to the new volume. */
   readonly users: readonly Service[]
   readonly uses: readonly VolumeUse[]
   /** The volume that holds the current data, if it is known. */
@@ -431,8 +431,8 @@ export const toVolumeMove = (
 const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
 
 /**
- * A restore can move services to another node, away from their other volumes. Returns the spec changes to
- * check for that risk. The specs omit the restored volume, so that only the other volumes are checked.
+ * Returns the spec changes to check for data loss: a service that moves to another node leaves its other
+ * volumes behind. The restored volume is omitted, because it is not at risk.
  */
 export async function getOtherVolumeChanges(
   plan: RestorePlan,

@@ -113,8 +113,8 @@ export async function removeAbandonedStaging(
   const errors: unknown[] = []
   for (const { Name, Labels } of parseRecord(volumeList, raw, subject).Volumes) {
     const staging = parseStaging(Labels[stagingLabel] ?? '')
-    // A real staging volume has its own name in the label. Another volume can carry a copy of the label if it
-    // was restored from a backup of a staging volume. Such a volume must not be removed.
+    // Check that the label names this volume. Restoring a backup of a staging volume copies the label to an
+    // ordinary volume, which must not be removed.
     if (staging?.staging !== Name || activeStagingVolumes.has(Name)) continue
     const isFromThisProcess = Labels[scratchLabel] === scratchLabels()[scratchLabel]
     if (!isFromThisProcess && !isAbandoned(Labels, staging.createdAt)) continue

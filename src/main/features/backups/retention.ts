@@ -11,8 +11,8 @@ import { isLegacy } from './backupIdentity.ts'
 
 export const DAY_MS = 24 * 60 * 60_000
 /**
- * A size drop is reported if a backup's size is less than this fraction of the previous backup's size. The
- * difference must also be at least `MIN_DROP_BYTES`.
+ * A size drop is reported if a backup shrinks below this fraction of its previous size, and by at least
+ * `MIN_DROP_BYTES`.
  */
 const DROP_RATIO = 0.5
 const MIN_DROP_BYTES = 4096
@@ -57,8 +57,8 @@ export function findSizeDrops(series: Series): SizeDrop[] {
 }
 
 /**
- * A backup that is much smaller than the previous one suggests data loss, so retention must keep the previous
- * one. If the kept backup is unusable, the next older usable backup is kept too.
+ * Protects the last backup before each size drop, because a drop suggests data loss. If that backup is
+ * unusable, the closest usable backup before it is protected too.
  */
 export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
   new Set(

@@ -69,8 +69,7 @@ const setPauseState = async (engine: Engine, id: string, verb: 'pause' | 'unpaus
   try {
     await engineRequest(engine, request, signal)
   } catch (error) {
-    // Ignore the error if the container has exited. Also ignore it if the container is already in the requested
-    // state, which can happen after a retry.
+    // Ignore the error if the container has exited or, after a retry, is already in the requested state.
     const isDone =
       error instanceof AppError && /is (?:already|not) paused|is not running/i.test(error.message)
     if (!isDone && !(error instanceof AppError && error.code === 'engine.notFound')) throw error

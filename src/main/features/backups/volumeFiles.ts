@@ -100,8 +100,8 @@ export async function* readArchive(
   let hasOutput = false
   if (compressor !== null) {
     const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
-    // The compressor writes a few bytes even if the Docker CLI fails immediately. `batchChunks` holds those
-    // bytes back, because falling back to the Docker API works only if nothing has been yielded.
+    // The fallback to the Docker API works only if nothing has been yielded yet. The compressor writes a few
+    // bytes even if the Docker CLI fails immediately, so `batchChunks` holds those bytes back.
     const compressed = batchChunks(compressOnNode(compressor, command, signal))
     try {
       for await (const chunk of compressor.format === 'zstd'

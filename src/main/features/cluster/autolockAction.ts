@@ -45,8 +45,8 @@ export async function setAutolock(
       detail: wasOn === action.on ? `Autolock was already ${state}` : `Autolock is ${state}`,
     },
     warnings: message === null ? [] : [message],
-    // Only turning autolock on can be undone. Undoing "off" would generate a new unlock key without showing
-    // or saving it.
+    // Offer no undo for turning autolock off. Turning it back on would generate a new unlock key without
+    // showing or saving it.
     undo: action.on && !wasOn ? { kind: 'swarm.autolock', on: false, keepKey: false } : null,
     action,
   }

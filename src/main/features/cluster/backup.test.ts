@@ -1,4 +1,4 @@
-// A backup must not stop a manager while another manager is down, no matter who stopped the other manager.
+// A backup must not stop a manager while another manager is down for any reason.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'

@@ -20,9 +20,8 @@ export interface RestoreTarget {
 }
 
 /**
- * Returns the name of another connection on which the backed-up swarm is still running with a leader, or
- * null. Throws AppError `engine.conflict` if the node to restore on is one of that swarm's
- * managers.
+ * Returns the name of another connection to the backup's original swarm if that swarm still has a leader,
+ * otherwise null. Throws AppError `engine.conflict` if the target node is one of that swarm's managers.
  */
 export async function findRunningSwarm(
   { backup: { swarmId }, membership, advertise }: RestoreTarget,

@@ -18,7 +18,9 @@ interface ActionPickerProps {
   readonly cluster: ClusterSnapshot
   /** The label of the preselected action. */
   readonly initial?: string | undefined
-  /** True when adding an action to an existing rule. Hides "Scale by load", which needs a separate rule. */
+  /**
+   * True when adding an action to an existing rule. Hides "Scale based on load", which needs a separate rule.
+   */
   readonly isForExistingRule?: boolean
   /** Stacks that a rule already deploys on every new commit. A stack can have only one such rule. */
   readonly followedStacks?: readonly string[]

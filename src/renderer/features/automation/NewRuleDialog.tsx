@@ -1,5 +1,5 @@
-// The New rule dialog. The user first picks the action to automate. A service action or a backup is then
-// configured in that action's regular dialog. Any other action is configured in the rule editor.
+// The New rule dialog. The user picks an action, then configures it. Service actions and backups open their
+// usual dialogs, and all other actions open the rule editor.
 import { useState } from 'react'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'

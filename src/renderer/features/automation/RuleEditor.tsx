@@ -81,8 +81,8 @@ const findCompatibleTriggers = (actions: RuleStep['actions']) =>
 const isValidStep = (step: RuleStep): boolean => Object.keys(validateStep(step)).length === 0
 
 /**
- * Validates the whole rule and returns its trigger. The errors omit step and trigger fields, because their
- * components show their own errors.
+ * Validates the whole rule and returns its trigger. Errors in individual step and trigger fields are not
+ * returned, because those fields display their own errors.
  */
 function validateRule(
   name: string,

@@ -55,8 +55,7 @@ export function titleOf({ template, actions }: RuleStep, { services }: ClusterSn
 }
 
 /**
- * Returns a one-line summary of an action's settings, such as "To 3 replicas". Only actions that are edited
- * in a separate dialog have a summary. For all other actions, returns null.
+ * Returns a one-line summary, such as "To 3 replicas", for an action that has its own dialog. Otherwise null.
  */
 export function summaryOf(action: Action): string | null {
   if (action.kind === 'service.scale') return `To ${formatPlural(action.replicas, 'replica')}`

@@ -29,7 +29,9 @@ export function useTriggerKinds() {
 
 interface TriggerFieldsProps {
   readonly trigger: TriggerState
-  /** The service to scale, if the action scales exactly one service. The "By load" trigger requires it. */
+  /**
+   * The service to scale, if the action scales exactly one service. The "Based on load" trigger requires it.
+   */
   readonly scaleTarget?: ScaleTarget | null
   /** True once the user has submitted the form. Empty required fields show an error only after that. */
   readonly isSubmitted?: boolean

@@ -9,8 +9,8 @@ import { validateAction } from '../actions/validateAction.ts'
 export interface RuleStep {
   readonly key: number
   /**
-   * An action that holds the settings common to the whole step. It preserves those settings when the user
-   * deselects every service or node, which leaves `actions` empty.
+   * Holds the step's settings, so that they are not lost when the user deselects every service or node and
+   * `actions` becomes empty.
    */
   readonly template: Action
   /** One action for each selected service or node. The actions may be invalid while the user is editing. */
@@ -77,8 +77,8 @@ export function withTargets(
   }
   const actions = targets.map((target) => {
     const action = step.actions.find((each) => targetOfAction(each) === target) ?? create(target)
-    // Each drain action gets the step's other nodes in `together`, so that tasks do not move to a node that
-    // is also draining.
+    // List the step's other nodes in `together`, so that tasks do not move to a node that is also being
+    // drained.
     return action.kind === 'node.drain'
       ? { ...action, together: targets.filter((each) => each !== target) }
       : action

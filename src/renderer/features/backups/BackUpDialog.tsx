@@ -111,8 +111,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       stack: initial?.stack,
       meanwhile: initial?.meanwhile ?? 'run',
       secretValues: initial?.secretValues ?? false,
-      // Images are included by default, except in an existing rule. Only an existing rule has
-      // `initial.destination`.
+      // Include images by default, but not when editing a saved rule (which already has a destination).
       images: initial?.images ?? !initial?.destination,
       deletesOlder: false,
       copies: initial?.keep?.copies ?? 7,
@@ -147,8 +146,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? defaultDestination?.name ?? ''
-  // The `secretValues` and `images` options require an encrypted destination. If the destination cannot be
-  // read but the rule already uses either option, assume encryption, so that saving does not turn them off.
+  // If the destination is not in the list, infer encryption from `secretValues` and `images`, which both
+  // require it. Otherwise, saving the rule would turn those options off.
   const isEncrypted =
     destinations.find(({ name }) => name === destination)?.encrypted ??
     Boolean(initial?.secretValues || initial?.images)

@@ -99,8 +99,8 @@ export function ClusterPage() {
   )
 }
 
-// After a swarm is restored, Docker may still give new managers the old address of the restored manager.
-// This notice explains the risk and offers to update the address.
+// After a restore, Docker may still direct new managers to the restored node's old address. This notice
+// explains the risk and offers to update the address.
 
 function OldAddressNotice({
   old: { nodeId, name, told: recordedAddress, now: currentAddress },

@@ -154,10 +154,7 @@ function JoinCommand({
     return () => clearTimeout(timer)
   }, [copied])
 
-  /**
-   * Fetches the join command with the full token and passes it to `handle`, unless the component has
-   * unmounted.
-   */
+  /** Fetches the join command with the full token. Calls `handle` only if the component is still mounted. */
   const withCommand = async (handle: (line: string) => Promise<void> | void) => {
     const signal = unmount.current?.signal
     try {

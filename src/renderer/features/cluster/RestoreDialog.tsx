@@ -20,10 +20,7 @@ export interface RestoreDialogProps {
   readonly control: DialogControl
 }
 
-/**
- * The dialog lists the backups of all swarms, not just this node's swarm, because a backup can be restored on
- * a node that never belonged to that swarm.
- */
+/** Lists the backups of all swarms, because a backup can be restored on a node outside its original swarm. */
 export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   const client = useClient()
   const backups = useQuery(backupsQuery(client, null))

@@ -40,8 +40,8 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
 
   /** Reapplies the user's edits to the latest settings. */
   const reload = async () => {
-    // Do not reload while the form is invalid, because its edits cannot be reapplied. Updating only the
-    // baseline (`from`) would make the form's outdated values look like user edits.
+    // An invalid form's edits cannot be reapplied, so skip the whole reload. If `from` were updated but the
+    // form were not, the form's old values would look like user edits.
     if (edited === undefined) return
     const { settings: latest } = await client.swarm.details({ connectionId })
     form.set(settingsFormOf(rebaseSettings(edited, from, latest)))

@@ -69,8 +69,8 @@ export class PreviewReconciler {
   readonly #lastStarted = new Map<string, string>()
 
   /**
-   * The apps that received a webhook while they were being deployed, for example after a merge. The next poll
-   * of such an app bypasses the pull request cache.
+   * Apps that received a webhook during a deploy, for example after a merge. Their next poll reads fresh pull
+   * requests instead of using the cache.
    */
   readonly #pendingWebhooks = new Set<string>()
 
@@ -231,7 +231,9 @@ export class PreviewReconciler {
     return missing
   }
 
-  /** If the commit failed earlier and should not be retried now, returns the error message. Otherwise null. */
+  /**
+   * Returns the error from the last attempt to deploy this commit, or null if the commit may be deployed now.
+   */
   #findEarlierFailure(connectionId: string, name: string, commit: string): string | null {
     const rejection = this.#rejected.get(`${connectionId} ${name}`)
     if (rejection?.commit === commit && Date.now() - rejection.at < RETRY_DELAY_MS) return rejection.why

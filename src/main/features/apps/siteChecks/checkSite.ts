@@ -70,8 +70,8 @@ export async function checkSite(
     ? noDiagnostics
     : await collectDiagnostics(probe, site, target, state, tools, limit)
   signal.throwIfAborted()
-  // A certificate that differs from the swarm's suggests that DNS points to the wrong server, but a CDN also
-  // serves its own certificate. To avoid false alerts, background checks accept any trusted certificate.
+  // Background checks skip the certificate comparison if the site's certificate is trusted. A CDN serves its
+  // own certificate, and the mismatch would raise a false "DNS points elsewhere" alert.
   const mayBeCdn = history !== undefined && response?.certificate?.trusted === true
   const check = diagnoseSite(
     probe,

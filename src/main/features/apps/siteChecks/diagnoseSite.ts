@@ -193,8 +193,8 @@ export function diagnoseSite(
   }
 
   const { code, certificate: servedCertificate, isPlain404 } = probe
-  // An address outside the swarm does not prove that DNS is wrong, because a router or load balancer may
-  // forward the traffic. In that case, the domain serves the same certificate as this swarm's Traefik.
+  // An address outside the swarm may be a router or load balancer that forwards to Traefik. Use the
+  // certificate to tell: a forwarded request gets Traefik's certificate, but an unrelated server has its own.
   const isOtherServer =
     isOtherAddress &&
     (diagnostics.matchesOurCertificate === false ||

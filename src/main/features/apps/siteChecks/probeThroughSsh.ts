@@ -33,8 +33,8 @@ export async function probeThroughSsh(
     const address = addresses.find((each) => isIP(each) === 4) ?? addresses[0]
     if (address !== undefined) return { address }
     return (options.resolve ?? resolveLocally)(name).catch((error: unknown) => {
-      // The name may exist only in the manager's network. Pass on the local lookup error only if getent on
-      // the manager also reported "not found" (exit code 2).
+      // A failed local lookup is inconclusive, because the name may exist only in the manager's network.
+      // Report it only if the manager could not find the name either (getent exit code 2).
       throw output?.code === 2 ? error : new Error('The manager could not resolve the hostname.')
     })
   }

@@ -1,6 +1,5 @@
-// Receives Git webhook requests and saves each delivery to the database. Each cluster has one webhook. The
-// commit poller, which may run in another process, then immediately checks the repository that sent the
-// delivery.
+// Receives Git webhooks (one endpoint per cluster). Deliveries are saved to the database, where the commit
+// poller can see them even from another process. The poller then checks the repository immediately.
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'

@@ -22,8 +22,8 @@ interface LinkInput {
 }
 
 /**
- * For each volume and database, chooses the backup that the cluster definition will reference. If this run
- * failed to back up an item, uses that item's most recent backup and still reports the item as missing.
+ * Chooses which backup of each volume and database the cluster definition refers to. If an item failed in
+ * this run, it is reported as missing and its previous backup is used.
  */
 export function findDataBackupsForDefinition({
   plan,

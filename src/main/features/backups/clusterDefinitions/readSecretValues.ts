@@ -49,7 +49,7 @@ async function listTasks(
 }
 
 /**
- * Reads secret values from running containers, or else through a temporary service.
+ * Reads secret values from running containers, with a temporary service as the fallback.
  * @param warn called if the temporary service cannot be removed, even after a cancellation
  * @returns the base64-encoded values by secret ID, and a `problem` if some could not be read
  */

@@ -18,8 +18,8 @@ const MAX_PARTS = 10_000
 const MIN_PART_BYTES = 32 * MIB
 const MAX_PART_BYTES = 512 * MIB
 /**
- * Safety margin for choosing the part size. The upload stays within S3's limit on the number of parts even if
- * it grows to this multiple of its estimated size.
+ * An upload can be this many times larger than estimated and still stay within S3's limit on the number of
+ * parts.
  */
 const GROWTH_FACTOR = 4
 /**
@@ -86,8 +86,8 @@ export function createS3Storage(
     if (deleteMarker !== true) return
     try {
       const versions = (await withRetries(signal, (s3) => s3.listObjectVersions(key))) ?? []
-      // Remove the delete markers last. If an old version cannot be deleted, the marker must remain, or S3
-      // would show that version as the current object again.
+      // Remove the delete markers last. Otherwise, an old version that cannot be deleted would reappear as
+      // the current object.
       const ordered = versions.toSorted(
         (a, b) => Number(a.IsDeleteMarker === true) - Number(b.IsDeleteMarker === true),
       )

@@ -73,7 +73,7 @@ export function createImporter(folder: string): () => Promise<void> {
     }))
 }
 
-/** Throws unless the file is a complete manager backup. `stem` is the file name without its extension. */
+/** Throws if the file is not a complete manager backup. `stem` is the file name without its extension. */
 async function buildManifest(path: string, stem: string): Promise<Manifest> {
   const file = await open(path, 'r')
   try {
@@ -103,7 +103,9 @@ const files = {
 const wantedPaths: ReadonlySet<string> = new Set(Object.values(files))
 const peers = z.array(z.object({ node_id: z.string(), addr: z.string() }))
 
-/** Reads the whole archive, so that a partly copied file is rejected. Throws unless it holds a manager's state. */
+/**
+ * Reads the whole archive, so that a partly copied file is rejected. Throws if it contains no manager state.
+ */
 async function readArchiveMetadata(bytes: AsyncIterable<Uint8Array>): Promise<ArchiveMetadata> {
   const textByPath = new Map<string, string>()
   let hasRaft = false

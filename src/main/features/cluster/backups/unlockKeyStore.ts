@@ -56,8 +56,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
   const lockedBackups = async (swarmId: string): Promise<string[]> =>
     (await backups.list()).filter((each) => each.autolock && each.swarmId === swarmId).map(({ id }) => id)
   /**
-   * Stores a copy of the swarm's current unlock key for each of its backups. A backup that already has a
-   * stored key keeps it, because the backup was made with that key.
+   * Copies the swarm's current unlock key to each backup that has no stored key yet. An existing key is never
+   * replaced, because the backup was made with it.
    */
   async function copyKeyToBackups(swarmId: string): Promise<void> {
     for (const id of await lockedBackups(swarmId)) secrets.copy(owners.swarm(swarmId), owners.backup(id))
@@ -81,8 +81,8 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         const previousKey = current(swarmId)
         if (previousKey !== key) await copyKeyToBackups(swarmId)
         if (previousKey !== null && previousKey !== key) await saveFallback(swarmId, previousKey)
-        // Without a keychain, `secrets.save` holds the new key only in memory. It leaves any older key that
-        // the desktop app saved on disk, because that may be the only persistent copy.
+        // Without a keychain, the new key is saved only in memory. If the desktop app saved an older key on
+        // disk, that key is not deleted, because it may be the only persistent copy.
         await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },
