@@ -74,7 +74,7 @@ test.describe('on new servers', () => {
       await expect(dialog.button('Close')).toBeDisabled()
       await screen.page.keyboard.press('Escape')
       await expect(page.key).toBeVisible()
-      await dialog.root.getByLabel('I have stored it').check()
+      await dialog.root.getByLabel('I have stored the key').check()
       await dialog.button('Close').click()
       await expect(dialog.root).toBeHidden()
       await expect(page.autolock).toBeChecked()

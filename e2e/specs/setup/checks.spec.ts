@@ -41,7 +41,7 @@ test(
     await page.getByRole('switch', { name: /^Autolock/ }).press('Space')
     await setup.run()
     await expect(page.getByText(/^SWMKEY-1-/)).toBeVisible({ timeout: 300_000 })
-    await page.getByRole('checkbox', { name: 'I have stored it' }).click()
+    await page.getByRole('checkbox', { name: 'I have stored the key' }).click()
     await page.getByRole('main').getByRole('button', { name: 'Close' }).click()
     await setup.expectReady()
     expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)

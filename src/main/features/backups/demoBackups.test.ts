@@ -81,7 +81,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
   const node = { connectionId, node: 'demo-node1' }
   const { findings } = await demo.app.handlers.nodes.failure(node, context)
   expect(findings.map(({ detail }) => detail).join()).toMatch(
-    /monitoring_prometheus of monitoring_prometheus \(backup of [\d-]+ [\d:]+ UTC\)/,
+    /monitoring_prometheus of monitoring_prometheus \(last backup: [\d-]+ [\d:]+ UTC\)/,
   )
   const details: string[] = []
   for (const name of ['auth_db', 'shop_cache', 'monitoring_prometheus'])

@@ -64,7 +64,7 @@ it('requires saving the unlock key before continuing if autolock is on', async (
   })
   expect(await screen.findByText('SWMKEY-1-abc')).toBeVisible()
   expect(screen.getByRole('button', { name: 'Close' })).toBeDisabled()
-  await userEvent.click(screen.getByRole('checkbox', { name: 'I have stored it' }))
+  await userEvent.click(screen.getByRole('checkbox', { name: 'I have stored the key' }))
   await userEvent.click(screen.getByRole('button', { name: 'Close' }))
   await waitFor(() => expect(page.path()).toBe('/c/c1/overview'))
 })
