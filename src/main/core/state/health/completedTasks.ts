@@ -6,7 +6,7 @@ import { getSlotKey } from '../taskOrder.ts'
 
 /**
  * Returns the completed tasks that are the newest in their slot. Returns nothing for jobs, because Docker
- * already counts their completed tasks.
+ * already counts their completed tasks, or for services that always restart their tasks.
  */
 export function findCompletedTasks(
   service: Pick<Service, 'mode' | 'restart'>,
