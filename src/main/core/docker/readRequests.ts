@@ -16,7 +16,7 @@ export interface ReadRequest {
   readonly query?: Readonly<Record<string, QueryValue>>
   /** Names the requested object in error messages, for example `service web`. */
   readonly about: string
-  /** Overrides the default timeout for slow endpoints. */
+  /** Set this if the endpoint needs more time than the default timeout allows. */
   readonly timeoutMs?: number
 }
 

@@ -1,10 +1,10 @@
+import { AppError } from '../../../shared/errors.ts'
+import { toAppError } from './toAppError.ts'
+
 /**
  * Converts a request error to an AppError, replacing Docker's message if it is verbose or vague.
  * @param subject names the requested object in the message, for example `service web`
  */
-import { AppError } from '../../../shared/errors.ts'
-import { toAppError } from './toAppError.ts'
-
 export function toSwarmError(error: unknown, subject: string): AppError {
   if (error instanceof AppError) return error
   const message = error instanceof Error ? error.message : ''

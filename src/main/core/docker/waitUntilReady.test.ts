@@ -1,4 +1,3 @@
-/** A dummy engine. The tests never send a request to it. */
 import Dockerode from 'dockerode'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
@@ -6,6 +5,7 @@ import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Engine } from './engine.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 
+/** A dummy engine. The tests never send a request to it. */
 const engine: Engine = { docker: new Dockerode(), apiVersion: '1.51', engineVersion: '28.5.1' }
 const never = new AbortController().signal
 const lost = new AppError('link.lost', 'The connection to node1 was lost.')

@@ -1,6 +1,6 @@
-/** Dependencies for opening connections. `env` holds environment variables such as SSH_AUTH_SOCK. */
 import type { AppDeps, Log } from '../deps.ts'
 
+/** Dependencies for opening connections. `env` holds environment variables such as SSH_AUTH_SOCK. */
 export interface TransportDeps {
   readonly homeDir: string
   readonly env: Readonly<Record<string, string | undefined>>

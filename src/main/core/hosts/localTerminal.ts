@@ -1,7 +1,3 @@
-/**
- * Opens a terminal on this computer. Node cannot allocate a TTY, so this uses `script` from util-linux.
- * @throws AppError host.noShell if `script` is not available
- */
 import { Duplex } from 'node:stream'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -10,6 +6,10 @@ import { startProcess } from '../platform/processes.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { HostTerminal } from './host.ts'
 
+/**
+ * Opens a terminal on this computer. Node cannot allocate a TTY, so this uses `script` from util-linux.
+ * @throws AppError host.noShell if `script` is not available
+ */
 export async function openLocalTerminal(
   argv: readonly string[],
   { cols, rows }: TerminalSize,

@@ -215,7 +215,7 @@ export class LogFollower {
   ): Promise<void> {
     const { kind, id, writer } = stream
     const since = toUnixSeconds(from - CLOCK_SKEW_MS)
-    // If the stream is new or was interrupted only briefly, the end of the log contains all missing lines.
+    // A new or briefly interrupted stream can catch up by reading only the tail of the log.
     const isRecent = stream.newest - from < RECENT_GAP_MS && Date.now() - stream.completeAt < RECENT_GAP_MS
     const request = {
       kind,

@@ -10,15 +10,15 @@ const RETRY_INTERVAL_MS = 500
 export const isManagerTimeout = (error: unknown): boolean =>
   error instanceof Error &&
   (/deadline ?exceeded/i.test(error.message) ||
-    // `toSwarmError` wraps Docker's deadline error in an AppError with the code `timeout`. Unwrap only that
-    // code, because a failed swarm join has the same cause but is not a manager timeout.
+    // `toSwarmError` puts Docker's deadline error in `cause`. Check the code too, because a failed swarm join
+    // can wrap the same error.
     (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))
 
 /** Whether the error means that the swarm has no leader or that a request to the managers timed out. */
 export const isLeaderless = (error: unknown): boolean =>
   isManagerTimeout(error) || (error instanceof AppError && error.code === 'swarm.noQuorum')
 
-/** One timeout per attempt. After these attempts, a final attempt runs without a timeout. */
+/** The timeouts of the first four attempts. The fifth and last attempt has no timeout. */
 const ATTEMPT_TIMEOUTS_MS = [2_500, 2_500, 3_000, 4_000]
 
 /**

@@ -100,7 +100,7 @@ export function clusterHandlers(
 /** For a stack-scoped token, this many recent events are read and then filtered by stack. */
 const MAX_SCANNED_EVENTS = 5000
 
-/** Markers for gaps in the recorded history are visible to every caller. */
+/** Events of type `record` mark gaps in the history. Every caller may see them. */
 function isInScope(scope: TokenStackScope, connectionId: string, { type, actorName }: SwarmEvent): boolean {
   if (type === 'node' || type === 'other') return false
   return (

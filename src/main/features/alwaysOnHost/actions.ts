@@ -54,7 +54,7 @@ export class Moves {
       },
       start: async (action, signal) => {
         if (this.#isRunning)
-          throw new AppError('engine.conflict', 'Another move to the always-on host is running.', {
+          throw new AppError('engine.conflict', 'Rules are already being moved to the always-on host.', {
             hint: 'Wait until that move has finished.',
           })
         this.#isRunning = true

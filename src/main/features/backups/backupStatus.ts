@@ -18,7 +18,7 @@ import { isSizeDrop, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 export interface BackupRule {
   readonly name: string
-  /** An empty list means all data that is not excluded. */
+  /** If the list is empty, the rule backs up everything except data that is excluded from backups. */
   readonly sources: readonly DataSource[]
   /** If `sources` is empty, the rule backs up only this stack's data. */
   readonly stack?: string | undefined

@@ -421,10 +421,7 @@ export class Restore {
     }
   }
 
-  /**
-   * Returns true only if the swap script is known to have exited without leaving a mix of old and restored
-   * files.
-   */
+  /** Checks that the share does not hold a mix of old and restored files. Returns false if unsure. */
   async #isShareIntact(host: Host, staging: Staging): Promise<boolean> {
     const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
     try {

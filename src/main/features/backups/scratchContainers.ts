@@ -14,7 +14,7 @@ import { MOVE_HELPER_PREFIX } from '../storage/index.ts'
 
 export const scratchLabel = 'swarmdeck.backup-scratch'
 /**
- * Lists the IDs of the containers that were paused for a backup. This label is set on a temporary container.
+ * A label on the backup's temporary container. Its value lists the containers that the backup paused, by ID.
  */
 const pausedLabel = 'swarmdeck.backup-paused'
 /** Marks containers that must run to completion, even if the process that started them has exited. */

@@ -53,8 +53,8 @@ export async function setAutolock(
 }
 
 /**
- * Rotates the unlock key, and saves the new key if the old key was saved. The old key is kept as long as an
- * unreachable manager still needs it.
+ * Rotates the unlock key. If Swarmdeck has a saved key for this swarm, it saves the new key too. Unreachable
+ * managers still need the old key, so that key is kept until they return.
  * @throws AppError `engine.conflict` if autolock is off
  */
 export async function rotateUnlockKey(

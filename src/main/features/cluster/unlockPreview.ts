@@ -1,7 +1,3 @@
-/**
- * Throws AppError `engine.conflict` if the node is not locked, `swarm.none` if it is not in a
- * swarm, and `input.invalid` if no key is given or saved.
- */
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
@@ -11,6 +7,10 @@ import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 import { notLockedError, type UnlockAction } from './unlockAction.ts'
 import type { ClusterTools } from './clusterTools.ts'
 
+/**
+ * Throws AppError `engine.conflict` if the node is not locked, `swarm.none` if it is not in a
+ * swarm, and `input.invalid` if no key is given or saved.
+ */
 export async function unlockPreview(
   engine: Engine,
   action: UnlockAction,

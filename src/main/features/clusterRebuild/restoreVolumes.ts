@@ -94,7 +94,7 @@ export function restoreVolumeStep(
       const spec = specs.get(backup.kind === 'volume' ? (services[0] ?? '') : backup.name)
       if (backup.kind !== 'volume' && spec === undefined)
         throw new AppError('engine.conflict', `The database ${backup.name} is not part of this restore.`, {
-          hint: 'Restore the database’s backup on the Backups page.',
+          hint: 'Restore the database separately, on the Backups page.',
         })
       const server =
         backup.kind === 'volume' || spec === undefined

@@ -31,7 +31,7 @@ export class NodeCollector {
     this.#open = open
   }
 
-  /** The last two readings. They stay available even while the node cannot be read. */
+  /** The last two readings. They stay available if a later poll fails. */
   get span(): ReadingPair | null {
     return this.#span
   }

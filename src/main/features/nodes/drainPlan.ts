@@ -169,8 +169,8 @@ export function* planMoves(
     }
     return moves
   }
-  // Nodes that are drained together compete for capacity. They are planned in ID order, so first reserve
-  // capacity for the tasks of the earlier nodes.
+  // Tasks from all drained nodes compete for the remaining capacity. Tasks from nodes with a lower ID are
+  // placed first.
   for (const id of earlierNodeIds(context)) yield* movesFrom(id)
   const moves = yield* movesFrom(node.id)
   capacity.releaseAll()

@@ -32,8 +32,8 @@ export function repairsOf(
   { repairs }: Pick<SetupChoices, 'repairs'>,
   isNewSwarm = true,
 ): Repair[] {
-  // Restricting the swarm ports silently blocks any server that is later added with the Docker CLI. That fix
-  // is therefore preselected only if the swarm is new or its ports are already restricted.
+  // Preselect the port restriction only if the swarm is new or already restricted. The restriction silently
+  // blocks any server that is later added with the Docker CLI.
   const restrictsPorts = isNewSwarm || checks.some(({ facts }) => facts?.hasPortRules === true)
   const names = new Map(checks.map(({ machineId, facts }) => [machineId, facts?.hostname ?? machineId]))
   const found = new Map<string, Repair>()

@@ -121,7 +121,7 @@ export function planSteps(
           id: 'restrict',
           kind: 'restrict',
           machineId: null,
-          title: 'Restrict the swarm ports to the nodes',
+          title: 'Allow only nodes to reach the swarm ports',
           commands: restrictCommands,
           needs: [verifyStepId],
         })

@@ -109,7 +109,7 @@ export function runDeploySteps(
         })
         if (sent === null) return stoppedBeforeResponse
         const { id, warnings } = sent.value
-        // Without new credentials, the service keeps its current ones as long as the registry is the same.
+        // The service can reuse its stored credentials if the image's registry has not changed.
         const keepsCurrentCredentials = live !== null && getCredentialSource(live, imageOf(spec)) === 'spec'
         if (credentials !== null || !keepsCurrentCredentials)
           callbacks.onCredentialsChange?.(id, credentials ?? '')

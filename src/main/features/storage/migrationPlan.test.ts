@@ -95,7 +95,7 @@ describe('a share that gets new mount options', () => {
       'data and its data will be kept.',
     ])
     expect(result.note).toBe(
-      'You can undo this by migrating back to the old options. Both volumes use the same files.',
+      'You can undo this by migrating again with the old mount options. Both volumes use the same files.',
     )
   })
 

@@ -204,6 +204,6 @@ function describeUndo(
   { volume, name }: MigrateAction,
 ): string {
   return instances.length > 0 && inPlace.length === instances.length
-    ? 'You can undo this by migrating back to the old options. Both volumes use the same files.'
+    ? 'You can undo this by migrating again with the old mount options. Both volumes use the same files.'
     : `You can undo this by migrating ${name} back to ${volume} without copying the data. Data written after this migration will stay in ${name}.`
 }

@@ -265,7 +265,7 @@ function collectServiceDefinitions({ stack, file, node: root }: RuleContext): re
     const service = keyOf(pair.key)
     if (!isNode(pair.value) || service.startsWith('x-')) return []
     const expanded = file.expand(pair.value)
-    // `web: !reset null` counts as a definition, because it removes the service from earlier files.
+    // Do not skip `web: !reset null`. It removes a service that an earlier file defined.
     const node = !isMap(expanded) && getMergeTag(expanded) === '!reset' ? createResetNode() : expanded
     if (!isMap(node)) return []
     const location = { path: `services.${service}`, service, node, key: pair.key }

@@ -50,7 +50,7 @@ async function listTasks(
 
 /**
  * Reads secret values from running containers, with a temporary service as the fallback.
- * @param warn called if the temporary service cannot be removed, even after a cancellation
+ * @param warn called if the temporary service cannot be removed. It can also be called after a cancellation.
  * @returns the base64-encoded values by secret ID, and a `problem` if some could not be read
  */
 export async function readSecretValues(

@@ -1,4 +1,3 @@
-/** A healthy server with a unique address, unless overridden. */
 import { describe, expect, it } from 'vitest'
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import { compareMachines } from './compareServers.ts'
@@ -10,6 +9,7 @@ import {
 import { findingsOf } from './machine/inspectMachine.ts'
 import type { ComparisonContext } from './probes.ts'
 
+/** A healthy server with a unique address, unless overridden. */
 function check(
   id: string,
   engineOptions: EngineOptions = {},

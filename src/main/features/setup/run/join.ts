@@ -131,7 +131,7 @@ async function sendJoin(
 }
 
 /**
- * Gives a manager's interrupted join time to finish. Forcing the manager to leave right away would be risky,
+ * Waits for a manager's interrupted join to finish. Forcing the manager to leave right away would be risky,
  * because it may already count toward the quorum.
  */
 async function waitForPendingJoin(

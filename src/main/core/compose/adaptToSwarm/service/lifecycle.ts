@@ -136,7 +136,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
     effect: isOneOff ? 'changed' : 'asked',
     title: (choice) =>
       choice.way === 'once'
-        ? 'The restart policy becomes “on-failure” so that the service runs once'
+        ? 'The restart policy becomes “on-failure”, so the service is not restarted after it succeeds'
         : 'The service is restarted whenever it exits',
     reason: isOneOff
       ? 'Other services wait for this service to complete. By default, Swarm would restart it indefinitely.'

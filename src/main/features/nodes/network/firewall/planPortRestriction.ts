@@ -39,8 +39,9 @@ interface RestrictionOptions {
 }
 
 /**
- * Inspects the nodes without changing them. Throws AppError `nodeLink.none` if Swarmdeck cannot
- * run commands on a ready node. Throws AppError `host.rootNeeded` if it has root access to none of the selected nodes.
+ * Inspects the nodes without changing them.
+ * @throws AppError `nodeLink.none` if any ready node cannot run commands
+ * @throws AppError `host.rootNeeded` if root access is missing on every selected node
  */
 export async function planPortRestriction(
   engine: Engine,
