@@ -115,7 +115,7 @@ test(
       ['api', ''],
     ] as const) {
       const tag = tagOf(name)
-      const build = adapted(new RegExp(`${name}: The build `))
+      const build = adapted(new RegExp(`${name}: The “build” `))
       await build.getByRole('textbox').fill(tag)
       await build.getByRole('button', { name: `Build ${tag}…` }).click()
       const dialog = page.getByRole('dialog')
