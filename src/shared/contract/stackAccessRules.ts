@@ -35,7 +35,7 @@ export const filterByStack = {
     all.filter((each) => isInStackScope(scope, each)),
 }
 
-/** Each secret or config lists the services that use it. This hides services outside the token's stacks. */
+/** Removes services outside the token's stacks from a secret's or config's list of users. */
 export const filterObjectUsers = (
   object: SwarmObject,
   scope: TokenStackScope,

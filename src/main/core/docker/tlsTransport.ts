@@ -172,8 +172,8 @@ function toTlsError(
         cause,
       },
     )
-  // Detect a server that does not use TLS. The error code is enough after a failed read. After a failed
-  // write, Node reports only EPROTO, so check the message too.
+  // Detect a server that does not use TLS. Check the message as well as the error code, because Node
+  // gives a failed write only the generic code EPROTO.
   if (
     !secured &&
     /wrong.version.number|http.request|packet.length.too.long|unexpected.eof/i.test(

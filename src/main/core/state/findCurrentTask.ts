@@ -2,8 +2,8 @@
 import type { Task } from '../../../shared/model/task.ts'
 
 /**
- * Returns the task if it is still running. For a stopped task, returns its running replacement, or the task
- * itself if there is none. `lastSeen` identifies the slot if Docker has already pruned the task.
+ * Returns the task if it is still running. For a stopped task, returns its running replacement. Falls back to
+ * the stopped task. `lastSeen` identifies the slot if Docker has already pruned the task.
  */
 export function findCurrentTask(tasks: readonly Task[], id: string, lastSeen: Task | null): Task | null {
   const match = tasks.find((task) => task.id === id) ?? null
