@@ -18,7 +18,7 @@ import { Windows } from './windows.ts'
 
 /** How long to wait for the system tray, which can start later than Swarmdeck at login. */
 const TRAY_WAIT_SECONDS = 10
-/** How long to wait for the page's script to be served before loading the backend anyway. */
+/** The window's script loads first, then the backend. This is the longest time that the backend waits. */
 const PAGE_HEAD_START_MS = 1000
 
 interface ShellOptions {

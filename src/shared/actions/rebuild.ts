@@ -3,10 +3,7 @@ import { z } from 'zod'
 import { maskValues } from './apps.ts'
 import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 
-/**
- * Identifies the backup of the cluster's configuration. `copy` is the path of its manifest at the backup
- * destination.
- */
+/** Identifies a saved cluster definition by its backup destination and manifest path (`copy`). */
 const definitionFields = { destination: reference, copy: z.string().min(1).max(2000) }
 
 export const rebuildScope = z.discriminatedUnion('kind', [

@@ -17,7 +17,9 @@ export function singleFlag(field: SingleField, value: unknown): string[] {
   return [flag, kind === 'choice' ? textOf(value) || unset : settingKinds[kind].flag(value)]
 }
 
-/** For a list setting, `-rm` flags are generated only if the change includes the previous value in `from`. */
+/**
+ * Removal flags such as `--mount-rm` need the previous list, so they are omitted if `change.from` is not set.
+ */
 export function settingFlags(change: ServiceChange): string[] {
   switch (change.field) {
     case 'image':

@@ -7,8 +7,8 @@ export interface PruneOptions {
   /** `untagged` removes only images left over from builds. */
   readonly images: 'unused' | 'untagged' | 'none'
   /**
-   * If true, also removes two riskier kinds of image: images that no task is known to have used, and images
-   * that are not in any registry.
+   * Whether to also remove images that may be hard to replace. These are images that are not in a registry,
+   * or that have no known connection to a swarm task.
    */
   readonly uncertain: boolean
   readonly buildCache: boolean

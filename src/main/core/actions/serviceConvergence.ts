@@ -46,7 +46,7 @@ type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
   /** Time since the last progress. */
   readonly idleMs: number
   readonly runningTasks: string
-  /** Slots whose task completed and will not be restarted. */
+  /** The slots of completed tasks that Swarm will not restart. */
   readonly completedSlots: ReadonlySet<string>
   /** The word after the task count, such as `running` in `2 of 3 running`. */
   readonly stateLabel: string

@@ -111,10 +111,7 @@ const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
   }
 }
 
-/**
- * The minimum time between batch requests. It is slightly longer than the poll interval, so that each batch
- * collects a poll from every watched service.
- */
+/** Slightly longer than the poll interval, so that every watched service is included in each batch. */
 const BATCH_INTERVAL_MS = 1200
 const READ_TIMEOUT_MS = 25_000
 

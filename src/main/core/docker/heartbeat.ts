@@ -31,8 +31,7 @@ const RESUME_SILENCE_MS = 2_000
  * Starts pinging Docker and returns a function that stops the pings.
  * @param onBeat Called with the round-trip time of each ping.
  * @param onDead Called once if the connection is dead. The heartbeat then stops.
- * @param options.onResume Reports that the computer woke up or changed networks, which triggers an extra
- * ping.
+ * @param options.onResume Subscribes to wake-up and network change events. Each event triggers an extra ping.
  */
 export function startHeartbeat(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,

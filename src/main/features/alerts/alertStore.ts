@@ -127,9 +127,8 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // Save the default rules if this is a new installation (it has no connections). If `readSettings` later
-  // finds no settings, the installation must be an upgraded one. It then uses the old rule names, which match
-  // the alert history.
+  // Save the default rules only in a new installation, which has no connections yet. Upgraded installations
+  // keep the rule names of earlier releases, because their alert history uses those names.
   write(
     'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),

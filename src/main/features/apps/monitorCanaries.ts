@@ -17,7 +17,7 @@ const POLL_INTERVAL_MS = 15_000
  * instantly.
  */
 const PROMOTE_AFTER_MS = 30 * 60_000
-/** Actions can take minutes, so the same action is not started again within this time. */
+/** The delay is long because the previous attempt may still be running. */
 const RETRY_DELAY_MS = 15 * 60_000
 /** Error lines in a canary's log can trigger a rollback only if they exceed this rate. */
 const TOLERATED_ERRORS_PER_MINUTE = 10

@@ -49,8 +49,8 @@ export function computeCoverage(
     const ids = [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].map((node) =>
       dataIdOf({ source: { kind: 'volume', volume, node }, name: volume, share: null }),
     )
-    // Also accept a backup of a network share with this name, for any node. If the share's volume was created
-    // separately, the service spec makes it look like a local volume.
+    // A volume that looks local in the service spec can be a network share, created with `docker volume
+    // create`. A share backup with the same name therefore counts too.
     return newest(volume, ({ dataId }) => ids.includes(dataId) || dataId.startsWith('share:'))
   }
   const found = new Map<string, string | null>()

@@ -21,7 +21,7 @@ export type StartEngineAction = ActionOf<'swarm.startEngine'>
 const RESPONSE_TIMEOUT_MS = 2 * 60_000
 const LOG_TIMEOUT_MS = 10_000
 const STARTUP_CHECK_DELAY_MS = 2000
-/** `inspectRaftNode` requires a data directory. Any value works here, because only the init system is read. */
+/** A placeholder for a required argument. Detecting the init system does not depend on this path. */
 const defaultRootDir = '/var/lib/docker'
 
 /** Throws AppError `engine.failed` if the init system is unknown. `host.*`, `nodeLink.*` and `ssh.*` are passed on. */

@@ -39,8 +39,8 @@ export interface ProjectBundle {
   /** The images to pull. Includes the base images of the Dockerfiles in the uploaded folder. */
   readonly images: readonly string[]
   /**
-   * Dockerfile paths, relative to the project folder. The files may not exist. The path `.` stands for a
-   * Dockerfile that is inline or outside the project.
+   * Dockerfile paths, relative to the project folder. They are not checked for existence. An inline
+   * Dockerfile, or one outside the project, is listed as `.`.
    */
   readonly dockerfiles: readonly string[]
   readonly files: number

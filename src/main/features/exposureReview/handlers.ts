@@ -26,8 +26,8 @@ const FIREWALL_ACTIONS = new Set<Operation['action']['kind']>([
   'swarm.addMachines',
 ])
 /**
- * Maps a finding ID to the resources (such as ports or networks) that the finding covered when it was
- * dismissed. The finding reappears if it affects any other resource.
+ * The dismissed findings by ID, each with the ports, networks or other resources that it affected. A finding
+ * reappears if it affects a new resource.
  */
 const dismissalsSchema = z.record(z.string(), z.array(z.string()))
 

@@ -33,7 +33,7 @@ export interface PreparedImage {
    * would stop running tasks.
    */
   readonly check: (before: RawSpec) => void
-  /** Returns the spec with this image, its digest and its platforms. */
+  /** Returns a copy of the spec that uses the new image, including the image's digest and platforms. */
   readonly applyTo: (spec: RawSpec) => RawSpec
   /** The credentials to send. If undefined, the service keeps its current credentials. */
   readonly registryAuth: string | undefined

@@ -103,7 +103,7 @@ function BackupPicker({ backups, isRefreshing, onRefresh, onChoose, onClose }: B
       <ImportHint isRefreshing={isRefreshing} onRefresh={onRefresh} />
       <div className={classes.foot}>
         <span className={classes.note}>You can review the changes in the next step.</span>
-        {/* Take the focus from the loading view's Cancel button, which has just unmounted. */}
+        {/* Without autoFocus, the dialog would lose focus when the loading view unmounts. */}
         <Button variant="default" size="md" onClick={onClose} autoFocus>
           Cancel
         </Button>

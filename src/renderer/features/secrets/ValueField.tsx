@@ -1,4 +1,5 @@
-// Input for the value of a secret or config: text, a file, a random value, a plugin or an existing version.
+// Input for the value of a secret or config. The value can be typed, generated, or taken from a file, a
+// plugin or an existing version.
 import {
   Button,
   FileInput,

@@ -9,7 +9,7 @@ import { WakeableTimer } from '../../jobs/wakeableTimer.ts'
 export type Subscribe = (listener: (change: ClusterChange) => void) => () => void
 
 /**
- * @param getFullState returns the current state as the first change of the stream
+ * @param getFullState provides the first event, which contains the whole cluster state
  * @param signal ends the stream without an error
  */
 export function streamClusterChanges(

@@ -82,7 +82,7 @@ export class PreviewReconciler {
     return this.#reports.get(`${connectionId} ${app}`) ?? { problems: [], missing: [] }
   }
 
-  /** Returns a polling job for each app that has previews or creates them automatically. */
+  /** Returns one polling job per app. Skips apps that have no previews, unless automatic previews are on. */
   followed(cluster: PreviewCluster): FollowedBranch[] {
     const urls = new Map<string, string>()
     for (const { name, labels } of cluster.services()) {

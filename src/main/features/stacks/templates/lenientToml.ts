@@ -4,8 +4,9 @@ import { parse, TomlError } from 'smol-toml'
 const MAX_ESCAPE_FIXES = 200
 
 /**
- * Accepts two kinds of invalid TOML. Unknown escapes are read as literal text, and `mounts = []` may
- * precede `[[config.mounts]]`.
+ * Tolerates two TOML errors:
+ * - An unknown escape sequence, which is read as literal text.
+ * - A list that is defined twice, first as `mounts = []` and then as `[[config.mounts]]`.
  */
 export function parseLenientToml(text: string): unknown {
   const lines = text

@@ -184,8 +184,8 @@ const copyPass = (
   })
 
 /**
- * Enters the `switching` phase and prevents the general crash recovery from restarting the services. They are
- * reassigned one by one, so a crash could leave them split between the two nodes.
+ * Services are switched one at a time, so a crash could leave them split between the two nodes. They must not
+ * start in that state, so this suspends their automatic restart after a crash.
  */
 function beginSwitch(move: Move): void {
   move.save({ phase: 'switching', keepsCopies: false })

@@ -121,7 +121,7 @@ function readValue({ text, base64, generate }: Json): unknown {
   return { ...(typeof options === 'object' ? options : {}), from: 'generated' }
 }
 
-/** Returns `version`, and rejects a request that also supplies a new value. */
+/** Throws if the request also contains new content for the secret or config. */
 function readVersion({ version, text, base64, generate }: Json): unknown {
   if ([text, base64, generate].every((each) => each === undefined)) return version
   throw new AppError('input.invalid', 'Specify either an existing version or a new value, not both.', {

@@ -40,7 +40,7 @@ export function useDraft(key: string): DraftState {
       notifications.hide(id)
       const other = readDraft(key)
       restoreDraft(key, discarded)
-      // If the user has started another draft in the meantime, Undo overwrites it. Offer to undo that too.
+      // Restoring the old draft overwrites any newer draft, so let the user get the newer draft back.
       if (other !== null) notifyDiscarded(other, path)
       void navigate(path)
     }

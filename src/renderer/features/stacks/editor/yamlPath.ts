@@ -2,7 +2,10 @@
 // invalid while the user is typing.
 
 export interface YamlPosition {
-  /** The parent keys, such as `['services', 'web', 'ports', '[]']`. Excludes the key at the cursor. */
+  /**
+   * The parent keys, such as `['services', 'web', 'ports', '[]']`, where `[]` marks a list item. Excludes the
+   * key at the cursor.
+   */
   readonly path: readonly string[]
   /** Whether the cursor is on a key or on the value of `key`. */
   readonly at: 'key' | 'value'

@@ -65,7 +65,7 @@ const dataFolderPattern =
   /(^|\/)([^/]*(data|db)|var\/(lib|log|mail|cache)|cache|logs?|uploads?|media|files|storage|state|backups?|letsencrypt|acme|certs?|volumes?|repos(itories)?|www|workspace|root|home)(\/|$)/i
 /** Folders such as `/config` are treated as writable, because many images save their own settings there. */
 const writableConfigPattern = /^\/(config|settings|conf)(\/|$)/i
-/** Traefik stores its certificates in acme.json. */
+/** acme.json must be writable, because Traefik stores its certificates there. */
 const writableFilePattern = /(^|\/)acme\.json$/
 /** Paths that are usually not copied into the image, even if they are in the build context. */
 const nonCodePattern =
@@ -245,8 +245,7 @@ const MAX_BYTES = { configs: 1000 * 1024, secrets: 500 * 1024 }
 const MAX_FILES = 20
 
 /**
- * A PEM file can hold a private key or a public certificate, so it is classified by its content instead of
- * its extension.
+ * A PEM file can hold a private key (a secret) or a certificate (a config), so its content must be checked.
  */
 function kindOf({ path, text }: StackFile): 'configs' | 'secrets' {
   const looksSecret = /(\.(key|pem|p12|pfx)|(^|\/)acme\.json)$/i.test(path) && !text.includes('-----BEGIN ')

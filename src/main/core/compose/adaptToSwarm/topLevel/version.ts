@@ -13,10 +13,7 @@ export function adaptVersions(
   for (const file of files) adaptVersion(file, requiredMinor, isChanged)
 }
 
-/**
- * Returns the lowest minor version of file format 3 that supports all of the service's keys, such as 9 for
- * 3.9. The result is at least 8.
- */
+/** Returns the minor Compose file version that the service needs: 9 means version 3.9. The minimum is 8. */
 function requiredMinorVersion({ node }: RuleContext): number {
   const attachments = mapIn(node, 'networks')?.items ?? []
   if (attachments.some(({ value }) => isMap(value) && hasKey(value, 'driver_opts'))) return 13
