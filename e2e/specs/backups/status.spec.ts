@@ -65,7 +65,7 @@ test('the page shows backups that need attention, and what to do about them', as
 
   await screen.button('Size is OK for shop_db').click()
   await expect(dialog.root).toContainText('no longer be protected')
-  await dialog.button('Mark as expected').click()
+  await dialog.button('Size is OK').click()
   await expect(screen.main.getByRole('row', { name: /Backed up shop_db/ })).toBeVisible()
 
   rmSync(join(series, newest.file))

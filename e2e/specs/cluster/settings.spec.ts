@@ -41,7 +41,7 @@ test(
     await expect(dialog.field('Snapshot interval')).toHaveAttribute('aria-invalid', 'true')
     await expect(dialog.button('Change settings')).toBeDisabled()
     await dialog.field('Snapshot interval').fill('9000')
-    await dialog.field('Stopped tasks kept').fill('7')
+    await dialog.field('Stopped tasks to keep').fill('7')
     await dialog.field('Node certificate lifetime').fill('30')
     await expect(dialog.commands).toHaveText([
       'docker swarm update --task-history-limit 7 --snapshot-interval 9000 --cert-expiry 720h',

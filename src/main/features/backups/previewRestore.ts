@@ -166,5 +166,5 @@ function getSourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTool
 const staleStackFileWarning = (stack: string) =>
   [
     `The stack file for ${stack} does not include this change.`,
-    'Update the service’s volume and placement constraints in the stack file, or the next deploy will undo the change.',
+    'Update both the volume and the placement constraints in the stack file, or the next deploy will undo the change.',
   ] as const

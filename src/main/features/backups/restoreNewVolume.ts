@@ -52,7 +52,7 @@ export async function* restoreIntoNewVolume(
       }
     if (result.status === EXIT_SWAP_INCOMPLETE)
       throw new AppError('engine.conflict', `An interrupted restore left ${address} incomplete.`, {
-        hint: `Move everything out of the share, including its ${SHARE_STAGING_PREFIX}* folder, then restore again.`,
+        hint: `Move everything out of the share, including the folder whose name starts with “${SHARE_STAGING_PREFIX}”, then restore again.`,
       })
     if (result.status !== 0)
       throw new AppError('host.commandFailed', `${address} cannot be read: ${describeFileFailure(result)}.`, {

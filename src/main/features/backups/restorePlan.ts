@@ -126,7 +126,7 @@ async function findDumpVolume(
   if (service?.database?.kind !== backup.kind)
     return new AppError('input.invalid', `No service runs the database ${backup.name}.`, {
       field: 'into',
-      hint: 'Deploy the service first, or restore into a new, unattached volume.',
+      hint: 'Deploy the service first, or restore into a new volume without switching to it.',
     })
   const volume = findDatabaseVolume(service.name, service.database)
   const { Spec } = await readService(engine, service.id, signal)
@@ -135,7 +135,7 @@ async function findDumpVolume(
     return volume
   return new AppError('input.invalid', `${service.name} keeps its data in a subpath of a volume.`, {
     field: 'into',
-    hint: `Restore into a new, unattached volume. Then manually mount that volume at ${service.database.mountAt}.`,
+    hint: `Restore into a new volume without switching to it. Then manually mount that volume at ${service.database.mountAt}.`,
   })
 }
 
@@ -186,7 +186,7 @@ async function planNewVolume(
   if (users.length === 0)
     throw new AppError('input.invalid', `No service mounts a volume that contains ${backup.name}’s data.`, {
       field: 'move',
-      hint: 'Restore into a new, unattached volume. Then manually mount that volume in each service that needs it.',
+      hint: 'Restore into a new volume without switching to it. Then manually mount that volume in each service that needs it.',
     })
   const shareOptions = [...(mounts.get(from) ?? []), ...(backup.volume?.name === from ? [backup.volume] : [])]
     .map(({ options }) => options)
@@ -347,7 +347,7 @@ function assertNoDataLoss(
       `Restarting ${name} would delete its database. ${database.whyNoMount ?? ''}`,
       {
         field: 'into',
-        hint: `Back up ${name} and restore the backup into a new, unattached volume. Then mount that volume at ${database.mountAt}.`,
+        hint: `Back up ${name} and restore the backup into a new volume without switching to it. Then manually mount that volume at ${database.mountAt}.`,
       },
     )
   const sharesVolume = uses.some(({ serviceId, folder }) => serviceId === id && folder === database.folder)
@@ -357,7 +357,7 @@ function assertNoDataLoss(
       `${name} stores another database in the same volume. That database would be empty after the restore.`,
       {
         field: 'into',
-        hint: 'Restore into a new, unattached volume. Then mount that volume only in the service that you are restoring.',
+        hint: 'Restore into a new volume without switching to it. Then manually mount that volume only in the service that you are restoring.',
       },
     )
 }
@@ -370,7 +370,7 @@ export function findLostDatabases({ users }: Pick<RestorePlan, 'users'>): DataRi
           service: name,
           volumes: [],
           text: `${name} would restart with an empty database.`,
-          detail: `Its data folder ${database.folder} is not in a named volume, so the data will be lost when the task is replaced. Back up the database first, or restore into a new, unattached volume.`,
+          detail: `Its data folder ${database.folder} is not in a named volume, so the data will be lost when the task is replaced. Back up the database first, or restore into a new volume without switching to it.`,
         }
       : [],
   )

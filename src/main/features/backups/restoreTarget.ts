@@ -12,7 +12,7 @@ import {
   type VolumeUsage,
 } from '../storage/index.ts'
 
-const MANUAL_MOUNT_HINT = 'Restore into a new, unattached volume. Then mount that volume'
+const MANUAL_MOUNT_HINT = 'Restore into a new volume without switching to it. Then manually mount that volume'
 
 /**
  * Returns the volume that was backed up. If the services have since switched to another volume, returns that

@@ -59,7 +59,7 @@ export function describePlan(
       ...data.notes,
       ...describeList(
         'busy',
-        'Databases that will use the password you enter',
+        'Databases whose password will change to the one you enter',
         dumped,
         'Update any variable or config that contains the previous password.',
       ),

@@ -199,7 +199,7 @@ async function planReplacement(
   const moved = new Set<string>()
   const read = createBatchReader()
   return {
-    title: `Restore the services and data of ${lost.hostname}?`,
+    title: `Restore everything from ${lost.hostname}?`,
     intro: `The newest backups of ${lost.hostname} will be restored to ${node.hostname}, and the services will start there.`,
     result: `Restored ${pluralize(moves.length, 'service')} and ${pluralize(restores.length, 'volume')} on ${node.hostname}`,
     risks: [

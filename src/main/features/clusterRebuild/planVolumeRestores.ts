@@ -167,7 +167,7 @@ export async function planData(
       risks.push({
         service,
         volumes: unsaved,
-        text: `The backup does not include ${service}’s data in ${formatList(unsaved)}.`,
+        text: `The backup is missing data that ${service} uses: ${formatList(unsaved)}.`,
         detail: 'The service will have that data only if a copy is already on the node.',
       })
     const writtenShares = written.filter((name) => shares.includes(name) || declaredShares.includes(name))

@@ -41,7 +41,7 @@ it('reports whether SSH and Docker respond on a down node', async () => {
     ['SSH is not responding either', 'heartbeat failure'],
     ['SSH is responding, but Docker is not running', 'heartbeat failure'],
     ['SSH and Docker are responding, but the node has dropped out of the swarm', 'heartbeat failure'],
-    ['Swarmdeck cannot log in to the host to check whether it is running', 'heartbeat failure'],
+    ['Swarmdeck cannot log in to the host to find the cause', 'heartbeat failure'],
   ])
   await engine.close()
 })

@@ -135,5 +135,5 @@ function describeProbeError(thrown: unknown, hostname = ''): HostCheck['lost'] {
   if (code.startsWith('docker.')) return { probeResult: 'SSH is responding, but Docker is not running' }
   if (['ssh.unreachable', 'ssh.jumpFailed', 'timeout', 'link.lost'].includes(code))
     return { probeResult: 'SSH is not responding either' }
-  return { probeResult: 'Swarmdeck cannot log in to the host to check whether it is running' }
+  return { probeResult: 'Swarmdeck cannot log in to the host to find the cause' }
 }

@@ -27,7 +27,7 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
   if (engine === undefined) return after
   const [from, to] = [imageOf(before), imageOf(after)]
   if ([null, majorOf(engine, to)].includes(majorOf(engine, from))) return after
-  const prefix = `${before.Name} has data from ${formatMajorVersion(engine, from)}`
+  const prefix = `The data in ${before.Name} was written by ${formatMajorVersion(engine, from)}`
   if (majorOf(engine, to) === null)
     throw new AppError(
       'input.invalid',

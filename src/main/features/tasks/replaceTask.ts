@@ -138,7 +138,7 @@ export function previewReplacement(context: ServiceContext, reference: string): 
         ? [
             consequence(
               'warn',
-              `The replacement counts toward the service’s restart limit of ${maxAttempts}.`,
+              `The new task will count toward the service’s restart limit of ${maxAttempts}.`,
             ),
           ]
         : []),

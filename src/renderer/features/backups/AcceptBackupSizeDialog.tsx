@@ -10,7 +10,7 @@ import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 
 export const openAcceptSize = (connectionId: string, data: DataWithBackups, onAccepted: () => void): void =>
-  openDialog(`Mark the backup size of ${data.name} as expected?`, ({ close }) => (
+  openDialog(`Is the backup size of ${data.name} OK?`, ({ close }) => (
     <AcceptSize connectionId={connectionId} data={data} onAccepted={onAccepted} onClose={close} />
   ))
 
@@ -48,7 +48,7 @@ function AcceptSize({ connectionId, data: { dataId, copies }, onAccepted, onClos
           detail: '',
         },
       ]}
-      confirm="Mark as expected"
+      confirm="Size is OK"
       destructive={retentionWarnings.length > 0}
       busy={accept.isPending}
       error={accept.error === null ? null : errorData(accept.error)}

@@ -59,7 +59,7 @@ describe('editing the settings', () => {
     const { drawn: view, type, confirm } = await edit()
     expect(confirm()).toBeDisabled()
     expect(await accessibilityFindings()).toEqual([])
-    await type(/Stopped tasks kept/, '2')
+    await type(/Stopped tasks to keep/, '2')
     await waitFor(() => expect(confirm()).toBeEnabled())
     await userEvent.click(confirm())
     await waitFor(() =>
@@ -109,13 +109,13 @@ describe('editing the settings', () => {
       'swarm.details': () => details({ settings: settings({ heartbeatSeconds: 9 }) }),
     })
     const save = async () => {
-      await type(/Stopped tasks kept/, '2')
+      await type(/Stopped tasks to keep/, '2')
       await waitFor(() => expect(confirm()).toBeEnabled())
       await userEvent.click(confirm())
     }
     await save()
     await dialog.findByText('The settings have changed.')
-    await userEvent.clear(dialog.getByRole('textbox', { name: /Stopped tasks kept/ }))
+    await userEvent.clear(dialog.getByRole('textbox', { name: /Stopped tasks to keep/ }))
     await userEvent.click(dialog.getByRole('button', { name: 'Check again' }))
     await save()
     await waitFor(() => expect(view.inputsOf('actions.run')).toHaveLength(2))
@@ -139,7 +139,7 @@ describe('editing the settings', () => {
           : operation(),
       'swarm.details': () => details({ settings: latest }),
     })
-    await type(/Stopped tasks kept/, '2')
+    await type(/Stopped tasks to keep/, '2')
     await waitFor(() => expect(confirm()).toBeEnabled())
     await userEvent.click(confirm())
     expect(await dialog.findByText('The heartbeat is 9 s by now.')).toBeVisible()

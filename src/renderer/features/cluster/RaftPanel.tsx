@@ -48,10 +48,10 @@ function Facts({ details }: { readonly details: SwarmDetails }) {
     <FactList
       facts={[
         { label: 'Snapshot interval', value: formatPlural(settings.snapshotInterval, 'entry', 'entries') },
-        { label: 'Old snapshots kept', value: formatCount(settings.keepOldSnapshots) },
+        { label: 'Old snapshots to keep', value: formatCount(settings.keepOldSnapshots) },
         { label: 'Heartbeat', value: formatPlural(heartbeatTicks, 'tick') },
         { label: 'Election', value: formatPlural(electionTicks, 'tick') },
-        { label: 'Stopped tasks kept', value: formatTaskHistory(settings.taskHistory) },
+        { label: 'Stopped tasks to keep', value: formatTaskHistory(settings.taskHistory) },
         { label: 'Dispatcher heartbeat', value: `${formatCount(settings.heartbeatSeconds)} s` },
         {
           label: 'Address pool',

@@ -82,7 +82,7 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
         )}
         {renderNumberField(
           'keepOldSnapshots',
-          'Old snapshots kept',
+          'Old snapshots to keep',
           '',
           'The latest snapshot is always kept and does not count toward this number.',
         )}
@@ -94,7 +94,7 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
         )}
         {renderNumberField(
           'taskHistory',
-          'Stopped tasks kept',
+          'Stopped tasks to keep',
           ' per slot',
           'Preserves the logs and errors of stopped tasks. Use -1 to keep all.',
         )}

@@ -40,7 +40,7 @@ export function LogLegend({ title, items, hidden, onHidden, notes, columns }: Lo
   return (
     <aside className={classes.aside} aria-label={`${title} in this log`}>
       <h2 className={classes.head}>
-        {title} {items.filter((item) => !hidden.has(item.id)).length} of {items.length}
+        {title} ({items.filter((item) => !hidden.has(item.id)).length} of {items.length} shown)
       </h2>
       <Rows items={runningItems} hidden={hidden} onToggle={toggle} onOnly={showOnly} />
       {stoppedItems.length > 0 && <h2 className={classes.head}>Stopped ({stoppedItems.length})</h2>}

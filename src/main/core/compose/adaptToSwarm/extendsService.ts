@@ -63,7 +63,7 @@ export function inlineExtends(context: RuleContext): void {
         ? `The “extends” key is removed, because ${reference?.service ?? 'the base service'} was not found`
         : `The settings inherited from ${reference?.service ?? ''} are copied into the service`,
     reason: 'Stack files do not support “extends”.',
-    hint: base === null ? `Add the file ${reference?.file ?? ''} to the stack’s files.` : '',
+    hint: base === null ? `Add the file ${reference?.file ?? ''} in the stack editor.` : '',
     switchable: false,
   })
   dropKey(node, 'extends')

@@ -122,7 +122,7 @@ function interpolateLeaf(
           path,
           spanOf(leaf, issue.written),
           'Variables inside a default value are not substituted. The default is used exactly as written.',
-          'Set the outer variable, or use a default without $.',
+          'Set the variable so that its default is not used, or remove the $ from the default.',
         )
         break
     }

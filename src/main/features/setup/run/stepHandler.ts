@@ -16,8 +16,8 @@ export interface RunTools {
   /** How long to wait for managers to elect a leader, for example after a network outage. */
   readonly electionMs: number
   /**
-   * How long to wait for nodes to discover each other on the overlay network. A daemon that found no other nodes
-   * when it joined retries once a minute (libnetwork's rejoinClusterInterval).
+   * How long to wait for nodes to discover each other on the overlay network. A daemon that cannot reach its
+   * known peers retries once a minute (libnetwork's rejoinClusterInterval).
    */
   readonly gossipMs: number
   /** Returns the connection to a server. It stays open between steps. */

@@ -194,9 +194,8 @@ function createReadinessCheck(
 /**
  * Finds servers that can neither send nor receive overlay traffic. The first manager is never included.
  *
- * A server can become isolated because Docker's networking library (libnetwork) tries only once to join the
- * other nodes' gossip cluster. If the daemon knows no other node at that moment, it stays isolated until
- * Docker is restarted.
+ * Docker's networking library (libnetwork) retries only the peers that it knew when it joined. If it knew no
+ * peers, the server can stay isolated until Docker is restarted.
  */
 export function findIsolatedMachines(
   pairs: readonly OverlayPair[],

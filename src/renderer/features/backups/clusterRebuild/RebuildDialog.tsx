@@ -124,9 +124,8 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
           tone="warn"
           title={`${destination.name} has no backup that can recreate ${stack === undefined ? 'a cluster' : `stack ${stack}`}`}
         >
-          Services can be restored from a backup only if it covers a whole stack (or all data) and is stored
-          at a destination with a passphrase. You can restore individual volumes and databases on the Backups
-          page.
+          To restore services, you need a backup of a whole stack or cluster. Its destination must have a
+          passphrase. You can restore individual volumes and databases on the Backups page.
         </AttentionNotice>
       )}
       {definition === undefined ? (

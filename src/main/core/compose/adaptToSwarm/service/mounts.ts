@@ -61,7 +61,7 @@ function adaptMount(context: RuleContext, item: unknown, index: number): readonl
       key: 'volumes',
       idSuffix: `volumes.${index}`,
       effect: 'refused',
-      title: `A mount of type ${textIn(item, 'type') ?? 'unknown'} is not supported in Swarm and is removed`,
+      title: `A mount of type ${textIn(item, 'type') ?? 'unknown'} is removed because Swarm does not support it`,
       reason: 'Swarm supports volumes, bind mounts, tmpfs mounts and named pipes.',
       hint: 'Put the content in the image or in a volume.',
       switchable: false,

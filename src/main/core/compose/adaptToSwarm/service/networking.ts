@@ -120,8 +120,7 @@ function adaptNetworkMode(context: RuleContext): void {
         choice.way === 'overlay'
           ? `“network_mode: ${mode}” is removed, so the service joins the stack’s network`
           : `“network_mode: ${mode}” becomes the node’s ${mode} network`,
-      reason:
-        'Stacks do not support “network_mode”. The node’s built-in network must be declared as external under “networks” instead.',
+      reason: 'Stacks do not support “network_mode”. They use an external network, such as “host”, instead.',
       hint:
         mode === 'host'
           ? 'On the host network, this service’s ports are open directly on the node. Other services cannot find it by name.'
@@ -161,7 +160,7 @@ function adaptNetworkMode(context: RuleContext): void {
     title:
       other === null
         ? `“network_mode: ${mode}” is dropped`
-        : `“network_mode: ${mode}” is not supported in Swarm and is removed`,
+        : `“network_mode: ${mode}” is removed because Swarm does not support it`,
     reason:
       other === null
         ? 'Services join the stack’s overlay network by default.'
@@ -222,7 +221,7 @@ function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
     key: 'ports',
     idSuffix: 'ports.moved',
     effect: 'changed',
-    title: `Published ports move from ${vpn} to this service: ${ports.items.map((item) => textOf(item) ?? textIn(isMap(item) ? item : null, 'published') ?? '').join(', ')}`,
+    title: `This service takes over these published ports from ${vpn}: ${ports.items.map((item) => textOf(item) ?? textIn(isMap(item) ? item : null, 'published') ?? '').join(', ')}`,
     reason: `${vpn} published these ports on behalf of this service.`,
   })
   if (!moved.on) return

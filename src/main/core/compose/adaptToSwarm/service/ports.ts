@@ -112,7 +112,7 @@ function proposePrivatePort(context: RuleContext, item: unknown, index: number, 
     effect: 'asked',
     title: ({ on }) => `Database port ${target} ${on ? 'is no longer' : 'stays'} published`,
     reason: databaseReason,
-    hint: 'Services on the same network do not need a published port.',
+    hint: 'Services on the same network can connect without a published port.',
     ways: [internalOnly, { ...everywhere, label: 'Keep publishing the port' }],
     noOpOption: everywhere.id,
     at: item,
@@ -146,7 +146,7 @@ function proposePortBinding(
         : `Swarm cannot publish a port on a specific address.${isDatabase ? ` ${databaseReason}` : ''}`,
     hint:
       isLoopback && !isDatabase
-        ? 'Services on the same network do not need a published port. For external access, use a reverse proxy.'
+        ? 'Services on the same network can connect without a published port. For external access, use a reverse proxy.'
         : '',
     switchable,
     ways: isWildcardAddress

@@ -125,7 +125,7 @@ function dropDevices(context: RuleContext): void {
       key: 'deploy',
       idSuffix: `deploy.resources.${section}.devices`,
       effect: 'refused',
-      title: `The “devices” key in deploy.resources.${section} is not supported in Swarm and is removed`,
+      title: `The “devices” key in deploy.resources.${section} is removed because Swarm does not support it`,
       reason: 'Swarm assigns devices as generic resources, which the nodes must advertise.',
       hint: isGpu
         ? 'List the GPUs under node-generic-resources in daemon.json on the nodes, and reserve the GPUs with generic_resources.'

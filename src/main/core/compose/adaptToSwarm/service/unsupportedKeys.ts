@@ -20,7 +20,7 @@ export function dropUnsupportedKeys(
       effect: support.effect,
       title:
         support.effect === 'refused'
-          ? `${name} is not supported in Swarm and is removed`
+          ? `${name} is removed because Swarm does not support it`
           : `${name} is dropped`,
       reason: support.reason,
       hint: support.hint,

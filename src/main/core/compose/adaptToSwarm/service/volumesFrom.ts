@@ -16,7 +16,7 @@ export function adaptVolumesFrom(context: RuleContext): void {
     effect: containers.length === names.length ? 'refused' : 'changed',
     title:
       containers.length === names.length
-        ? 'volumes_from is not supported in Swarm and is removed'
+        ? 'volumes_from is removed because Swarm does not support it'
         : `volumes_from is replaced with the volumes used by ${names.map((name) => name.split(':')[0] ?? '').join(', ')}`,
     reason: 'Tasks cannot inherit mounts from a container, but they can mount the same volumes.',
     hint: 'Place both services on the same node, or use NFS or CIFS. Local volumes are not shared between nodes.',

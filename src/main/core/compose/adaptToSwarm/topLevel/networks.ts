@@ -13,7 +13,7 @@ export function adaptNetwork(context: RuleContext, name: string): void {
       key: 'driver',
       effect: 'changed',
       title: `The network ${name} becomes an overlay network`,
-      reason: 'A bridge network is limited to one host. An overlay network connects services across nodes.',
+      reason: 'A bridge network cannot span nodes. An overlay network connects services across nodes.',
       switchable: false,
     })
     if (on) setKey(node, 'driver', plainScalar('overlay'))
@@ -22,7 +22,7 @@ export function adaptNetwork(context: RuleContext, name: string): void {
       key: 'driver',
       effect: 'refused',
       title: `The network ${name} becomes an overlay network instead of ${driver}`,
-      reason: `A ${driver} network is limited to one host.`,
+      reason: `A ${driver} network cannot span nodes.`,
       hint: driver.endsWith('vlan')
         ? 'Create a network with --config-only on each node. Then create a swarm network with --config-from, and declare it as external.'
         : `Set “external: true” and “name: ${driver}” on the network.`,

@@ -66,7 +66,7 @@ export async function applyPortRestriction(
     log(state)
     if (signal.aborted) throw new AppError('cancelled', state)
     throw new AppError('engine.failed', `${errorMessage(error)} ${state}.`, {
-      hint: 'If the nodes connect through NAT, allow the translated addresses too. The network test needs bash or Python 3 on each node.',
+      hint: 'If the nodes connect through NAT, allow the translated addresses too. If the network test could not run, install bash or Python 3 on each node.',
       cause: error,
     })
   }
