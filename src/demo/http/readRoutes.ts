@@ -9,7 +9,7 @@ import { digestOf } from '../random.ts'
 import { infoView, versionView } from './systemResponses.ts'
 import { readFilters } from './filters.ts'
 import type { RouteContext, Route } from './router.ts'
-import { containersIn, networkView, serviceView, taskJson, withDefaults } from './objectResponses.ts'
+import { containersIn, networkView, serviceView, taskJson, withDefaults } from './dockerResponses.ts'
 
 const get = (path: string, handle: Route['handle']): Route => ({ method: 'GET', path, handle })
 

@@ -22,7 +22,7 @@ import { readBody, createRouter } from './router.ts'
 import { secretRoutes } from './secretRoutes.ts'
 import { statsRoutes } from './statsRoutes.ts'
 import { needsManager, notManager, swarmRoutes } from './swarmRoutes.ts'
-import { getDefaultNode } from './objectResponses.ts'
+import { getDefaultNode } from './dockerResponses.ts'
 import { volumeRoutes } from './volumeRoutes.ts'
 import { firewallRoutes } from './firewallRoutes.ts'
 

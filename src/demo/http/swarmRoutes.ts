@@ -9,7 +9,7 @@ import { parseVersion } from '../swarm/services.ts'
 import { swarmView } from './systemResponses.ts'
 import { isTrue } from './readRoutes.ts'
 import type { RouteResponse, RouteContext, Route } from './router.ts'
-import { getDefaultNode } from './objectResponses.ts'
+import { getDefaultNode } from './dockerResponses.ts'
 
 const joinBodySchema = z.looseObject({
   RemoteAddrs: z.array(z.string()).nullish(),

@@ -1,6 +1,6 @@
 // The choices that the user makes before running `cluster.rebuild`.
 import { z } from 'zod'
-import { rebuildScope } from '../actions/rebuild.ts'
+import { rebuildScope } from '../actions/clusterRebuild.ts'
 import { onConnection } from './cluster.ts'
 import { query } from './defineMethod.ts'
 

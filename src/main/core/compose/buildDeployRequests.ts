@@ -2,13 +2,18 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ComposeProblem } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from './composeFile.ts'
-import { type ConvertContext, type ConvertProblem, type Json, scopedName } from './convert/convertContext.ts'
+import {
+  type ConversionContext,
+  type ConvertProblem,
+  type Json,
+  scopedName,
+} from './convert/conversionContext.ts'
 import { convertFileObjects } from './convert/secretsAndConfigs.ts'
 import { usedNetworks } from './convert/networks.ts'
 import { formatKeyPath } from './load/problems.ts'
 import { serviceSpec } from './convert/service.ts'
 
-export type { ConvertProblem, Json } from './convert/convertContext.ts'
+export type { ConvertProblem, Json } from './convert/conversionContext.ts'
 
 export interface StackRequests {
   /**
@@ -67,7 +72,7 @@ function convert(
   apiVersion: string,
 ): { readonly requests: StackRequests; readonly problems: readonly ConvertProblem[] } {
   const problems: ConvertProblem[] = []
-  const context: ConvertContext = {
+  const context: ConversionContext = {
     file,
     stack,
     apiVersion,

@@ -28,7 +28,7 @@ import { proxySetupStep } from './proxySetupStep.ts'
 import { shouldResumeDeploy, recordBuild } from './recordBuild.ts'
 import { runPreDeployJob } from './preDeployJob.ts'
 import { findCommitToSkip, withSkipped } from './skippedCommit.ts'
-import { buildAppRecord, buildVersionSpec } from './versionSpec.ts'
+import { buildAppRecord, buildVersionSpec } from './serviceSpecForVersion.ts'
 import type { PortProblem } from './watchPort.ts'
 import type { AppTools } from './appTools.ts'
 

@@ -2,7 +2,7 @@
 // and the contents of a few small files.
 import { AppError } from '../../../shared/errors.ts'
 import type { AppPlan, AppType, AppOverrides } from '../../../shared/model/app.ts'
-import { detectAppData } from './detectors/appData.ts'
+import { detectAppData } from './detectors/persistentData.ts'
 import { deno } from './detectors/deno.ts'
 import { envExampleFiles, type AppFolder, type Detect } from './detectors/detectorHelpers.ts'
 import { dotnet } from './detectors/dotnet.ts'

@@ -1,6 +1,6 @@
 // Implements the `cluster.rebuild` action, which restores a cluster, a stack or a lost node's services from
 // backups.
-import { rebuildCluster, type RebuildScope } from '../../../shared/actions/rebuild.ts'
+import { rebuildCluster, type RebuildScope } from '../../../shared/actions/clusterRebuild.ts'
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { formatList } from '../../core/actions/previewText.ts'

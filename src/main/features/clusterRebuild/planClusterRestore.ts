@@ -1,6 +1,6 @@
 // Plans the restore of a cluster or stack. The plan creates only missing objects, so running it again
 // resumes an interrupted restore.
-import type { RebuildScope } from '../../../shared/actions/rebuild.ts'
+import type { RebuildScope } from '../../../shared/actions/clusterRebuild.ts'
 import { isAutomatic, previewSettingsLabel, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
 import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '../../../shared/apps/appStateLabels.ts'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'

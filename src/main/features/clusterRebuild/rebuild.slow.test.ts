@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { RebuildScope } from '../../../shared/actions/rebuild.ts'
+import type { RebuildScope } from '../../../shared/actions/clusterRebuild.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const destination = 'disk'

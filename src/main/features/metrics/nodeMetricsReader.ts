@@ -4,7 +4,7 @@ import type { Host } from '../../core/hosts/host.ts'
 import type { Reading } from './counters.ts'
 import { demoReader } from './demoReader.ts'
 import { DockerStatsReader } from './dockerStatsReader.ts'
-import { openShellReader } from './shellReader.ts'
+import { openShellReader } from './shellMetricsReader.ts'
 
 /** A task that, according to the swarm, has a container on the node. */
 export interface TaskContainer {

@@ -2,7 +2,7 @@
 // error can link to that line.
 import type { ComposeLocation, PlanFinding, StackSource } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
-import { engineName } from '../../core/compose/convert/convertContext.ts'
+import { engineName } from '../../core/compose/convert/conversionContext.ts'
 
 const sections = { network: 'networks', volume: 'volumes', secret: 'secrets', config: 'configs' } as const
 type DeclarationKind = keyof typeof sections

@@ -7,7 +7,7 @@ import type {
   StackPlan,
   StackSource,
 } from '../../../shared/model/stack.ts'
-import { engineName } from '../../core/compose/convert/convertContext.ts'
+import { engineName } from '../../core/compose/convert/conversionContext.ts'
 import { loadInWorker } from '../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'

@@ -4,7 +4,7 @@
 import { z } from 'zod'
 import { siteSettings } from '../../../shared/model/site.ts'
 import { heartbeatInput } from '../../../shared/model/alwaysOn.ts'
-import { rebuildScope } from '../../../shared/actions/rebuild.ts'
+import { rebuildScope } from '../../../shared/actions/clusterRebuild.ts'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
 import { act, call } from './routeMappings.ts'
 import { serveOpenApi } from './openApi.ts'

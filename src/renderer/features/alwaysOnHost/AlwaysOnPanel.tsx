@@ -9,7 +9,7 @@ import { errorData } from '../../api/keepStreamOpen.ts'
 import { alwaysOnQuery, keys } from '../../api/queries.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -75,7 +75,7 @@ function HostDetails({ host: { name, address, running, error } }: { readonly hos
     )
   return (
     <div className={classes.content}>
-      <FactList
+      <DescriptionList
         facts={[
           { label: 'Server', value: `${name}, ${address}` },
           {

@@ -7,7 +7,7 @@ import type { Heartbeat } from '../../../shared/model/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -61,7 +61,7 @@ export function HeartbeatPanel() {
         {isEditing && <UrlForm onSaved={onSettled} onClose={() => setEditing(false)} />}
         {data && !isEditing && (
           <>
-            <FactList
+            <DescriptionList
               facts={[
                 { label: 'Sent to', value: data.host },
                 { label: 'Last request', value: <LastResult heartbeat={data} /> },

@@ -7,7 +7,7 @@ import { isTraefik } from '../../../shared/apps/proxyService.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
@@ -71,7 +71,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
               isRunning={service.running > 0}
             />
           ))}
-      <FactList
+      <DescriptionList
         facts={[
           ...(app.url === null ? [{ label: 'Address', value: 'inside the cluster only' }] : []),
           ...(address === null

@@ -6,7 +6,7 @@ import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatClock } from '../../ui/format.ts'
@@ -64,7 +64,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
         </DisabledReason>
       }
     >
-      <FactList
+      <DescriptionList
         facts={[
           { label: 'Repository', value: <span className={classes.mono}>{formatSource(app.source)}</span> },
           {

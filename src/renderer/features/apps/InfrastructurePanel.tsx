@@ -27,7 +27,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { serviceSpecRecord } from '../services/serviceSpecSchema.ts'
-import { DataNodeField, type NodeChoice, useNodeChoices } from '../stacks/templates/DataNodeField.tsx'
+import { StorageNodeSelect, type NodeChoice, useNodeChoices } from '../stacks/templates/StorageNodeSelect.tsx'
 import classes from './AppsPage.module.css'
 import { openProxyDialog } from './ReverseProxyDialog.tsx'
 
@@ -173,7 +173,7 @@ function RegistryDialog({ connectionId, choices, control }: RegistryDialogProps)
       confirm="Set up registry"
       isReady={node !== ''}
     >
-      <DataNodeField label="Storage node" choices={choices} {...form.field('node')} />
+      <StorageNodeSelect label="Storage node" choices={choices} {...form.field('node')} />
     </ActionForm>
   )
 }

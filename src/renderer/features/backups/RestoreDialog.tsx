@@ -16,7 +16,7 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { getBackupStatus, formatDataKind } from './backupLabels.ts'
-import { restoreDefaults } from './restoreDefaults.ts'
+import { initialRestoreOptions } from './initialRestoreOptions.ts'
 import classes from './Backups.module.css'
 
 export const openRestore = (connectionId: string, data: DataWithBackups): void =>
@@ -72,7 +72,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   )
   const serviceNames = dependentServices.map((service) => service.name).join(', ')
   // Compute the defaults only once, so that cluster updates do not change the form while the user reads it.
-  const [defaults] = useState(() => restoreDefaults(data, dependentServices, nodes))
+  const [defaults] = useState(() => initialRestoreOptions(data, dependentServices, nodes))
   const defaultBackup = defaults.backup
   const readyHostnames = nodes.filter((each) => each.state === 'ready').map(({ hostname }) => hostname)
   const form = useFormState<RestoreValues>({

@@ -11,7 +11,7 @@ import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
@@ -101,7 +101,7 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
   const lifetime = settings.certificateSeconds
   const halfLifetime = formatTimeLeft(lifetime / 2)
   return (
-    <FactList
+    <DescriptionList
       facts={[
         {
           label: 'Root CA',

@@ -12,7 +12,7 @@ import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { Page } from '../../ui/Page.tsx'
 import { PageHeader } from '../../ui/PageHeader.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -144,7 +144,7 @@ export function EnginesPanel() {
       title="Engines"
       action={info !== null && <span className={classes.faint}>Using API {info.apiVersion}</span>}
     >
-      <FactList
+      <DescriptionList
         facts={counts.map((each) => ({
           label: each.version,
           value: (

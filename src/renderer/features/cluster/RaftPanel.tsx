@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import type { SwarmDetails } from '../../../shared/model/swarm.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { formatCount, formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
@@ -45,7 +45,7 @@ function Facts({ details }: { readonly details: SwarmDetails }) {
   const { externalCas } = settings
   const fixed = <span className={classes.faint}>set at swarm init</span>
   return (
-    <FactList
+    <DescriptionList
       facts={[
         { label: 'Snapshot interval', value: formatPlural(settings.snapshotInterval, 'entry', 'entries') },
         { label: 'Old snapshots to keep', value: formatCount(settings.keepOldSnapshots) },

@@ -6,7 +6,7 @@ import type { Connection } from '../../../shared/model/connection.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { errorReport } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { HostKeyDetails } from './sshErrorDetails.ts'
@@ -33,7 +33,7 @@ export function HostKeyChanged({ connection, error, hostKey, onRetry }: HostKeyC
       >
         <div className={classes.stack}>
           <p>{error.message}</p>
-          <FactList
+          <DescriptionList
             facts={[
               { label: 'Host', value: <code>{`${host}:${port}`}</code> },
               { label: `New key (${formatKeyType(keyType)})`, value: <code>{fingerprint}</code> },

@@ -16,7 +16,7 @@ import { address } from '../../api/pageUrls.ts'
 import { useCluster, useConnectionId, useOperations, useTasksOfService } from '../../api/clusterHooks.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
@@ -120,7 +120,7 @@ function Database({ database, backups }: DatabaseProps) {
       {operation === undefined && service.reason !== null && (
         <p className={classes.faint}>{service.reason.plain}</p>
       )}
-      <FactList
+      <DescriptionList
         facts={[
           {
             label: 'Data',

@@ -14,8 +14,8 @@ import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
-import { FactStrip } from '../../ui/FactStrip.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
+import { SummaryBar } from '../../ui/SummaryBar.tsx'
 import { formatList } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -94,7 +94,7 @@ function NetworkView({ connectionId, network, users, shared }: NetworkViewProps)
         />
       }
     >
-      <FactStrip
+      <SummaryBar
         facts={[
           { label: 'Driver', value: network.driver },
           { label: 'Scope', value: network.scope },
@@ -236,7 +236,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
         </Panel>
       )}
       <Panel title="Addresses and options">
-        <FactList
+        <DescriptionList
           facts={[
             ...ipam.pools.map(({ subnet, gateway, range }) => ({
               label: 'Subnet',

@@ -8,7 +8,7 @@ import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { MoveDialog } from '../services/MoveDialog.tsx'
 import { MoveDataBeforeDrain, useDrainMoves } from './MoveDataBeforeDrain.tsx'
-import { withBulkNodeIds } from './withBulkNodeIds.ts'
+import { withSelectedNodes } from './withSelectedNodes.ts'
 import { DrainPlacementTable } from './DrainPlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
@@ -26,7 +26,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
   const form = useFormState({ initial: { scaleUpFirst: requested[0].scaleUpFirst ?? false } })
   const { scaleUpFirst } = form.values
   const actions = useMemo<readonly [DrainAction, ...DrainAction[]]>(() => {
-    const [first, ...rest] = withBulkNodeIds(baseActions)
+    const [first, ...rest] = withSelectedNodes(baseActions)
     return [{ ...first, scaleUpFirst }, ...rest.map((each) => ({ ...each, scaleUpFirst }))]
   }, [baseActions, scaleUpFirst])
   const title = useNodeActionTitle(common.connectionId, actions)

@@ -3,7 +3,7 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { pluginFacts } from './formatSystemInfo.ts'
 import { NodeDiskPanel } from './NodeDiskPanel.tsx'
@@ -57,7 +57,7 @@ function NodePlugins({ node }: { readonly node: SwarmNode }) {
         Drivers available to services on this node. A task cannot start if its volume or network driver is
         missing.
       </p>
-      {facts.length === 0 ? <p>Docker reports no plugins.</p> : <FactList facts={facts} />}
+      {facts.length === 0 ? <p>Docker reports no plugins.</p> : <DescriptionList facts={facts} />}
     </section>
   )
 }

@@ -8,7 +8,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
@@ -55,7 +55,7 @@ export function NodeConnectionPanel({ connectionId, node, link }: NodeConnection
       <p>
         Swarmdeck uses this connection to run commands on the node and to access its files and certificates.
       </p>
-      <FactList facts={factsOf(link)} />
+      <DescriptionList facts={factsOf(link)} />
       <NodeAuthPrompt connectionId={connectionId} link={link} />
       {failure !== null && hasNoRoute && (
         <div className={classes.none}>

@@ -3,7 +3,7 @@ import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { Honeycomb } from '../../ui/Honeycomb.tsx'
-import { FactStrip } from '../../ui/FactStrip.tsx'
+import { SummaryBar } from '../../ui/SummaryBar.tsx'
 import { formatBytes, formatCores } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { currentTasks } from '../../ui/taskPhases.ts'
@@ -24,7 +24,7 @@ export function NodeFacts({ node, tasks }: NodeFactsProps) {
     return service && address.task(connection.id, service.name, slotKeyOf(task))
   }
   return (
-    <FactStrip
+    <SummaryBar
       facts={[
         ...(current.length === 0
           ? []

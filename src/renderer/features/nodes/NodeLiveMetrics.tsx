@@ -2,7 +2,7 @@
 // information (PSI).
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import { useMetrics } from '../../api/useMetrics.ts'
-import { FactStrip } from '../../ui/FactStrip.tsx'
+import { SummaryBar } from '../../ui/SummaryBar.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { getUsageLevel } from '../../ui/UsageBar.tsx'
 import { formatPercent } from '../metrics/formatMetrics.ts'
@@ -34,7 +34,7 @@ export function NodeLiveMetrics({ nodeId }: { readonly nodeId: string }) {
   ]
   return facts.length === 0 ? null : (
     <div className={classes.now}>
-      <FactStrip facts={facts} />
+      <SummaryBar facts={facts} />
     </div>
   )
 }

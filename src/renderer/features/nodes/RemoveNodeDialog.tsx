@@ -4,7 +4,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { createForceSlots } from './ForceCheckbox.tsx'
-import { withBulkNodeIds } from './withBulkNodeIds.ts'
+import { withSelectedNodes } from './withSelectedNodes.ts'
 import { DrainPlacementTable } from './DrainPlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
 
@@ -21,7 +21,7 @@ export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDi
   const form = useFormState({ initial: { force: requested[0].force ?? false } })
   const { force } = form.values
   const actions = useMemo<readonly [RemoveNodeAction, ...RemoveNodeAction[]]>(() => {
-    const [first, ...rest] = withBulkNodeIds(requested)
+    const [first, ...rest] = withSelectedNodes(requested)
     return [{ ...first, force }, ...rest.map((each) => ({ ...each, force }))]
   }, [requested, force])
   const forceSlots = createForceSlots({

@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { nodeMachineQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
@@ -52,7 +52,7 @@ export function SystemInfoPanel({ connectionId, node, link }: SystemInfoPanelPro
       )}
       {machine.data !== undefined ? (
         <>
-          <FactList facts={formatSystemInfo(machine.data, now).map(toFact)} />
+          <DescriptionList facts={formatSystemInfo(machine.data, now).map(toFact)} />
           {machine.data.notes.length > 0 && (
             <ul className={classes.notes} aria-label="Information that could not be read">
               {machine.data.notes.map((note) => (

@@ -11,7 +11,7 @@ import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { FactStrip } from '../../ui/FactStrip.tsx'
+import { SummaryBar } from '../../ui/SummaryBar.tsx'
 import { KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
@@ -106,7 +106,7 @@ function ObjectDetail({ connectionId, row }: { readonly connectionId: string; re
         />
       }
     >
-      <FactStrip
+      <SummaryBar
         facts={[
           { label: 'Services', value: servicesOf(object).length },
           ...(object.bytes === null ? [] : [{ label: 'Size', value: formatBytes(object.bytes) }]),

@@ -1,7 +1,7 @@
 import { Link } from 'react-router'
 import { isJob, type Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/pageUrls.ts'
-import { FactStrip } from '../../ui/FactStrip.tsx'
+import { SummaryBar } from '../../ui/SummaryBar.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import { ImageName } from '../../ui/ImageName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -22,7 +22,7 @@ export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
   const isRolledBack = service.update.state === 'rollback_completed'
   const sites = useSites([service])
   return (
-    <FactStrip
+    <SummaryBar
       facts={[
         { label: isJob(service) ? 'Job' : 'Replicas', value: <ServiceReplicas service={service} /> },
         ...(service.restarts === 0

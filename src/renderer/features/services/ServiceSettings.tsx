@@ -4,7 +4,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import { ServiceMounts } from './ServiceMounts.tsx'
@@ -38,7 +38,7 @@ export function ServiceSettings({ connectionId, service }: ServiceSettingsProps)
         {settingGroups(query.data, nameOfNetwork).map((group) => (
           <section key={group.title} className={classes.group}>
             <h2>{group.title}</h2>
-            <FactList
+            <DescriptionList
               facts={group.settings.map((setting) => ({
                 label: setting.label,
                 value:

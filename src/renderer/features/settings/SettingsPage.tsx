@@ -7,7 +7,7 @@ import { errorData } from '../../api/keepStreamOpen.ts'
 import { appInfoQuery, gitLoginsQuery, keys } from '../../api/queries.ts'
 import { DisabledFieldset } from '../../ui/DisabledFieldset.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { FactList } from '../../ui/FactList.tsx'
+import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { PageHeader } from '../../ui/PageHeader.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -145,7 +145,7 @@ function About() {
       {app.isPending && <LoadingRows label="Loading" rows={3} />}
       {app.isError && <ErrorNotice error={errorData(app.error)} onRetry={() => void app.refetch()} />}
       {app.isSuccess && (
-        <FactList
+        <DescriptionList
           facts={[
             { label: 'Version', value: `Swarmdeck ${app.data.version}` },
             {

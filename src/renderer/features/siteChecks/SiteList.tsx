@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { MonitoredSite } from '../../../shared/model/site.ts'
-import type { Fact } from '../../ui/FactStrip.tsx'
+import type { Fact } from '../../ui/SummaryBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { SiteLink } from '../apps/SiteLink.tsx'
 import classes from './Sites.module.css'

@@ -20,7 +20,7 @@ import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { FactStrip } from '../../ui/FactStrip.tsx'
+import { SummaryBar } from '../../ui/SummaryBar.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
@@ -250,7 +250,7 @@ export function StackFacts({ stack, connectionId }: StackSectionProps) {
   const gitOrigin = useGitOrigin(connectionId, stack.name)
   const sites = useSites(stack.services)
   return (
-    <FactStrip
+    <SummaryBar
       facts={[
         {
           label: 'Tasks',

@@ -10,7 +10,7 @@ import { Dash } from '../../ui/Dash.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { FactStrip } from '../../ui/FactStrip.tsx'
+import { SummaryBar } from '../../ui/SummaryBar.tsx'
 import { Page } from '../../ui/Page.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
@@ -233,7 +233,7 @@ function VolumeHeader({
 function Facts({ volume }: { readonly volume: Volume }) {
   const source = getVolumeSource(volume)
   return (
-    <FactStrip
+    <SummaryBar
       facts={[
         { label: 'Kind', value: formatVolumeKind(volume.kind) },
         {

@@ -7,7 +7,7 @@ import { address } from '../../api/pageUrls.ts'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { keys, metricsQuery } from '../../api/queries.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
-import { FactStrip } from '../../ui/FactStrip.tsx'
+import { SummaryBar } from '../../ui/SummaryBar.tsx'
 import { shortId } from '../../ui/format.ts'
 import { ImageName } from '../../ui/ImageName.tsx'
 import { Sparkline } from '../../ui/Sparkline.tsx'
@@ -24,7 +24,7 @@ export function TaskFacts({ connectionId, task }: TaskFactsProps) {
   const nodes = useClusterSelect(({ nodesById }) => nodesById)
   const addresses = useAddresses(connectionId, task)
   return (
-    <FactStrip
+    <SummaryBar
       facts={[
         {
           label: 'Node',

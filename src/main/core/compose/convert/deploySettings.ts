@@ -1,9 +1,15 @@
 // Converts `deploy` and `restart`: mode, placement, resources, and update and restart policies.
 import type { ComposeResources, ComposeService, ComposeUpdateConfig } from '../composeFile.ts'
-import { type ConvertContext, ifDefined, type Json, type Path, fieldIfNotEmpty } from './convertContext.ts'
+import {
+  type ConversionContext,
+  ifDefined,
+  type Json,
+  type Path,
+  fieldIfNotEmpty,
+} from './conversionContext.ts'
 
 /** Builds Spec.Mode. */
-export function modeOf(context: ConvertContext, service: ComposeService): Json {
+export function modeOf(context: ConversionContext, service: ComposeService): Json {
   const { mode = '', replicas } = service.deploy ?? {}
   const path = ['services', service.name, 'deploy']
   const rejectReplicas = (): void => {
@@ -68,7 +74,7 @@ export function asFloat32(value: number): number {
 }
 
 /** Builds TaskTemplate.Resources. */
-export function resourcesOf(context: ConvertContext, service: ComposeService): Json {
+export function resourcesOf(context: ConversionContext, service: ComposeService): Json {
   const { limits, reservations } = service.deploy?.resources ?? {}
   const path = ['services', service.name, 'deploy', 'resources']
   return {
@@ -93,7 +99,7 @@ export function resourcesOf(context: ConvertContext, service: ComposeService): J
 }
 
 function convertCpuAndMemory(
-  context: ConvertContext,
+  context: ConversionContext,
   service: ComposeService,
   resources: ComposeResources,
   path: Path,
@@ -135,7 +141,7 @@ export function parseNanoCpus(text: string): number | string {
 }
 
 /** Builds TaskTemplate.RestartPolicy from `deploy`, falling back to the Compose key `restart`. */
-export function restartPolicyOf(context: ConvertContext, service: ComposeService): Json | undefined {
+export function restartPolicyOf(context: ConversionContext, service: ComposeService): Json | undefined {
   const policy = service.deploy?.restart_policy
   if (policy !== undefined) {
     return {
@@ -148,7 +154,7 @@ export function restartPolicyOf(context: ConvertContext, service: ComposeService
   return convertRestartKey(context, service)
 }
 
-function convertRestartKey(context: ConvertContext, service: ComposeService): Json | undefined {
+function convertRestartKey(context: ConversionContext, service: ComposeService): Json | undefined {
   const [kind = '', retryCount, ...extraParts] = (service.restart ?? '').split(':')
   const report = (problem: string): undefined => {
     context.report(

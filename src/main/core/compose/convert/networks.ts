@@ -2,18 +2,18 @@
 import type { ComposeNetwork, ComposeService } from '../composeFile.ts'
 import {
   isApiAtLeast,
-  type ConvertContext,
+  type ConversionContext,
   engineName,
   type Json,
   nonEmpty,
   withStackLabel,
   sortedBy,
   fieldIfNotEmpty,
-} from './convertContext.ts'
+} from './conversionContext.ts'
 
 const implicitDefault: ComposeNetwork = {}
 
-const declaredNetwork = ({ file }: ConvertContext, key: string): ComposeNetwork | undefined =>
+const declaredNetwork = ({ file }: ConversionContext, key: string): ComposeNetwork | undefined =>
   file.networks[key] ?? (key === 'default' ? implicitDefault : undefined)
 
 /** Falls back to `default` if the service lists no networks. Swarm ignores `network_mode`. */
@@ -23,7 +23,7 @@ const networksOf = (service: ComposeService): readonly string[] => {
 }
 
 /** Returns the networks that services use. Networks that are declared but unused are ignored. */
-export function usedNetworks(context: ConvertContext): {
+export function usedNetworks(context: ConversionContext): {
   readonly own: readonly { readonly name: string; readonly body: Json }[]
   readonly external: readonly string[]
 } {
@@ -42,7 +42,7 @@ export function usedNetworks(context: ConvertContext): {
   return { own, external }
 }
 
-function networkBody({ stack, apiVersion }: ConvertContext, name: string, network: ComposeNetwork): Json {
+function networkBody({ stack, apiVersion }: ConversionContext, name: string, network: ComposeNetwork): Json {
   return {
     // These two fields have no effect. They are sent to older API versions only to match the Docker CLI of
     // that release.
@@ -74,7 +74,7 @@ function ipamOf({ ipam }: ComposeNetwork): Json | null {
 }
 
 /** Builds TaskTemplate.Networks, sorted by name. Docker resolves the names to IDs. */
-export function convertAttachments(context: ConvertContext, service: ComposeService): readonly Json[] {
+export function convertAttachments(context: ConversionContext, service: ComposeService): readonly Json[] {
   const attachments: { Target: string; Aliases?: readonly string[]; DriverOpts?: unknown }[] = []
   for (const key of networksOf(service)) {
     const network = declaredNetwork(context, key)

@@ -1,7 +1,7 @@
 // Converts secrets and configs, and the references to them in services.
 import type { ComposeFileObject, ComposeObjectUse, ComposeService } from '../composeFile.ts'
 import {
-  type ConvertContext,
+  type ConversionContext,
   engineName,
   ifDefined,
   type Json,
@@ -11,17 +11,17 @@ import {
   scopedName,
   sortedBy,
   fieldIfNotEmpty,
-} from './convertContext.ts'
+} from './conversionContext.ts'
 
 export type ObjectKind = 'secret' | 'config'
 const getDeclared = (
-  { file }: ConvertContext,
+  { file }: ConversionContext,
   kind: ObjectKind,
 ): Readonly<Record<string, ComposeFileObject>> => (kind === 'secret' ? file.secrets : file.configs)
 
 /** Converts every secret or config that the file declares, even if no service uses it. */
 export function convertFileObjects(
-  context: ConvertContext,
+  context: ConversionContext,
   kind: ObjectKind,
 ): {
   readonly own: readonly { readonly name: string; readonly body: Json }[]
@@ -58,7 +58,7 @@ const base64 = (data: Uint8Array | undefined): string =>
  * Builds ContainerSpec.Secrets or ContainerSpec.Configs, sorted by name. `withObjectIds` adds the IDs later.
  */
 export function convertObjectReferences(
-  context: ConvertContext,
+  context: ConversionContext,
   service: ComposeService,
   kind: ObjectKind,
 ): Json[] {
@@ -78,7 +78,7 @@ export function convertObjectReferences(
 const targetName = (use: ComposeObjectUse): string => nonEmpty(use.target) ?? use.source
 
 function rejectDuplicateTargets(
-  context: ConvertContext,
+  context: ConversionContext,
   service: ComposeService,
   kind: ObjectKind,
   uses: readonly ComposeObjectUse[],
@@ -108,7 +108,7 @@ const reference = (kind: ObjectKind, name: string): Json =>
  * Resolves `credential_spec.config` to the name that the config has in the swarm. Returns null if that key is
  * not set or the config is not declared.
  */
-function credentialConfig(context: ConvertContext, service: ComposeService): string | null {
+function credentialConfig(context: ConversionContext, service: ComposeService): string | null {
   const key = nonEmpty(service.credential_spec?.config)
   if (key === undefined) return null
   const name = resolveObjectName(context, service, 'config', key, ['credential_spec', 'config'])
@@ -127,7 +127,7 @@ function credentialConfig(context: ConvertContext, service: ComposeService): str
  * Builds Privileges.CredentialSpec. `Config` holds the config's name until `withObjectIds` replaces it with
  * the ID.
  */
-export function credentialSpec(context: ConvertContext, service: ComposeService): Json | null {
+export function credentialSpec(context: ConversionContext, service: ComposeService): Json | null {
   const spec = service.credential_spec ?? {}
   const sources = (['config', 'file', 'registry'] as const).filter(
     (source) => nonEmpty(spec[source]) !== undefined,
@@ -148,7 +148,7 @@ export function credentialSpec(context: ConvertContext, service: ComposeService)
 }
 
 function resolveObjectName(
-  context: ConvertContext,
+  context: ConversionContext,
   service: ComposeService,
   kind: ObjectKind,
   key: string,

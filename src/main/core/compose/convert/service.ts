@@ -9,7 +9,7 @@ import type {
 } from '../composeFile.ts'
 import { containerFields, healthcheckFields } from '../load/serviceFields.ts'
 import {
-  type ConvertContext,
+  type ConversionContext,
   engineName,
   ifDefined,
   type Json,
@@ -20,7 +20,7 @@ import {
   isApiAtLeast,
   imageLabel,
   scopedName,
-} from './convertContext.ts'
+} from './conversionContext.ts'
 import {
   endpointOf,
   modeOf,
@@ -34,7 +34,7 @@ import { convertAttachments } from './networks.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
 
 /** The spec has the image as written in the file. The digest is looked up later, during the deploy. */
-export function serviceSpec(context: ConvertContext, service: ComposeService): Json {
+export function serviceSpec(context: ConversionContext, service: ComposeService): Json {
   const { deploy } = service
   return {
     Name: scopedName(context.stack, service.name),
@@ -61,7 +61,7 @@ export function serviceSpec(context: ConvertContext, service: ComposeService): J
   }
 }
 
-function containerSpec(context: ConvertContext, service: ComposeService): Json {
+function containerSpec(context: ConversionContext, service: ComposeService): Json {
   return {
     Image: imageOf(context, service),
     Labels: withStackLabel(service.labels, context.stack),
@@ -84,7 +84,7 @@ function containerSpec(context: ConvertContext, service: ComposeService): Json {
 }
 
 /** Validates the image reference, so that errors are reported before any request is sent. */
-function imageOf(context: ConvertContext, service: ComposeService): string {
+function imageOf(context: ConversionContext, service: ComposeService): string {
   const problem = imageProblem(service.image)
   if (problem === null) return toFamiliarImage(service.image)
   context.report(
@@ -104,7 +104,7 @@ const environmentOf = (environment: NullableMapping | undefined): string[] =>
     (line) => line,
   )
 
-function healthcheckOf(context: ConvertContext, service: ComposeService): Json | undefined {
+function healthcheckOf(context: ConversionContext, service: ComposeService): Json | undefined {
   const check: ComposeHealthcheck | undefined = service.healthcheck
   if (check === undefined) return undefined
   if (check.disable === true) {
@@ -205,7 +205,7 @@ export function imageProblem(reference: string): string | null {
 // section.
 
 /** Builds ContainerSpec.Mounts, in the same order as in the file. */
-const mountsOf = (context: ConvertContext, service: ComposeService): Json[] =>
+const mountsOf = (context: ConversionContext, service: ComposeService): Json[] =>
   (service.volumes ?? []).flatMap((mount, index) => {
     const path = ['services', service.name, 'volumes', index]
     const problem = findMountProblem(context, mount)
@@ -224,7 +224,10 @@ const typesRequiringSource = ['bind', 'npipe', 'cluster', 'image']
  */
 const mountOptionKeys = ['bind', 'volume', 'tmpfs', 'cluster'] as const
 
-function findMountProblem({ file }: ConvertContext, mount: ComposeMount): readonly [string, string] | null {
+function findMountProblem(
+  { file }: ConversionContext,
+  mount: ComposeMount,
+): readonly [string, string] | null {
   const source = mount.source ?? ''
   if (!mountTypes.includes(mount.type)) {
     return [`has an unknown type: ${mount.type}.`, `Use one of: ${mountTypes.join(', ')}.`]
@@ -253,7 +256,7 @@ function findMountProblem({ file }: ConvertContext, mount: ComposeMount): readon
   return null
 }
 
-function mountOf(context: ConvertContext, mount: ComposeMount): Json {
+function mountOf(context: ConversionContext, mount: ComposeMount): Json {
   const volume = context.file.volumes[mount.source ?? '']
   return {
     Type: mount.type,
@@ -265,13 +268,21 @@ function mountOf(context: ConvertContext, mount: ComposeMount): Json {
   }
 }
 
-function sourceOf({ stack }: ConvertContext, mount: ComposeMount, volume: ComposeVolume | undefined): string {
+function sourceOf(
+  { stack }: ConversionContext,
+  mount: ComposeMount,
+  volume: ComposeVolume | undefined,
+): string {
   const source = mount.source ?? ''
   const isVolume = mount.type === 'volume' || mount.type === 'cluster'
   return isVolume && volume !== undefined ? engineName(stack, source, volume) : source
 }
 
-function optionsOf({ stack }: ConvertContext, mount: ComposeMount, volume: ComposeVolume | undefined): Json {
+function optionsOf(
+  { stack }: ConversionContext,
+  mount: ComposeMount,
+  volume: ComposeVolume | undefined,
+): Json {
   switch (mount.type) {
     case 'bind':
       return ifDefined(

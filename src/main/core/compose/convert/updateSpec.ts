@@ -6,8 +6,8 @@
 // Pruning never removes networks, secrets or configs. `docker stack rm` removes services in name order, then
 // secrets, configs and networks.
 import { assertNever } from '../../../../shared/errors.ts'
-import type { Json } from './convertContext.ts'
-import { imageLabel } from './convertContext.ts'
+import type { Json } from './conversionContext.ts'
+import { imageLabel } from './conversionContext.ts'
 
 export type ResolveImage = 'always' | 'changed' | 'never'
 

@@ -1,7 +1,7 @@
 // Exports a service's mounts, in the short syntax if possible, and declares their volumes.
 import { passwordVariable } from '../../../../shared/storage/shareOptions.ts'
 import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
-import { namespaceLabel } from '../convert/convertContext.ts'
+import { namespaceLabel } from '../convert/conversionContext.ts'
 import {
   type ExportContext,
   omitEmpty,

@@ -1,5 +1,5 @@
 // Exports a service's secret and config references and their top-level declarations.
-import { namespaceLabel } from '../convert/convertContext.ts'
+import { namespaceLabel } from '../convert/conversionContext.ts'
 import {
   type ExportContext,
   omitEmpty,

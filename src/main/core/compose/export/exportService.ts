@@ -2,7 +2,7 @@
 // use.
 import { isWithin, parseSubnet } from '../../../../shared/network/subnets.ts'
 import { toFamiliarImage } from '../../docker/imageReference.ts'
-import { namespaceLabel, imageLabel } from '../convert/convertContext.ts'
+import { namespaceLabel, imageLabel } from '../convert/conversionContext.ts'
 import {
   type ExportContext,
   omitEmpty,

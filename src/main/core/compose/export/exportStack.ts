@@ -1,6 +1,6 @@
 // Converts deployed services, networks, secrets and configs to a stack file that reproduces them.
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
-import { namespaceLabel } from '../convert/convertContext.ts'
+import { namespaceLabel } from '../convert/conversionContext.ts'
 import { createExportContext, omitEmpty, type Tree } from './exportContext.ts'
 import type { LiveStack } from './deployedObjectSchemas.ts'
 import { KeyAllocator } from './stackFileKeys.ts'

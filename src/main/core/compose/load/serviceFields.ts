@@ -14,7 +14,7 @@ import type {
   Mapping,
   NullableMapping,
 } from '../composeFile.ts'
-import { ifDefined, type Json, fieldIfNotEmpty } from '../convert/convertContext.ts'
+import { ifDefined, type Json, fieldIfNotEmpty } from '../convert/conversionContext.ts'
 import { environmentOf, type EnvironmentContext } from './serviceEnvironment.ts'
 import type { Path } from './problems.ts'
 import {

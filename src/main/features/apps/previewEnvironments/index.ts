@@ -1,5 +1,5 @@
 // Wires up preview environments: action tools, handlers and repository polling.
-import { demoCommit, demoRepositories } from '../../../../demo/previews.ts'
+import { demoCommit, demoRepositories } from '../../../../demo/previewEnvironments.ts'
 import { readPreviewMark } from '../../../../shared/apps/appPreviews.ts'
 import type { Action } from '../../../../shared/actions/index.ts'
 import type { Handlers } from '../../../../shared/contract/index.ts'

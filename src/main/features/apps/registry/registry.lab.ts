@@ -108,9 +108,9 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
     labScript('add', 'node4')
     // Docker enables docker-proxy by default, but the test swarm disables it. Enable it on this node so that
     // the test covers both configurations.
-    const restoreDefaults = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
+    const initialRestoreOptions = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
       until docker info; do sleep 1; done`
-    labInput(restoreDefaults, 'exec', 'node4', 'timeout', '120', 'sh')
+    labInput(initialRestoreOptions, 'exec', 'node4', 'timeout', '120', 'sh')
     installImages(4)
     const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
     dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)

@@ -9,8 +9,8 @@ import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { keys } from '../../../api/queries.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { FactList } from '../../../ui/FactList.tsx'
-import type { Fact } from '../../../ui/FactStrip.tsx'
+import { DescriptionList } from '../../../ui/DescriptionList.tsx'
+import type { Fact } from '../../../ui/SummaryBar.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
@@ -48,7 +48,7 @@ export function PreviewDetailsPanel({ name, mark }: { readonly name: string; rea
         </ActionButton>
       }
     >
-      <FactList
+      <DescriptionList
         facts={[
           {
             label: 'Branch',

@@ -12,7 +12,7 @@ import { AttentionNotice } from '../../../ui/AttentionNotice.tsx'
 import { ConfirmForm } from '../../../ui/ConfirmForm.tsx'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { FactList } from '../../../ui/FactList.tsx'
+import { DescriptionList } from '../../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
@@ -164,7 +164,7 @@ function WebhookDialog({
   return (
     <div className={classes.form}>
       <AddressField connectionId={connectionId} webhook={webhook} />
-      <FactList
+      <DescriptionList
         facts={[
           { label: 'Webhook URL', value: <CopyableText text={getWebhookUrl(webhook)} label="Copy URL" /> },
           { label: 'Secret', value: secret.data?.secret ? <Secret secret={secret.data.secret} /> : '…' },

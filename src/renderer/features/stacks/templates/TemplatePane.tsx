@@ -22,7 +22,7 @@ import { DnsStatus } from '../../apps/new/DomainPanel.tsx'
 import { openProxyDialog } from '../../apps/ReverseProxyDialog.tsx'
 import { draftKey, isDirty } from '../editor/stackDraft.ts'
 import { createDraft, useDraft } from '../editor/useDraft.tsx'
-import { DataNodeField, useNodeChoices } from './DataNodeField.tsx'
+import { StorageNodeSelect, useNodeChoices } from './StorageNodeSelect.tsx'
 import { FirstVisitNote } from './FirstVisitNotice.tsx'
 import {
   validateTemplateForm,
@@ -164,7 +164,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
             </div>
           )}
           {template.place !== null && (
-            <DataNodeField
+            <StorageNodeSelect
               label="Storage node"
               choices={nodeChoices}
               storage={template.storage}

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { BackupSummary } from '../../../shared/model/backupOverview.ts'
 import { sampleNode, sampleService } from '../../../testing/shared/samples.ts'
-import { restoreDefaults } from './restoreDefaults.ts'
+import { initialRestoreOptions } from './initialRestoreOptions.ts'
 
 const at = '2026-01-01T00:00:00.000Z'
 const backup = (path: string, more: Partial<BackupSummary> = {}): BackupSummary => ({
@@ -29,12 +29,12 @@ describe('the restore dialog defaults', () => {
       backup('untested'),
       backup('tested', { tested: { at, passed: true, detail: '' } }),
     ]
-    expect(restoreDefaults({ ...data, copies }, [], []).backup?.path).toBe('untested')
+    expect(initialRestoreOptions({ ...data, copies }, [], []).backup?.path).toBe('untested')
   })
 
   it('select the node that holds the data, and do not move a running service', () => {
     const nodes = [node('node1'), node('node2')]
-    expect(restoreDefaults(data, [running], nodes)).toMatchObject({ node: 'node2', move: false })
+    expect(initialRestoreOptions(data, [running], nodes)).toMatchObject({ node: 'node2', move: false })
   })
 
   it('select an active worker and move the service if the original node is lost', () => {
@@ -45,9 +45,9 @@ describe('the restore dialog defaults', () => {
       node('node4'),
     ]
     const lost = { ...data, node: null, state: 'unreached' as const }
-    expect(restoreDefaults(lost, [down], nodes)).toMatchObject({ node: 'node4', move: true })
+    expect(initialRestoreOptions(lost, [down], nodes)).toMatchObject({ node: 'node4', move: true })
   })
 
   it('do not move a service whose data is on a network share', () =>
-    expect(restoreDefaults({ ...data, share: 'nas:/data' }, [down], []).move).toBe(false))
+    expect(initialRestoreOptions({ ...data, share: 'nas:/data' }, [down], []).move).toBe(false))
 })

@@ -1,16 +1,16 @@
 import type { ReactNode } from 'react'
-import classes from './FactStrip.module.css'
+import classes from './SummaryBar.module.css'
 
 export interface Fact {
   readonly label: string
   readonly value: ReactNode
 }
-export interface FactStripProps {
+export interface SummaryBarProps {
   readonly facts: readonly Fact[]
 }
 
 /** Shows properties side by side, each with its label above its value. The row wraps if needed. */
-export function FactStrip({ facts }: FactStripProps) {
+export function SummaryBar({ facts }: SummaryBarProps) {
   return (
     <dl className={classes.strip}>
       {facts.map((fact) => (

@@ -4,7 +4,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 
 type DrainOrRemove = Extract<ActionInput, { readonly kind: 'node.drain' | 'node.remove' }>
 
-export function withBulkNodeIds<A extends DrainOrRemove>([first, ...rest]: readonly [A, ...A[]]): readonly [
+export function withSelectedNodes<A extends DrainOrRemove>([first, ...rest]: readonly [A, ...A[]]): readonly [
   A,
   ...A[],
 ] {

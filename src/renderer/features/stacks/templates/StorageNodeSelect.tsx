@@ -32,7 +32,14 @@ interface DataNodeFieldProps {
   readonly error?: string | undefined
 }
 
-export function DataNodeField({ label, choices, storage = '', value, onChange, error }: DataNodeFieldProps) {
+export function StorageNodeSelect({
+  label,
+  choices,
+  storage = '',
+  value,
+  onChange,
+  error,
+}: DataNodeFieldProps) {
   const hasMostFreeSpace = choices.length > 1 && choices[0]?.hostname === value && choices[0].free !== null
   const requiredBytes = Number(/^(\d+) GiB/.exec(storage)?.[1] ?? 0) * 2 ** 30
   const isFull = ({ free }: NodeChoice): boolean => free !== null && free < requiredBytes

@@ -12,7 +12,7 @@ interface RestoreDefaults {
   readonly move: boolean
 }
 
-export function restoreDefaults(
+export function initialRestoreOptions(
   data: Pick<DataWithBackups, 'copies' | 'node' | 'state' | 'share' | 'cluster'>,
   dependentServices: readonly Service[],
   nodes: readonly SwarmNode[],

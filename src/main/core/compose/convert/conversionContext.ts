@@ -21,7 +21,7 @@ export interface ConvertProblem {
   readonly hint: string
 }
 
-export interface ConvertContext {
+export interface ConversionContext {
   readonly file: ComposeFile
   readonly stack: string
   readonly apiVersion: string

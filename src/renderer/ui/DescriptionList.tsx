@@ -1,12 +1,12 @@
-import type { Fact } from './FactStrip.tsx'
-import classes from './FactList.module.css'
+import type { Fact } from './SummaryBar.tsx'
+import classes from './DescriptionList.module.css'
 
-export interface FactListProps {
+export interface DescriptionListProps {
   readonly facts: readonly Fact[]
 }
 
 /** A two-column list of labels and values. */
-export function FactList({ facts }: FactListProps) {
+export function DescriptionList({ facts }: DescriptionListProps) {
   return (
     <dl className={classes.list}>
       {facts.map((fact) => (
