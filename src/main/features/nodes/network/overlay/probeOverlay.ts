@@ -189,6 +189,7 @@ export function checkOverlayResult(
       skippedNodes.length === 0
         ? ''
         : `. Routes from ${skippedNodes.join(', ')} were not tested because Swarmdeck could not connect`
+    if (pairs.length === 0) return `the overlay network was not tested${skippedNote}`
     return `${pairs.length} of ${pairs.length} overlay routes work${skippedNote}`
   }
   const nameOf = (id: string): string => names.get(id) ?? id
