@@ -1,6 +1,11 @@
 // Creates the record that tracks an action's progress after the action has been accepted.
 import { randomUUID } from 'node:crypto'
-import { commandLine, getActionLabels, withoutSecrets } from '../../../shared/actions/index.ts'
+import {
+  action as actionSchema,
+  commandLine,
+  getActionLabels,
+  withoutSecrets,
+} from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 
@@ -27,6 +32,8 @@ export function createOperation(
     startedAt: at,
     endedAt: null,
     log: [detail, ...warnings].map((text) => ({ at, text })),
-    undo,
+    // Other tools can set values that Swarmdeck does not accept. An undo with such a value cannot run, and
+    // would make the whole list of operations fail validation.
+    undo: actionSchema.safeParse(undo).success ? undo : null,
   }
 }
