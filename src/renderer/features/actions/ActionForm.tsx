@@ -15,6 +15,7 @@ import { useSaveAsRule } from '../automation/useSaveAsRule.tsx'
 import type { TriggerValues } from '../automation/useTrigger.ts'
 import { TriggerPicker } from '../automation/TriggerFields.tsx'
 import { provisionalTitle, targetOf, mergePreviews } from './actionLabels.ts'
+import { placeholderAction } from './placeholderAction.ts'
 import { DataRiskNotice, omitDataRiskError, useDataConsent } from './DataRiskNotice.tsx'
 import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
 import { useDialogBlock } from './useDisabledReason.ts'
@@ -121,7 +122,7 @@ export function ActionForm(props: ActionFormProps) {
     : ((isLater ? ruleSaver.ruleName : null) ??
       preview?.title ??
       props.provisional ??
-      provisionalTitle(actions))
+      (actions[0] === placeholderAction ? props.confirm : provisionalTitle(actions)))
   useEffect(() => {
     onTitle?.(title)
     // Omit `onTitle` from the dependencies, so that the effect runs only when the title changes.

@@ -76,6 +76,11 @@ function open(
 
 const scale: ActionInput = { kind: 'service.scale', service: 'web', replicas: 2, from: 2 }
 
+it('uses the button label as the title while the fields are invalid', () => {
+  const dialog = open([{ kind: 'cluster.restrictPorts', allow: ['not-an-address'] }])
+  expect(dialog.onTitle).toHaveBeenLastCalledWith('Restrict ports')
+})
+
 describe('scaling', () => {
   it('requests no preview until the count changes, then previews and runs the action', async () => {
     const dialog = open([scale])
