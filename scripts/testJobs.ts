@@ -17,6 +17,12 @@ export const engines = [
 ] as const
 type Engine = (typeof engines)[number]
 
+/**
+ * This file runs alone. Traefik has two seconds to stop routing to a task that is shutting down, and can miss
+ * that deadline if other jobs saturate the CPU.
+ */
+const TIMING_SENSITIVE_FILE = 'src/main/features/apps/traefik.lab.ts'
+
 interface FileOptions {
   readonly tag?: string
   readonly grep?: string | undefined
@@ -40,6 +46,7 @@ export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileO
     name,
     // Estimate one second per line of the test file. Use three seconds per line if it starts labs or databases.
     estimatedSeconds: source.split('\n').length * (lab === 'own' || bases.length > 0 ? 3 : 1),
+    slots: file === TIMING_SENSITIVE_FILE ? Number.MAX_SAFE_INTEGER : 1,
     run: async () => {
       if (isSpec(file)) await run.build()
       if (lab === 'none') return await runFile({})

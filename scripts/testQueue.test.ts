@@ -39,11 +39,11 @@ test.for([
   { workers: 4, expected: ['vm', 'vm a'] },
   { workers: 2, expected: ['vm'] },
 ])(
-  'a job with three slots leaves the rest of $workers workers to other jobs',
+  'a job with three slots starts first and leaves the rest of $workers workers to other jobs',
   async ({ workers, expected }) => {
     const running = new Set<string>()
     const combinations: string[] = []
-    const jobs = ['vm', 'a', 'b'].map((name) => ({
+    const jobs = ['a', 'vm', 'b'].map((name) => ({
       name,
       estimatedSeconds: 1,
       slots: name === 'vm' ? 3 : 1,

@@ -17,7 +17,10 @@ export interface TestJob {
   readonly run: () => Promise<Outcome>
 }
 
-/** Starts the longest jobs first, so that the run does not end with one long job and idle workers. */
+/**
+ * Starts the longest jobs first, so that the run does not end with one long job and idle workers. Jobs that
+ * need several workers go before those, while the workers are still free.
+ */
 export async function runQueue(
   run: Pick<TestRun, 'part'>,
   jobs: readonly TestJob[],
@@ -38,7 +41,7 @@ export async function runQueue(
   }
   const running = new Map<Promise<void>, number>()
   const freeSlots = (): number => [...running.values()].reduce((free, slots) => free - slots, workers)
-  for (const job of jobs.toSorted((a, b) => seconds(b) - seconds(a))) {
+  for (const job of jobs.toSorted((a, b) => (b.slots ?? 1) - (a.slots ?? 1) || seconds(b) - seconds(a))) {
     const slots = Math.min(job.slots ?? 1, workers)
     while (freeSlots() < slots) await Promise.race(running.keys())
     const done: Promise<void> = run
