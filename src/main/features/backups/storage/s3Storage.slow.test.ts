@@ -31,6 +31,38 @@ describe.skipIf(!hasS3Server)('a versioned bucket on SeaweedFS', () => {
     expect(await versions()).toEqual([])
   })
 
+  /** Downloads over a connection that closes after `limit` bytes of each response. */
+  function readWithInterruptions(path: string, limit: number, onClose = async () => {}) {
+    const send: typeof fetch = async (input, init) => {
+      const response = await fetch(input, init)
+      const bytes = await response.bytes()
+      const body = new ReadableStream({
+        start: (controller) => controller.enqueue(bytes.subarray(0, limit)),
+        pull: async (controller) => {
+          if (bytes.length <= limit) return controller.close()
+          await onClose()
+          controller.error(new TypeError('terminated'))
+        },
+      })
+      return new Response(body, response)
+    }
+    return buffer(
+      createS3Storage(server.place, server.secretKey, { send, maxAttempts: 4 }).read(path, signal),
+    )
+  }
+
+  test('resumes an interrupted download, unless it makes no progress or the object changes', async () => {
+    const data = randomBytes(2500)
+    const write = (content: Buffer) => place.write('prod eu/b.zst', Readable.from([content]), signal)
+    const failure = { code: 'backup.destinationRefused' }
+    await write(data)
+    expect(await readWithInterruptions('prod eu/b.zst', 1000)).toEqual(data)
+    await expect(readWithInterruptions('prod eu/b.zst', 0)).rejects.toMatchObject(failure)
+    await expect(
+      readWithInterruptions('prod eu/b.zst', 1000, () => write(randomBytes(2500))),
+    ).rejects.toMatchObject(failure)
+  })
+
   test('keeps an upload that may still be running', async () => {
     const id = await server.client.getMultipartUploadId('swarms/prod/db/a.zst')
     await place.cleanUp?.('prod/db', signal)

@@ -100,6 +100,20 @@ export function createS3Storage(
       signal.throwIfAborted()
     }
   }
+  /** Returns null if the request fails, the object has changed, or the server ignores the range. */
+  const resumeDownload = async (
+    key: string,
+    etag: string | null,
+    offset: number,
+    signal: AbortSignal,
+  ): Promise<Response['body']> => {
+    if (etag === null) return null
+    const response = await withRetries(signal, (s3) => s3.getObjectRaw(key, false, offset)).catch(() => null)
+    const isRequestedRange = response?.headers.get('content-range')?.startsWith(`bytes ${offset}-`) === true
+    if (isRequestedRange && response.headers.get('etag') === etag) return response.body
+    await response?.body?.cancel()
+    return null
+  }
   return {
     write: async (path, data, signal, expectedBytes = 0) => {
       const key = keyOf(path)
@@ -153,11 +167,26 @@ export function createS3Storage(
         await response?.body?.cancel()
         throw new AppError('backup.notFound', `${path} is no longer in ${bucket.bucket}.`)
       }
-      try {
-        yield* response.body
-      } catch (error) {
-        signal.throwIfAborted()
-        throw toStorageError(error, bucket)
+      // A server may close a download that pauses, for example while the decryption key is derived.
+      let body = response.body
+      let offset = 0
+      for (;;) {
+        const startOffset = offset
+        try {
+          for await (const chunk of body) {
+            offset += chunk.length
+            yield chunk
+          }
+          return
+        } catch (error) {
+          const canResume = offset > startOffset && isTransient(error)
+          const rest = canResume
+            ? await resumeDownload(keyOf(path), response.headers.get('etag'), offset, signal)
+            : null
+          signal.throwIfAborted()
+          if (rest === null) throw toStorageError(error, bucket)
+          body = rest
+        }
       }
     },
     list: async (folder, signal) => {
