@@ -154,7 +154,9 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
       const done = await lab.until(removal, ({ state }) => state !== 'running')
       expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
       expect(done.detail).toContain('docker swarm leave --force')
-      expect(done.steps.find(({ title }) => title.endsWith('leave the swarm'))).toMatchObject({ state: 'skipped' })
+      expect(done.steps.find(({ title }) => title.endsWith('leave the swarm'))).toMatchObject({
+        state: 'skipped',
+      })
       expect(names()).toEqual(['node1', 'node2'])
     } finally {
       labScript('start', 'node3')
