@@ -254,8 +254,8 @@ export class CommitWatch {
 }
 
 /**
- * Returns the commit to deploy automatically, or null if there is none. Ignores commits that the user
- * skipped. A commit is retried only if Swarmdeck exited during its deploy.
+ * Returns the commit to deploy automatically, or null. Ignores commits that the user skipped. A commit is
+ * retried only if Swarmdeck exited during its deploy.
  */
 export function commitToDeploy(
   { app, service, readOnly, isChanging }: Omit<WatchedApp, 'connectionId'>,

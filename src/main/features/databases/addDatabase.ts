@@ -288,8 +288,8 @@ export const add = defineAction<'database.add'>({
         yield { detail: `Pulling ${withoutDigest(image)}`, log: warnings }
         const outcome = yield* waitUntilRunning(database, stepTools, signal)
         isRunning = outcome.state === 'done'
-        // The new service has taken over a removed database's data. Clear the labels on the password secret
-        // that recorded where that data was kept.
+        // The password secret's labels point to the data of a removed database. The new service now uses that
+        // data, so clear the labels.
         if (isRunning && retained !== null)
           await labelSecretOrConfig(
             engine,

@@ -40,8 +40,8 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
 
   /** Reapplies the user's edits to the latest settings. */
   const reload = async () => {
-    // An invalid form's edits cannot be reapplied, so skip the whole reload. If `from` were updated but the
-    // form were not, the form's old values would look like user edits.
+    // Do not reload while the form is invalid, because the user's edits could not be reapplied. Reloading
+    // only `from` would make the form's old values look like edits.
     if (edited === undefined) return
     const { settings: latest } = await client.swarm.details({ connectionId })
     form.set(settingsFormOf(rebaseSettings(edited, from, latest)))
