@@ -81,7 +81,7 @@ export async function renewPreview(
             consequence(
               'warn',
               `${helper.hostname} will temporarily become a manager.`,
-              'With only two managers, the swarm needs both to be online. Do not restart either node until the update finishes.',
+              'With only two managers, the swarm needs both to be online. Do not restart either node until one minute after the update finishes.',
             ),
             consequence(
               'hold',

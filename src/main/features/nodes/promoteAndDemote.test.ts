@@ -22,6 +22,7 @@ const getPreview = (
 ) => rolePreview({ kind: 'node.role', node: context.node.id, role, force: false, ...overrides }, context)
 const previewLines = (...args: Parameters<typeof getPreview>) =>
   getPreview(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
+const restartWarning = expect.stringMatching(/^Keep node\d running for one minute/)
 
 test('demoting one of three managers warns about the quorum and requires typing the name', () => {
   expect(getPreview('worker', createContext(3, 'node3'))).toEqual({
@@ -34,6 +35,7 @@ test('demoting one of three managers warns about the quorum and requires typing 
         text: '2 managers will remain, and both are needed for a quorum.',
         detail: 'The swarm will not tolerate any manager failures (it currently tolerates 1).',
       },
+      { tone: 'warn', text: restartWarning, detail: expect.stringContaining('break the quorum') },
     ],
     commands: ['docker node demote node3'],
     confirm: 'Demote node3',
@@ -57,7 +59,12 @@ test.each([
     '4 managers will remain, and 3 are needed for a quorum. The swarm will tolerate 1 manager failure (currently 2). 4 managers tolerate the same number of failures as 3, so an odd number is better.',
   ],
 ])('describes the quorum after demoting one of %i managers', (count, sentence) => {
-  expect(previewLines('worker', createContext(count, 'node2'))).toEqual([sentence])
+  expect(previewLines('worker', createContext(count, 'node2'))).toEqual([sentence, restartWarning])
+})
+
+test('does not warn about restarting a manager that is already down', () => {
+  const nodes = byId([manager('node1'), manager('node2'), manager('node3', { state: 'down' })])
+  expect(previewLines('worker', createContext(3, 'node3', { nodes }))).not.toContainEqual(restartWarning)
 })
 
 test('counts an unresponsive manager as failed', () => {
@@ -67,6 +74,7 @@ test('counts an unresponsive manager as failed', () => {
   expect(previewLines('worker', createContext(5, 'node2', { nodes }))).toEqual([
     '4 managers will remain, and 3 are needed for a quorum. The swarm will not tolerate any manager failures (it currently tolerates 1). 4 managers tolerate the same number of failures as 3, so an odd number is better.',
     'node5 is not responding. This manager is already counted as failed in the numbers above.',
+    restartWarning,
   ])
 })
 
@@ -99,6 +107,7 @@ test('warns when demoting the leader or the connected node', () => {
   expect(previewLines('worker', createContext(3, 'node1')).slice(1)).toEqual([
     'node1 is the leader. Another manager will take over. For a few seconds, the swarm will not accept changes and nodes will appear as unknown. If a manager has just joined or restarted, Swarmdeck will first wait up to 45 s for that manager to catch up.',
     'Swarmdeck is connected through node1. A worker cannot manage the swarm, so Swarmdeck will have to connect to node2 or node3.',
+    restartWarning,
   ])
   expect(getPreview('worker', createContext(3, 'node1')).note).toBe(
     'To undo, connect to another manager and promote this node.',
@@ -157,6 +166,7 @@ test('lists the effects on services with role constraints', () => {
     '1 task of ui will move. The service runs on managers only: node1 and node2.',
     'bulk will be able to run on this node. Existing tasks will not move.',
     '1 task will stay on node3. log can run on workers.',
+    restartWarning,
   ])
   expect(previewLines('manager', createContext(3, 'worker1', { services, tasks }))).toEqual(
     expect.arrayContaining(['edge will start a task on this node. The service runs on every manager.']),

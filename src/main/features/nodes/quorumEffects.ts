@@ -43,6 +43,21 @@ export function describeQuorumAfterDemotion({
   ]
 }
 
+/**
+ * A demoted node leaves the Raft cluster several seconds before it gets its worker certificate. If it restarts
+ * in between, it rejoins and then stays in the cluster as an unreachable manager (seen with Engine 20.10).
+ */
+export function describeRestartRisk({ hostname, state }: SwarmNode): Consequence[] {
+  if (state === 'down') return []
+  return [
+    consequence(
+      'warn',
+      `Keep ${hostname} running for one minute after the demotion.`,
+      'If the node or Docker restarts sooner, the node can rejoin as an unreachable manager and break the quorum.',
+    ),
+  ]
+}
+
 function describeRemaining({ managers, needed }: Quorum): string {
   if (managers === 1) return 'Only 1 manager will remain.'
   if (managers === 2) return '2 managers will remain, and both are needed for a quorum.'

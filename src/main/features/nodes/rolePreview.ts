@@ -10,6 +10,7 @@ import {
   describeQuorumAfterPromotion,
   describeHandover,
   describeQuorumAfterDemotion,
+  describeRestartRisk,
 } from './quorumEffects.ts'
 import { describeRoleEffects, type RoleContext } from './roleEffects.ts'
 
@@ -70,6 +71,7 @@ export function rolePreview(action: RoleAction, context: RoleContext & Connected
       ...describeQuorumAfterDemotion(demotion),
       ...describeHandover(node, nodes.values(), context.connected),
       ...describeRoleEffects(context, role),
+      ...describeRestartRisk(node),
     ],
     destructive: true,
     typedName: hostname,

@@ -11,6 +11,16 @@ const docker = (...args: string[]): string => dockerOn(1, ...args)
 const names = (): string[] => docker('node', 'ls', '--format', '{{.Hostname}}').split('\n').sort()
 const stateOf = (node: string): string => docker('node', 'inspect', '--format', '{{.Status.State}}', node)
 const swarmOn = (node: number): string => dockerOn(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
+const certificateSubjectOf = (node: number): string =>
+  tryOn(
+    node,
+    'openssl',
+    'x509',
+    '-noout',
+    '-subject',
+    '-in',
+    '/var/lib/docker/swarm/certificates/swarm-node.crt',
+  )
 
 /** True only if both the node itself and the manager consider the node an active worker. */
 const isActiveWorker = (node: number): boolean =>
@@ -137,11 +147,13 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
       const done = await lab.runToEnd({ kind: 'node.remove', node: 'node3' })
       expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
       expect(names()).toEqual(['node1', 'node2'])
+      const back = await lab.runToEnd({ kind: 'node.role', node: 'node2', role: 'worker' })
+      expect(back).toMatchObject({ state: 'converged' })
+      // Until node2 has its worker certificate, it can rejoin the Raft cluster and break the quorum.
+      await eventually(() => expect(certificateSubjectOf(2)).toContain('swarm-worker'))
     } finally {
       labScript('start', 'node3')
     }
-    const back = await lab.runToEnd({ kind: 'node.role', node: 'node2', role: 'worker' })
-    expect(back).toMatchObject({ state: 'converged' })
   })
 
   it('continues if the node dies during the drain', async () => {
