@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { Outcome, StepProgress } from '../../core/actions/steps.ts'
 import type { BackupTools } from './backupTools.ts'
-import { Restore } from './restoreBackup.ts'
+import { VolumeRestore } from './volumeRestore.ts'
 import type { RestorePlan } from './restorePlan.ts'
 import {
   EXIT_SHARE_HAS_FILES,
@@ -34,7 +34,7 @@ export async function* restoreIntoNewVolume(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {
   const unused = { users: [], uses: [], mounted: [], from: null, leftShare: null }
-  const restore = new Restore({ ...target, ...unused, isInPlace: false }, [], tools)
+  const restore = new VolumeRestore({ ...target, ...unused, isInPlace: false }, [], tools)
   if (target.share !== null) {
     const { address } = target.share
     yield { detail: `Checking whether the share ${address} is empty` }
