@@ -5,16 +5,29 @@ import {
   commandLine,
   getActionLabels,
   withoutSecrets,
+  type Action,
 } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 
+/**
+ * The accepted action and its undo include values that were read from Docker. Other tools can set values that
+ * Swarmdeck does not accept, and one such value would make the whole list of operations fail validation.
+ */
+const isValidAction = (action: unknown): boolean => actionSchema.safeParse(action).success
+
+/** Consent to data loss applies to a single run, so it is never stored. */
+const withoutConsent = (action: Action): Action =>
+  'acceptDataLoss' in action ? { ...action, acceptDataLoss: undefined } : action
+
 export function createOperation(
   connectionId: string,
+  requested: Action,
   { action: accepted, target, warnings, undo, commands, follow: next }: AcceptedAction,
 ): Operation {
   const at = new Date().toISOString()
-  const action = withoutSecrets(accepted)
+  const applied = withoutSecrets(accepted)
+  const action = isValidAction(applied) ? applied : withoutSecrets(withoutConsent(requested))
   const detail = next.kind === 'steps' ? 'Started' : 'Accepted by Docker'
   return {
     id: randomUUID(),
@@ -32,8 +45,6 @@ export function createOperation(
     startedAt: at,
     endedAt: null,
     log: [detail, ...warnings].map((text) => ({ at, text })),
-    // Other tools can set values that Swarmdeck does not accept. An undo with such a value cannot run, and
-    // would make the whole list of operations fail validation.
-    undo: actionSchema.safeParse(undo).success ? undo : null,
+    undo: isValidAction(undo) ? undo : null,
   }
 }

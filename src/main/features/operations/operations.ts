@@ -148,7 +148,7 @@ export class Operations {
     }
     const auditId = record(accepted.action, 'running', '', accepted.commands)
     log('info', 'An action was accepted', { what: action.kind, connectionId })
-    const operation = createOperation(connectionId, accepted)
+    const operation = createOperation(connectionId, action, accepted)
     this.#clearInterrupted(operation)
     const trackingSignal = this.#list.add(operation, (updated) => {
       const { id, state, detail } = updated
