@@ -32,9 +32,13 @@ describe.skipIf(!hasS3Server)('a versioned bucket on SeaweedFS', () => {
   })
 
   /** Downloads over a connection that closes after `limit` bytes of each response. */
-  function readWithInterruptions(path: string, limit: number, onClose = async () => {}) {
+  function readWithInterruptions(
+    path: string,
+    limit: number,
+    { onClose = async () => {}, request = fetch, cancel = signal } = {},
+  ) {
     const send: typeof fetch = async (input, init) => {
-      const response = await fetch(input, init)
+      const response = await request(input, init)
       const bytes = await response.bytes()
       const body = new ReadableStream({
         start: (controller) => controller.enqueue(bytes.subarray(0, limit)),
@@ -47,7 +51,7 @@ describe.skipIf(!hasS3Server)('a versioned bucket on SeaweedFS', () => {
       return new Response(body, response)
     }
     return buffer(
-      createS3Storage(server.place, server.secretKey, { send, maxAttempts: 4 }).read(path, signal),
+      createS3Storage(server.place, server.secretKey, { send, maxAttempts: 4 }).read(path, cancel),
     )
   }
 
@@ -59,8 +63,27 @@ describe.skipIf(!hasS3Server)('a versioned bucket on SeaweedFS', () => {
     expect(await readWithInterruptions('prod eu/b.zst', 1000)).toEqual(data)
     await expect(readWithInterruptions('prod eu/b.zst', 0)).rejects.toMatchObject(failure)
     await expect(
-      readWithInterruptions('prod eu/b.zst', 1000, () => write(randomBytes(2500))),
+      readWithInterruptions('prod eu/b.zst', 1000, { onClose: () => write(randomBytes(2500)) }),
     ).rejects.toMatchObject(failure)
+  })
+
+  test('does not resume if the server ignores the range or the user cancels', async () => {
+    const path = 'prod eu/c.zst'
+    await place.write(path, Readable.from([randomBytes(2500)]), signal)
+    let firstRequest: Parameters<typeof fetch> | undefined
+    const ignoreRange: typeof fetch = (...args) => fetch(...(firstRequest ??= args))
+    await expect(readWithInterruptions(path, 1000, { request: ignoreRange })).rejects.toMatchObject({
+      code: 'backup.destinationRefused',
+    })
+
+    const controller = new AbortController()
+    const cancelOnResume: typeof fetch = (input, init) => {
+      if (new Headers(init?.headers).has('range')) controller.abort()
+      return fetch(input, init)
+    }
+    await expect(
+      readWithInterruptions(path, 1000, { request: cancelOnResume, cancel: controller.signal }),
+    ).rejects.toMatchObject({ name: 'AbortError' })
   })
 
   test('keeps an upload that may still be running', async () => {
