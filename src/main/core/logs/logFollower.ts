@@ -500,6 +500,7 @@ async function readLastLine(engine: Engine, task: Task, signal: AbortSignal): Pr
     for await (const batch of log.batches) last = batch.at(-1) ?? last
     return last
   } catch (error) {
+    // Ignore a failure that affects only this task. `describeReadFailure` rethrows all other errors.
     describeReadFailure(error, '')
     return null
   }
