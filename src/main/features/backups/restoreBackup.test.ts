@@ -172,7 +172,7 @@ it('needs confirmation to restart a database whose data is in an anonymous volum
     details: { dataRisks },
   })
   const accepted = await restoreBackup({ ...action, acceptDataLoss: true }, context())
-  expect(accepted.action).toEqual(action)
+  expect(accepted.warnings).toEqual([expect.stringContaining('Risk of data loss accepted')])
 })
 
 it('does not wait for a job to keep running after the restore', async () => {

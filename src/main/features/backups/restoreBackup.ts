@@ -60,9 +60,7 @@ export async function restoreBackup(
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
     warnings: risks.map(({ text }) => `Risk of data loss accepted: ${text}`),
     undo: null,
-    // Do not store the user's consent to data loss. If the operation is repeated, the user must consent
-    // again.
-    action: { ...action, acceptDataLoss: undefined },
+    action,
     leftovers: () => restore.leftovers(),
   }
 }

@@ -111,7 +111,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
     })
     const lost = request.scope.kind === 'node' ? mapping[0]?.from : undefined
     const scope: RebuildScope = lost === undefined ? request.scope : { kind: 'node', node: lost.hostname }
-    const action = { ...request, scope, secrets: {}, acceptDataLoss: undefined }
+    const action = { ...request, scope, secrets: {} }
     const summary = {
       done: () => [result, ...outcomes].join('; '),
       describeState: () => 'The restore is incomplete. Run it again to continue',

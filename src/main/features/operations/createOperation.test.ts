@@ -17,7 +17,7 @@ test('an undo is offered only if Swarmdeck accepts the previous value', () => {
   expect(operation.parse(scaleDownFrom(1_000_001)).undo).toBeNull()
 })
 
-test('the requested action is stored, without the consent, if Docker holds a value that Swarmdeck rejects', () => {
+test('the stored action omits the consent to data loss and any rejected values from Docker', () => {
   const requested = { kind: 'node.labels', node: 'node1', labels: { zone: 'a' } } as const
   const storedAction = (from: Record<string, string>) =>
     operation.parse(
@@ -25,7 +25,7 @@ test('the requested action is stored, without the consent, if Docker holds a val
         'connection',
         { ...requested, acceptDataLoss: true },
         {
-          action: { ...requested, from },
+          action: { ...requested, from, acceptDataLoss: true },
           undo: null,
           target: { kind: 'node', id: 'id', name: 'node1' },
           warnings: [],

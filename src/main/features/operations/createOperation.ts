@@ -27,7 +27,7 @@ export function createOperation(
 ): Operation {
   const at = new Date().toISOString()
   const applied = withoutSecrets(accepted)
-  const action = isValidAction(applied) ? applied : withoutSecrets(withoutConsent(requested))
+  const action = withoutConsent(isValidAction(applied) ? applied : withoutSecrets(requested))
   const detail = next.kind === 'steps' ? 'Started' : 'Accepted by Docker'
   return {
     id: randomUUID(),

@@ -122,11 +122,6 @@ export function dataLossGuard({ actions, store, journal, state }: DataGuardDeps)
     const risks = assessed.flatMap((each) => each.risks)
     return {
       ...accepted,
-      // Clear `acceptDataLoss`, so that repeating the operation requires a new confirmation.
-      action:
-        'acceptDataLoss' in accepted.action
-          ? { ...accepted.action, acceptDataLoss: undefined }
-          : accepted.action,
       warnings: [...accepted.warnings, ...risks.map(({ text }) => `Data loss was accepted: ${text}`)],
       verify: async (steps, verifySignal) => {
         for (const { change } of pinned) await runToEnd(returnToNode(change.id, pins, steps, verifySignal))
