@@ -40,8 +40,7 @@ export function SettingsDialog({ connectionId, from: initial, control }: Setting
 
   /** Reapplies the user's edits to the latest settings. */
   const reload = async () => {
-    // Do not reload while the form is invalid, because the user's edits could not be reapplied. Reloading
-    // only `from` would make the form's old values look like edits.
+    // Do not reload while the form is invalid, because the user's edits could not be reapplied.
     if (edited === undefined) return
     const { settings: latest } = await client.swarm.details({ connectionId })
     form.set(settingsFormOf(rebaseSettings(edited, from, latest)))
