@@ -60,6 +60,15 @@ describe('a script', () => {
       message: expect.stringContaining('status 4: no such thing.'),
     })
   })
+  it.each([
+    'E: Could not get lock /var/lib/dpkg/lock-frontend',
+    'dpkg: error: dpkg frontend lock was locked by another process with pid 7',
+  ])('fails with “%s” instead of the advice that follows it', async (cause) => {
+    const input = `A warning\n${cause}\nNote: removing the lock file is always wrong\n`
+    await expect(shell.runOrThrow('cat >&2; exit 2', { signal: never, input })).rejects.toThrow(
+      `2: ${cause}.`,
+    )
+  })
   it('fails with host.commandFailed on a syntax error', async () => {
     await expect(shell.runOrThrow('if then', { signal: never })).rejects.toMatchObject({
       code: 'host.commandFailed',

@@ -39,8 +39,8 @@ export const createCommandFailedError = (
 ): AppError => {
   const errorOutput = stderr.trim().slice(-2000)
   const lines = errorOutput.split('\n')
-  // The last line usually gives the cause. apt is an exception: the cause is in its first `E:` line.
-  const cause = (lines.find((line) => line.startsWith('E: ')) ?? lines.at(-1))?.trim() ?? ''
+  // The last line usually gives the cause. apt and dpkg print the cause first, followed by advice.
+  const cause = (lines.find((line) => /^(E|dpkg: error): /.test(line)) ?? lines.at(-1))?.trim() ?? ''
   const outcome = code === null ? 'was killed by a signal' : `exited with status ${code}`
   return new AppError(
     'host.commandFailed',

@@ -11,6 +11,6 @@ export function describeSecretStorage(
   secrets: { readonly persistent: boolean; readonly reason: string | null } | null,
 ): string {
   if (secrets === null) return ''
-  if (secrets.persistent) return 'Saved and encrypted.'
+  if (secrets.persistent) return 'Will be stored encrypted.'
   return ['Kept only until Swarmdeck closes.', secrets.reason ?? ''].join(' ').trim()
 }

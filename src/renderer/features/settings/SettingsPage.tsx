@@ -153,7 +153,12 @@ function About() {
               value: `${hostLabels[app.data.host]} on ${app.data.platform}, as user ${app.data.user}`,
             },
             { label: 'Data folder', value: <code>{app.data.dataDir}</code> },
-            { label: 'Passwords and passphrases', value: describeSecretStorage(app.data.secrets) },
+            {
+              label: 'Passwords and passphrases',
+              value: app.data.secrets.persistent
+                ? 'Stored encrypted.'
+                : describeSecretStorage(app.data.secrets),
+            },
           ]}
         />
       )}
