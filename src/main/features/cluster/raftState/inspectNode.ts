@@ -107,7 +107,9 @@ export function requireDockerService(machine: RaftNodeInfo, name: string): Engin
       'engine.failed',
       `Required tools are missing on ${name}: ${machine.missingTools.join(', ')}.`,
       {
-        hint: 'Install the missing tools on the node, then try again.',
+        hint: machine.missingTools.includes('docker')
+          ? 'Without the Docker CLI, standalone containers would stay stopped. Install it (on Debian 13: apt-get install docker-cli), then try again.'
+          : 'Install the missing tools on the node, then try again.',
       },
     )
   }

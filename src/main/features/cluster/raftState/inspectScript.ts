@@ -60,6 +60,13 @@ elif [ -x /etc/init.d/docker ]; then report service initd
 fi
 for tool in tar gzip cp dd mktemp setsid; do command -v "$tool" >/dev/null 2>&1 || report missing "$tool"; done
 command -v sha256sum >/dev/null 2>&1 || command -v openssl >/dev/null 2>&1 || report missing sha256sum
+# The CLI is needed to start the containers that neither Swarm nor a restart policy brings back.
+command -v docker >/dev/null 2>&1 || for container in "$root"/containers/*; do
+  grep -qs '"Running":true' "$container/config.v2.json" || continue
+  grep -qs '"com.docker.swarm.task.id"' "$container/config.v2.json" && continue
+  grep -Eqs '"RestartPolicy":."Name":"(always|unless-stopped)"' "$container/hostconfig.json" && continue
+  report missing docker; break
+done
 set -- $(df -Pk "$root" 2>/dev/null | tail -n 1)
 case ${'$'}{4:-} in ''|*[!0-9]*) ;; *) report free "$4" ;; esac
 if [ -d "$root/swarm/raft" ]; then
