@@ -103,6 +103,8 @@ export const machineFacts = z.object({
   }),
   /** The server's clock minus the clock of the computer that runs Swarmdeck. */
   clockOffsetMs: z.number().nullable(),
+  /** True if the server reports that NTP keeps its clock correct. */
+  isClockSynchronized: z.boolean().optional(),
   /** Global addresses, excluding interfaces such as docker0 and veth. The default route's address is first. */
   addresses: z.array(
     z.object({

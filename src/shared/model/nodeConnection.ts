@@ -63,6 +63,8 @@ export const nodeDisk = z.object({
 })
 export type NodeDisk = z.infer<typeof nodeDisk>
 
+const diskSpace = z.object({ totalBytes: z.number(), freeBytes: z.number() })
+
 /** Details read directly from the node. A value that could not be read is null, and `notes` explains why. */
 export const nodeMachine = z.object({
   /** The validity period of the node's swarm TLS certificate. */
@@ -73,10 +75,12 @@ export const nodeMachine = z.object({
   storageDriver: z.string().nullable(),
   dockerRootDir: z.string().nullable(),
   /** The file system that holds Docker's root directory. */
-  disk: z.object({ totalBytes: z.number(), freeBytes: z.number() }).nullable(),
+  disk: diskSpace.nullable(),
+  /** Set if images are in containerd's directory. Its `disk` is null unless it is a separate file system. */
+  imageStore: z.object({ dir: z.string(), disk: diskSpace.nullable() }).optional(),
   uptimeSeconds: z.number().nullable(),
   /**
-   * How far the node's clock is ahead of this computer's clock, accurate to within half the round-trip time.
+   * How far the node's clock is ahead of this computer's clock, accurate to within the round-trip time.
    */
   clockOffsetMs: z.number().nullable(),
   containers: z.object({ running: z.number().int(), total: z.number().int() }).nullable(),

@@ -6,6 +6,13 @@ import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
+import { computeClockOffset } from '../hosts/clockOffset.ts'
+import {
+  containerdRootFunction,
+  driverStatus,
+  parseDockerDisks,
+  usesContainerdStore,
+} from '../hosts/dockerDisks.ts'
 import type { Host, Shell } from '../hosts/host.ts'
 import { requestJson } from '../docker/readRequests.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
@@ -15,6 +22,7 @@ const count = z.number().int().nullish().catch(null)
 const infoSchema = z.object({
   KernelVersion: text,
   Driver: text,
+  DriverStatus: driverStatus,
   DockerRootDir: text,
   SystemTime: text,
   Containers: count,
@@ -61,6 +69,9 @@ export async function readSystemDetails(host: Host, signal: AbortSignal): Promis
     storageDriver: info?.Driver || null,
     dockerRootDir: info?.DockerRootDir || null,
     disk: facts?.disk ?? null,
+    ...(info !== null && usesContainerdStore(info) && facts?.imageStore
+      ? { imageStore: facts.imageStore }
+      : {}),
     uptimeSeconds: facts?.uptimeSeconds ?? null,
     clockOffsetMs: infoWithOffset?.clockOffsetMs ?? facts?.clockOffsetMs ?? null,
     containers:
@@ -71,18 +82,17 @@ export async function readSystemDetails(host: Host, signal: AbortSignal): Promis
   }
 }
 
-/** Derives the clock offset from Docker's system time. It is accurate to half the round-trip time. */
 async function readInfoAndClockOffset(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<{ readonly info: Info; readonly clockOffsetMs: number | null }> {
   await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Connect first, so that the timing below excludes connecting.
-  const startedAt = Date.now()
+  const sentAt = Date.now()
   const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
-  const midpoint = (startedAt + Date.now()) / 2
+  const receivedAt = Date.now()
   const info = parseRecord(infoSchema, response, 'system information')
-  const remoteTime = Date.parse(info.SystemTime)
-  return { info, clockOffsetMs: Number.isNaN(remoteTime) ? null : Math.round(remoteTime - midpoint) }
+  const hostTime = Date.parse(info.SystemTime)
+  return { info, clockOffsetMs: computeClockOffset([{ sentAt, receivedAt, hostTime, resolutionMs: 1 }]) }
 }
 
 const simulatedCountersSchema = z.object({
@@ -116,17 +126,20 @@ interface ShellFacts {
   readonly ipvs: boolean | null
   readonly uptimeSeconds: number | null
   readonly disk: NodeMachine['disk']
+  readonly imageStore?: NodeMachine['imageStore']
   readonly clockOffsetMs: number | null
 }
 
 async function readShellFacts(shell: Shell, rootDir: string, signal: AbortSignal): Promise<ShellFacts> {
-  const startedAt = Date.now()
+  const sentAt = Date.now()
   const output = await shell.runOrThrow(
     `date +now:%s; uname -r | sed s/^/kernel:/; sed s/^/uptime:/ /proc/uptime; df -Pk ${shellQuote(rootDir)} 2>/dev/null | sed s/^/df:/
+${containerdRootFunction}
+images=$(containerd_root); echo "imageDir:$images"; df -Pk "$images" 2>/dev/null | sed s/^/imageDf:/
 ${ipvsCheckScript}`,
     { signal },
   )
-  const midpoint = (startedAt + Date.now()) / 2
+  const receivedAt = Date.now()
   const getField = (name: string): string | null =>
     output
       .split('\n')
@@ -134,17 +147,15 @@ ${ipvsCheckScript}`,
       ?.slice(name.length + 1) ?? null
   const number = (value: string | undefined | null): number | null =>
     value && Number.isFinite(Number(value)) ? Number(value) : null
-  // `df -P` prints: Filesystem 1024-blocks Used Available Capacity Mounted-on. The file system name may contain
-  // spaces, so match the numbers instead of splitting the line.
-  const [, total, free] = /\s(\d+)\s+\d+\s+(\d+)\s+\d+%\s/.exec(getField('df') ?? '') ?? []
-  const now = number(getField('now'))
+  const { disk, imageDisk } = parseDockerDisks(getField('df') ?? '', getField('imageDf') ?? '')
+  const imageDir = getField('imageDir')
+  const hostTime = (number(getField('now')) ?? NaN) * 1000
   return {
     kernel: getField('kernel'),
     ipvs: getField('ipvs') === null ? null : getField('ipvs') === 'yes',
     uptimeSeconds: number(getField('uptime')?.split(' ')[0]),
-    disk: total && free ? { totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 } : null,
-    // `date` rounds down to whole seconds, so its result is 500 ms too early on average. Add 500 ms to
-    // compensate.
-    clockOffsetMs: now === null ? null : Math.round(now * 1000 + 500 - midpoint),
+    disk,
+    imageStore: imageDir ? { dir: imageDir, disk: imageDisk } : undefined,
+    clockOffsetMs: computeClockOffset([{ sentAt, receivedAt, hostTime, resolutionMs: 1000 }]),
   }
 }

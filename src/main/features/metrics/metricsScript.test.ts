@@ -32,7 +32,7 @@ function runReader(
   const bin = join(folder, 'bin')
   mkdirSync(bin, { recursive: true })
   symlinkSync(find(awk) ?? '', join(bin, 'awk'))
-  const script = readerScript(folder).replaceAll(/\/(proc|sys)\//g, `${folder}/$1/`)
+  const script = readerScript(folder, false).replaceAll(/\/(proc|sys)\//g, `${folder}/$1/`)
   const stdout = execFileSync('sh', ['-c', script], {
     encoding: 'utf8',
     input: `${commands.join('\n')}\n`,
@@ -157,6 +157,25 @@ describe.each(awks)('with %s', (awk) => {
         },
       ],
     })
+  })
+
+  it('reads the other counters if the memory cgroup is disabled', () => {
+    files({
+      ...machine,
+      'proc/4711/cgroup': `0::/docker/${id}\n`,
+      'proc/4711/net/dev': containerNetDev,
+      [`sys/fs/cgroup/docker/${id}/cpu.stat`]: 'usage_usec 2000000\n',
+      [`sys/fs/cgroup/docker/${id}/cgroup.procs`]: '4711\n',
+    })
+    const { answer } = runReader(awk, [`+ 1 ${id} 4711`, 't'])
+    expect([...answer.reading(0, null, () => 1, containers.slice(0, 1)).tasks]).toMatchObject([
+      { cpuSeconds: 2, memoryUsed: null, memoryLimit: null, networkReceived: 1010 },
+    ])
+  })
+
+  it('leaves cgroup v1 without the memory controller to Docker’s statistics', () => {
+    files({ ...machine, 'proc/4711/cgroup': `5:cpu,cpuacct:/docker/${id}\n0::/docker/${id}\n` })
+    expect(runReader(awk, [`+ 1 ${id} 4711`, 't']).answer.findsContainers).toBe(false)
   })
 
   it('reports cgroups that it cannot locate, and stops tracking removed containers', () => {

@@ -1,13 +1,14 @@
 // The long-running awk program that reads counters on a node. It spawns only df (once a minute), writes no
 // files, and exits when stdin closes. Works with mawk, gawk and BusyBox, and with cgroup v1 and v2.
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { containerdRootFunction } from '../../core/hosts/dockerDisks.ts'
 
 /**
  * The program reads these commands from stdin:
  *
  *     + N ID [PID]  track container ID as number N; the first container's PID locates the cgroups
  *     - N           stop tracking N
- *     d             free space of Docker's folder
+ *     d             free space of Docker's and containerd's directories
  *     t             one reading
  *
  * It responds with these lines, in which `-` marks an unknown value:
@@ -17,7 +18,7 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
  *     m total available swapTotal swapFree (KiB)
  *     n received sent
  *     p cpu memory io
- *     d total free (KiB)
+ *     d total free (KiB), for each directory
  *     N cpu (µs) memory limit periods throttledPeriods oomKills read written received sent
  *     N ?           container N is gone
  *     ? where       the containers' cgroups were not found
@@ -27,6 +28,7 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
  * - Resource limits are read only once, because a task's limits never change.
  * - File paths are built once and reused. On Debian 12, mawk leaks memory whenever it opens a newly built path.
  * - Numbers above 2^31 are printed as text or with %.0f, which every awk supports.
+ * - The memory files are missing if the memory cgroup is disabled, as on Raspberry Pi OS.
  * - The program must not contain single quotes.
  */
 const program = String.raw`
@@ -72,7 +74,7 @@ function learn(pid, id,   file, line, part, names, i, n, at) {
     n = split(part[2], names, ","); for (i = 1; i <= n; i++) folder[names[i]] = root "/" names[i] part[3]
   }
   close(file)
-  two = !("memory" in folder) && ("" in folder)
+  two = !("memory" in folder) && !("cpuacct" in folder) && ("" in folder)
   return two || ("memory" in folder)
 }
 function path(kind, name, id,   to) { to = folder[two ? "" : kind]; sub(/@/, id, to); return to "/" name }
@@ -98,20 +100,21 @@ function disk(file,   line, part, i, n, seen, r, w) {
   close(file); return sprintf("%.0f %.0f", r, w)
 }
 function container(n,   line, part, got, cpu, used, cache, net, pid) {
-  used = first(at[n, "memory"]); if (used == "") { print n, "?"; return }
+  used = first(at[n, "memory"])
   cache = value(at[n, "stat"], two ? "inactive_file" : "total_inactive_file"); if (cache + 0 < used + 0) used -= cache
   if (free[n]) got["nr_periods"] = got["nr_throttled"] = 0
   else { while ((getline line < at[n, "cpu"]) > 0) { split(line, part, " "); got[part[1]] = part[2] } close(at[n, "cpu"]) }
   cpu = got["usage_usec"]
   if (!two) { cpu = first(at[n, "used"]); cpu = length(cpu) > 3 ? substr(cpu, 1, length(cpu) - 3) : cpu == "" ? "" : 0 }
+  if (used == "" && (cpu == "" || !two)) { print n, "?"; return }
+  if (used != "") used = sprintf("%.0f", used)
   if (at[n, "net"] == "") { pid = first(at[n, "pids"]); if (pid + 0 > 0) at[n, "net"] = "/proc/" pid "/net/dev" }
   net = at[n, "net"] == "" ? "" : traffic(at[n, "net"], 0); if (net == "") { at[n, "net"] = ""; net = "- -" }
-  printf "%s %s %.0f %s %s %s %s %s %s\n", n, known(cpu), used, most[n], known(got["nr_periods"]), known(got["nr_throttled"]), known(value(at[n, "oom"], "oom_kill")), disk(at[n, "io"]), net
+  printf "%s %s %s %s %s %s %s %s %s\n", n, known(cpu), known(used), most[n], known(got["nr_periods"]), known(got["nr_throttled"]), known(value(at[n, "oom"], "oom_kill")), disk(at[n, "io"]), net
 }
-function space(   line, part, n, last) {
-  while ((df | getline line) > 0) last = line
-  close(df); n = split(last, part, " ")
-  if (n >= 5 && part[n - 4] ~ /^[0-9]+$/) print "d", part[n - 4], part[n - 2]
+function space(   line, part) {
+  while ((df | getline line) > 0) if (match(line, / [0-9]+ +[0-9]+ +-?[0-9]+ +[0-9]+% /)) { split(substr(line, RSTART), part, " "); print "d", part[1], part[3] }
+  close(df)
 }
 function reading(   part, n, net) {
   split(first("/proc/uptime") " " first("/proc/loadavg"), part, " "); print "t", part[1], part[3], part[4], part[5]
@@ -121,7 +124,7 @@ function reading(   part, n, net) {
   print "p", pressure("/proc/pressure/cpu"), pressure("/proc/pressure/memory"), pressure("/proc/pressure/io")
   for (n in watched) container(n)
 }
-BEGIN { root = "/sys/fs/cgroup"; df = "df -Pk \"$swarmdeck_root\" 2>/dev/null"; n = split(cards, names, " "); for (i = 1; i <= n; i++) card[names[i]] = 1 }
+BEGIN { root = "/sys/fs/cgroup"; df = "df -Pk \"$swarmdeck_root\" \"$swarmdeck_images\" 2>/dev/null"; n = split(cards, names, " "); for (i = 1; i <= n; i++) card[names[i]] = 1 }
 $1 == "+" { if (!learned) learned = learn($4, $3); if (learned) watch($2, $3); else print "? where" }
 $1 == "-" { delete watched[$2] }
 $1 == "d" { space() }
@@ -137,8 +140,11 @@ const packed = program.trim().replaceAll(/\n\s*/g, '\n')
  * the eth* and en* interfaces are used.
  * @param rootDir Docker's data root
  */
-export const readerScript = (rootDir: string): string => `
-swarmdeck_root=${shellQuote(rootDir)}; export swarmdeck_root
+export const readerScript = (rootDir: string, hasContainerdStore: boolean): string => `
+swarmdeck_root=${shellQuote(rootDir)}
+${containerdRootFunction}
+swarmdeck_images=${hasContainerdStore ? '$(containerd_root)' : ''}
+export swarmdeck_root swarmdeck_images="\${swarmdeck_images:-$swarmdeck_root}"
 echo "machine $(uname -n) $(uname -r)"
 n=
 for i in /sys/class/net/*/device; do [ -e "$i" ] && { i=\${i%/device}; n="$n \${i##*/}"; }; done

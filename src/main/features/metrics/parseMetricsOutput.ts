@@ -6,7 +6,7 @@ import type { TaskContainer } from './nodeMetricsReader.ts'
 type KeyOf = (container: TaskContainer) => string | number | undefined
 
 export class ReaderOutput {
-  /** Disk space in KiB. Null if this response does not include it. */
+  /** The space on the fullest disk, in KiB. Null if this response does not include it. */
   disk: { readonly total: number; readonly free: number } | null = null
   /** Whether the script could locate the containers' cgroups. */
   findsContainers = true
@@ -20,7 +20,8 @@ export class ReaderOutput {
     else this.#lines.set(key, line)
     if (key === 'd') {
       const [total, free] = this.#numbers('d')
-      if (total && typeof free === 'number') this.disk = { total, free }
+      const minFreeRatio = this.disk === null ? Infinity : this.disk.free / this.disk.total
+      if (total && typeof free === 'number' && free / total < minFreeRatio) this.disk = { total, free }
     }
     return true
   }

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { driverStatus, usesContainerdStore } from '../../core/hosts/dockerDisks.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Reading } from './counters.ts'
@@ -14,7 +15,12 @@ import { readerScript } from './metricsScript.ts'
 /** Free space changes slowly, and each check spawns df. */
 const DISK_INTERVAL_MS = 60_000
 
-const infoRecord = z.object({ Name: text, KernelVersion: text, DockerRootDir: text })
+const infoRecord = z.object({
+  Name: text,
+  KernelVersion: text,
+  DockerRootDir: text,
+  DriverStatus: driverStatus,
+})
 const containerRecord = z.object({ State: z.object({ Pid: z.number() }) })
 
 /**
@@ -29,7 +35,8 @@ export async function openShellReader(host: Host, signal: AbortSignal): Promise<
     return toAppError(error, 'Querying Docker')
   })
   const isUp = !(info instanceof AppError)
-  const session = new ScriptSession(shell, readerScript((isUp && info.DockerRootDir) || '/var/lib/docker'))
+  const rootDir = (isUp && info.DockerRootDir) || '/var/lib/docker'
+  const session = new ScriptSession(shell, readerScript(rootDir, isUp && usesContainerdStore(info)))
   try {
     const [, name, kernel] = (await session.readLine(signal)).split(' ')
     // The Docker socket may belong to another host or a VM. In that case, the shell would report metrics for

@@ -225,7 +225,7 @@ describe('a setup that is not ready', () => {
       'advertises an unassigned address',
       createInput({ plans: { fra2: plan('worker', '10.9.9.9') } }),
       'choices.plans.fra2.advertise',
-      'fra2 does not have the address 10.9.9.9. Available addresses: 10.0.0.2.',
+      'fra2 does not have the address 10.9.9.9. Available addresses: 10.0.0.2. To join servers behind separate NATs, connect them with a VPN first.',
     ],
     [
       'has no manager',

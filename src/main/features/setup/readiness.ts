@@ -87,7 +87,7 @@ export function assertReady(input: ReadinessInput): void {
     const advertise = choices.plans[machine.id]?.advertise ?? null
     if (advertise !== null && !check.facts.addresses.some(({ address }) => address === advertise)) {
       throw notReadyError(
-        `${name} does not have the address ${advertise}. Available addresses: ${check.facts.addresses.map(({ address }) => address).join(', ') || 'none'}.`,
+        `${name} does not have the address ${advertise}. Available addresses: ${check.facts.addresses.map(({ address }) => address).join(', ') || 'none'}. To join servers behind separate NATs, connect them with a VPN first.`,
         `choices.plans.${machine.id}.advertise`,
         machine.id,
       )

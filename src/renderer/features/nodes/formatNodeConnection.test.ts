@@ -83,6 +83,14 @@ describe('machineFacts', () => {
     expect(read({ clockOffsetMs: 1200 })['Clock']).toBe('1.2 s ahead of this computer')
     expect(read({ clockOffsetMs: -90_000 })['Clock']).toBe('! 1 min 30 s behind this computer')
   })
+  it('shows the directory and the disk of a separate image store', () => {
+    const disk = { totalBytes: 20 * 2 ** 30, freeBytes: 2 ** 30 }
+    expect(read({ storageDriver: 'overlayfs', imageStore: { dir: '/images', disk } })).toMatchObject({
+      'Storage driver': 'overlayfs, in /images',
+      Disk: '40 GiB free of 100 GiB',
+      'Image disk': '! 1 GiB free of 20 GiB',
+    })
+  })
   it('shows missing values as unknown', () => {
     const nothing = machine({
       certificate: null,

@@ -17,21 +17,17 @@ const MAX_CLOCK_SKEW_MS = 2000
 
 /** @param now milliseconds since the epoch */
 export function formatSystemInfo(machine: NodeMachine, now: number): readonly MachineFact[] {
-  const { disk, containers, uptimeSeconds, storageDriver, dockerRootDir } = machine
+  const { disk, containers, uptimeSeconds, storageDriver, imageStore } = machine
+  const imageDir = imageStore?.dir ?? machine.dockerRootDir
   return [
     certificateFact(machine, now),
     fact('Kernel', machine.kernel),
     fact(
       'Storage driver',
-      storageDriver === null
-        ? null
-        : `${storageDriver}${dockerRootDir === null ? '' : `, in ${dockerRootDir}`}`,
+      storageDriver === null ? null : `${storageDriver}${imageDir === null ? '' : `, in ${imageDir}`}`,
     ),
-    fact(
-      'Disk',
-      disk === null ? null : `${formatBytes(disk.freeBytes)} free of ${formatBytes(disk.totalBytes)}`,
-      disk !== null && disk.totalBytes > 0 && disk.freeBytes / disk.totalBytes < LOW_DISK_RATIO,
-    ),
+    diskFact('Disk', disk),
+    ...(imageStore?.disk ? [diskFact('Image disk', imageStore.disk)] : []),
     fact('Uptime', uptimeSeconds === null ? null : formatSeconds(uptimeSeconds)),
     clockFact(machine.clockOffsetMs),
     fact(
@@ -42,6 +38,13 @@ export function formatSystemInfo(machine: NodeMachine, now: number): readonly Ma
     ),
   ]
 }
+
+const diskFact = (label: string, disk: NodeMachine['disk']): MachineFact =>
+  fact(
+    label,
+    disk === null ? null : `${formatBytes(disk.freeBytes)} free of ${formatBytes(disk.totalBytes)}`,
+    disk !== null && disk.totalBytes > 0 && disk.freeBytes / disk.totalBytes < LOW_DISK_RATIO,
+  )
 
 function certificateFact({ certificate }: NodeMachine, now: number): MachineFact {
   if (certificate === null) return fact('Certificate', null)

@@ -99,6 +99,19 @@ describe('comparing servers', () => {
     expect(behind).toMatchObject({ severity: 'warning', text: 'The clock is 8 s behind the other servers' })
   })
 
+  it('trusts a synchronized clock more than this computer, and never sets it', () => {
+    const synchronized = check('m1', {}, { clockOffsetMs: 60_000, isClockSynchronized: true })
+    expect(findingFor([synchronized], 'm1', 'clock')?.severity).toBe('fine')
+    const drifting = check('m2', {}, { clockOffsetMs: 52_000 })
+    expect(findingFor([synchronized, drifting], 'm2', 'clock')?.remedies).toMatchObject([
+      { label: 'Set the clock 8 s forward' },
+    ])
+    expect(findingFor([synchronized, check('m2')], 'm1', 'clock')).toMatchObject({
+      severity: 'warning',
+      remedies: [],
+    })
+  })
+
   const behindNat = (id: string, second: string | null): MachineCheck =>
     check(
       id,

@@ -1,6 +1,6 @@
 // Finds problems by comparing servers with each other. The comparison is idempotent.
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
-import { clockFinding, CLOCK_WARNING_MS, type ReferenceClock } from './findings/clock.ts'
+import { clockFinding, findReferenceClock } from './findings/clock.ts'
 import { formatSystem } from './findings/login.ts'
 import { formatDockerVersion } from './findings/docker.ts'
 import { passed, warning, type FindingTopic, type RemedyTarget } from './findings/finding.ts'
@@ -24,7 +24,7 @@ export function compareMachines(
   context: ComparisonContext,
 ): ReadonlyMap<string, readonly Finding[]> {
   const peers = checks.flatMap(peerOf)
-  const reference = findReferenceClock(peers)
+  const reference = findReferenceClock(peers.map(({ facts }) => facts))
   const advertised = (peer: Peer): string | undefined =>
     context.addresses?.get(peer.machineId) ?? uniqueAddresses(peer, peers)[0]?.address
   const mtus = [
@@ -65,18 +65,6 @@ function peerOf(check: MachineCheck): Peer[] {
       getFinding: (about) => findings.find((each) => each.about === about),
     },
   ]
-}
-
-/**
- * Picks the time that most clocks agree on, counting the servers and this computer. If there is a tie, this
- * computer's clock is used.
- */
-function findReferenceClock(peers: readonly Peer[]): ReferenceClock {
-  const clocks = [0, ...peers.flatMap(({ facts }) => facts.clockOffsetMs ?? [])]
-  const votes = (offset: number): number =>
-    clocks.filter((each) => Math.abs(each - offset) <= CLOCK_WARNING_MS).length
-  const best = clocks.reduce((one, other) => (votes(other) > votes(one) ? other : one), 0)
-  return best === 0 ? { offsetMs: 0, source: 'here' } : { offsetMs: best, source: 'others' }
 }
 
 /** Drops `finding` if it would override, and so hide, a blocking problem from the single-server check. */

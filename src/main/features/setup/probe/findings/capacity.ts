@@ -11,7 +11,8 @@ import {
   type RemedyTarget,
   type Inspection,
 } from './finding.ts'
-import { getOsFamily } from '../../../../core/hosts/osFamily.ts'
+import type { DiskSpace } from '../../../../core/hosts/dockerDisks.ts'
+import { getExtraModulesCommand } from './kernelModules.ts'
 
 const GIB = 1024 ** 3
 const MIN_FREE_BYTES = 2 * GIB
@@ -21,24 +22,27 @@ const RECOMMENDED_FREE_RATIO = 0.1
 const RECOMMENDED_MEMORY_BYTES = 450 * 1024 ** 2
 
 export function diskFinding(inspection: Inspection): Finding {
-  const { disk, docker } = inspection.reading.facts
+  const { facts, imageDisk } = inspection.reading
+  const { disk, docker } = facts
   if (disk === null)
     return warning(
       'disk',
       'The free disk space could not be read',
       'Images, containers and Swarm’s Raft log need disk space.',
     )
-  const { freeBytes, totalBytes } = disk
-  const text = `${formatPreciseBytes(freeBytes)} of ${formatPreciseBytes(totalBytes)} free`
+  const text = `${formatFreeSpace(disk)}${imageDisk === null ? '' : ` for volumes, ${formatFreeSpace(imageDisk)} for images in ${imageDisk.dir}`}`
+  const disks = imageDisk === null ? [disk] : [disk, imageDisk]
+  // Until Docker responds, its image store is unknown, so containerd's disk cannot block the setup.
+  const requiredDisks = inspection.engine.kind === 'answers' ? disks : [disk]
   const remedies = docker.running && docker.permitted ? [pruneRemedy(toRemedyTarget(inspection))] : []
-  if (freeBytes < MIN_FREE_BYTES)
+  if (requiredDisks.some(({ freeBytes }) => freeBytes < MIN_FREE_BYTES))
     return blocking(
       'disk',
       text,
       'At least 2 GiB is needed for images. A manager stops working if its disk is full.',
       remedies,
     )
-  if (freeBytes < RECOMMENDED_FREE_BYTES || freeBytes < totalBytes * RECOMMENDED_FREE_RATIO)
+  if (disks.some(isLow))
     return warning(
       'disk',
       text,
@@ -47,6 +51,12 @@ export function diskFinding(inspection: Inspection): Finding {
     )
   return passed('disk', text)
 }
+
+const formatFreeSpace = ({ freeBytes, totalBytes }: DiskSpace): string =>
+  `${formatPreciseBytes(freeBytes)} of ${formatPreciseBytes(totalBytes)} free`
+
+const isLow = ({ freeBytes, totalBytes }: DiskSpace): boolean =>
+  freeBytes < RECOMMENDED_FREE_BYTES || freeBytes < totalBytes * RECOMMENDED_FREE_RATIO
 
 const pruneRemedy = (target: RemedyTarget) =>
   manualRemedy(target, {
@@ -66,6 +76,12 @@ export function memoryFinding({ reading }: Inspection): Finding {
       'memory',
       text,
       'A manager needs 512 MiB of memory. Use this server as a worker for light workloads.',
+    )
+  if (reading.isMemoryCgroupOff)
+    return warning(
+      'memory',
+      'Memory limits have no effect, because the memory cgroup is disabled',
+      'Tasks will not report their memory usage either. On a Raspberry Pi, add cgroup_enable=memory to the line in /boot/firmware/cmdline.txt and reboot.',
     )
   return passed('memory', text)
 }
@@ -109,14 +125,8 @@ export function kernelFinding(inspection: Inspection): Finding {
 }
 
 /** Suggests installing the extra kernel modules package, on distributions that have such a package. */
-function moduleRemedies(target: RemedyTarget, { os }: MachineFacts, module: string) {
-  const family = getOsFamily(os)
-  const install =
-    family === 'fedora' || family === 'rhel'
-      ? 'dnf install -y kernel-modules-extra-$(uname -r)'
-      : [os.id, ...os.like].includes('ubuntu')
-        ? 'apt-get install -y linux-modules-extra-$(uname -r)'
-        : null
+function moduleRemedies(target: RemedyTarget, facts: MachineFacts, module: string) {
+  const install = getExtraModulesCommand(facts)
   if (install === null) return []
   return [
     rootRemedy(target, {

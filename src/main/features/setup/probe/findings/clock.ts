@@ -3,7 +3,7 @@ import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/
 import { rootRemedy, blocking, passed, warning, type RemedyTarget } from './finding.ts'
 
 /** Clock skew above this limit puts logs and events out of order. */
-export const CLOCK_WARNING_MS = 1000
+const CLOCK_WARNING_MS = 1000
 /**
  * Clock skew above this limit blocks the setup, because the clock is probably not synchronized and will keep
  * drifting. Once a clock is an hour behind, the server rejects new Swarm certificates as not yet valid.
@@ -16,14 +16,27 @@ export interface ReferenceClock {
   readonly source: 'here' | 'others'
 }
 
-const localClock: ReferenceClock = { offsetMs: 0, source: 'here' }
+type ClockFacts = Pick<MachineFacts, 'clockOffsetMs' | 'isClockSynchronized'>
+
+/**
+ * Picks the time that most clocks agree on, counting the servers and this computer. A synchronized clock
+ * counts twice. If there is a tie, this computer's clock is used.
+ */
+export function findReferenceClock(servers: readonly ClockFacts[]): ReferenceClock {
+  const synchronized = servers.filter(({ isClockSynchronized }) => isClockSynchronized === true)
+  const clocks = [0, ...[...synchronized, ...servers].flatMap(({ clockOffsetMs }) => clockOffsetMs ?? [])]
+  const votes = (offset: number): number =>
+    clocks.filter((each) => Math.abs(each - offset) <= CLOCK_WARNING_MS).length
+  const best = clocks.reduce((one, other) => (votes(other) > votes(one) ? other : one), 0)
+  return { offsetMs: best, source: best === 0 ? 'here' : 'others' }
+}
 
 export function clockFinding(
   target: RemedyTarget,
-  facts: Pick<MachineFacts, 'clockOffsetMs'>,
-  reference: ReferenceClock = localClock,
+  facts: ClockFacts,
+  reference = findReferenceClock([facts]),
 ): Finding {
-  const { clockOffsetMs } = facts
+  const { clockOffsetMs, isClockSynchronized = false } = facts
   if (clockOffsetMs === null)
     return warning(
       'clock',
@@ -35,9 +48,9 @@ export function clockFinding(
   if (Math.abs(skewMs) <= CLOCK_WARNING_MS)
     return passed(
       'clock',
-      reference.source === 'here'
-        ? `The clock is accurate to within ${formatSkew(skewMs)}`
-        : `The clock is within ${formatSkew(skewMs)} of the other servers, but differs from this computer’s clock`,
+      others
+        ? `The clock ${isClockSynchronized ? 'is synchronized' : 'matches the other servers'}, but differs from this computer’s clock`
+        : 'The clock is correct',
     )
   const direction =
     skewMs > 0
@@ -48,6 +61,12 @@ export function clockFinding(
         ? 'behind the other servers'
         : 'behind'
   const text = `The clock is ${formatSkew(skewMs)} ${direction}`
+  if (isClockSynchronized)
+    return warning(
+      'clock',
+      text,
+      'The server synchronizes its clock, so Swarmdeck will not set it. Check the server’s NTP source.',
+    )
   const remedies = [setClockRemedy(target, skewMs)]
   if (Math.abs(skewMs) <= CLOCK_BLOCKING_MS)
     return warning('clock', text, 'Logs and events from different nodes will appear out of order.', remedies)
@@ -60,19 +79,25 @@ export function clockFinding(
 }
 
 /**
- * The command shifts the clock by an offset instead of setting a fixed time, so the result is correct
- * whenever the command runs. The offset is rounded to whole seconds.
+ * The command shifts the clock by an offset, because it runs an unknown time after the check. A new server
+ * may synchronize its clock in between, and the offset is then obsolete.
  */
 function setClockRemedy(target: RemedyTarget, skewMs: number): Remedy {
-  const seconds = Math.round(Math.abs(skewMs) / 1000)
+  const sign = skewMs > 0 ? '-' : '+'
+  const seconds = Math.abs(skewMs) / 1000
   return rootRemedy(target, {
     id: 'clock.set',
-    label: `Set the clock ${formatSkew(seconds * 1000)} ${skewMs > 0 ? 'back' : 'forward'}`,
+    label: `Set the clock ${formatSkew(skewMs)} ${skewMs > 0 ? 'back' : 'forward'}`,
     commands: [
-      `date -s "@$(($(date +%s) ${skewMs > 0 ? '-' : '+'} ${seconds}))"`,
-      'timedatectl set-ntp true || true',
+      [
+        'timedatectl show -p NTPSynchronized 2>/dev/null | grep =yes',
+        `date -s '${sign}${seconds.toFixed(1)} seconds' 2>/dev/null`,
+        // BusyBox supports neither relative times nor fractions.
+        `date -s "@$(($(date +%s) ${sign} ${Math.round(seconds)}))"`,
+      ].join(' || '),
+      `timedatectl set-ntp true 2>/dev/null || echo 'The clock is set. Install chrony to keep it synchronized.'`,
     ],
-    note: 'Also turns on systemd time synchronization. If the server does not use systemd, install chrony. The time change may shift the next run of scheduled jobs on the server.',
+    note: 'Also turns on time synchronization, if it is installed. The time change may shift the next run of scheduled jobs on the server.',
   })
 }
 

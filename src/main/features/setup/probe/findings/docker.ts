@@ -12,6 +12,7 @@ import {
 } from './finding.ts'
 import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
+import { getDockerModuleCommands } from './kernelModules.ts'
 import { isVersionBelow } from './compareVersions.ts'
 
 export const formatDockerVersion = ({
@@ -123,7 +124,10 @@ function dockerFinding(inspection: Inspection): Finding {
         rootRemedy(target, {
           id: 'docker.start',
           label: 'Start Docker',
-          commands: [...getDockerServiceCommands(reading.facts, reading.snap).start],
+          commands: [
+            ...getDockerModuleCommands(reading.facts),
+            ...getDockerServiceCommands(reading.facts, reading.snap).start,
+          ],
           note: 'Starts Docker now and at every boot.',
         }),
       ],

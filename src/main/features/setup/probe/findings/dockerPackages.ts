@@ -1,5 +1,5 @@
-// Installs Docker from the distribution's packages if they are recent enough, and otherwise with Docker's
-// install script. Only the Debian commands have been tested. The others follow each distribution's docs.
+// Installs Docker from the distribution's packages if they are recent enough, and otherwise from Docker's
+// repository. Only the Debian commands have been tested. The others follow each distribution's docs.
 import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
 import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
 import {
@@ -11,6 +11,7 @@ import {
   type RemedyTarget,
 } from './finding.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
+import { getDockerModuleCommands } from './kernelModules.ts'
 import { isVersionBelow } from './compareVersions.ts'
 import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 
@@ -24,7 +25,7 @@ const officialInstallCommand = 'curl -fsSL https://get.docker.com | sh'
 const debian = [
   [
     'for i in $(seq 60)',
-    `do find /var/lib/apt/lists /var/lib/dpkg -maxdepth 1 -name 'lock*' -printf ':%i \\n' | grep -qFf - /proc/locks || break`,
+    `do find /var/lib/apt/lists /var/lib/dpkg /var/cache/apt/archives -maxdepth 1 -name 'lock*' -printf ':%i \\n' | grep -qFf - /proc/locks || break`,
     `echo 'Waiting for another package manager process to finish'`,
     'sleep 5',
     'done',
@@ -32,14 +33,20 @@ const debian = [
   'export DEBIAN_FRONTEND=noninteractive',
   'dpkg --configure -a',
   'apt-get update',
-  // --reinstall restores missing files if the package is still marked as installed.
-  'apt-get -o DPkg::Lock::Timeout=300 install -y --reinstall docker.io',
+  // --reinstall restores missing files if the package is still marked as installed. Debian 13 only
+  // recommends the Docker CLI and AppArmor, and some providers turn recommended packages off.
+  'apt-get -o DPkg::Lock::Timeout=300 install -y --reinstall --install-recommends docker.io',
 ]
 
 const packages: Readonly<Record<OsFamily, readonly string[]>> = {
   debian,
   fedora: [officialInstallCommand],
-  rhel: [officialInstallCommand],
+  // Docker's install script rejects AlmaLinux and Oracle Linux, and its Rocky Linux repository is incomplete.
+  rhel: [
+    'dnf install -y dnf-plugins-core',
+    'dnf config-manager --add-repo https://download.docker.com/linux/rhel/docker-ce.repo',
+    'dnf install -y docker-ce docker-ce-cli containerd.io docker-buildx-plugin docker-compose-plugin',
+  ],
   amazon: [
     'if command -v amazon-linux-extras; then amazon-linux-extras install -y docker; else dnf install -y docker; fi',
   ],
@@ -63,7 +70,8 @@ export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): 
     id: 'docker.install',
     label: 'Install Docker',
     commands: [
-      ...(isOld ? [officialInstallCommand] : packages[family]),
+      ...getDockerModuleCommands(facts),
+      ...(isOld || os.id === 'centos' ? [officialInstallCommand] : packages[family]),
       ...(root === 'root' ? [] : [addToGroup]),
       ...getDockerServiceCommands(facts).start,
     ],
@@ -71,9 +79,10 @@ export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): 
   const name = os.name === '' ? 'this system' : os.name
   if (family === 'other' || isOld)
     return manualRemedy(target, { ...remedy, note: `Docker’s install script may not work on ${name}.` })
-  const from = packages[family].includes(officialInstallCommand)
-    ? 'Docker’s official repository'
-    : `the package repository of ${name}`
+  const from =
+    family === 'fedora' || family === 'rhel'
+      ? 'Docker’s official repository'
+      : `the package repository of ${name}`
   return rootRemedy(target, { ...remedy, note: `Installs from ${from}. To undo this, remove the package.` })
 }
 

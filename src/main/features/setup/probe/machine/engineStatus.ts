@@ -3,6 +3,7 @@ import { z } from 'zod'
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
+import { driverStatus, usesContainerdStore } from '../../../../core/hosts/dockerDisks.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 import { requestJson } from '../../../../core/docker/readRequests.ts'
 import type { MachineReading } from './inspectionResult.ts'
@@ -15,6 +16,7 @@ const text = z.string().catch('')
 const engineInfo = z.object({
   ID: text,
   Driver: text,
+  DriverStatus: driverStatus,
   OperatingSystem: text,
   LiveRestoreEnabled: z.boolean().nullable().catch(null),
   FirewallBackend: z.object({ Driver: text }).nullish().catch(null),
@@ -67,6 +69,7 @@ export function withEngine(reading: MachineReading, status: EngineStatus): Machi
   const { info, version } = status
   return {
     ...reading,
+    imageDisk: usesContainerdStore(info) ? reading.imageDisk : null,
     podman: version.Components?.some((each) => /podman/i.test(each.Name)) ?? false,
     facts: {
       ...facts,

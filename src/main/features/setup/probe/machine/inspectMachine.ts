@@ -2,6 +2,8 @@
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Finding } from '../../../../../shared/model/setup.ts'
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
+import { measureClockOffset } from '../../../../core/hosts/clockOffset.ts'
+import { containerdRootFunction } from '../../../../core/hosts/dockerDisks.ts'
 import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
 import { remoteAccessScript } from '../../../../core/hosts/insecureAccessCheck.ts'
@@ -37,10 +39,11 @@ export async function inspectMachine(
     const shell = await host.shell(deadline)
     onStep('Checking the system, Docker and the clock')
     const [scriptReading, engine] = await Promise.all([
-      readMachine(shell, now, deadline),
+      readMachine(shell, deadline),
       queryEngine(host, deadline),
     ])
-    const reading = withEngine(scriptReading, engine)
+    const clockOffsetMs = await measureClockOffset(shell, now, deadline)
+    const reading = withEngine({ ...scriptReading, facts: { ...scriptReading.facts, clockOffsetMs } }, engine)
     const ports =
       reading.facts.root === 'none'
         ? null
@@ -66,20 +69,9 @@ export async function inspectMachine(
  * Runs the inspection script. If sudo requires a password and the user has provided it, the script runs a
  * second time as root. Errors from the shell are passed on.
  */
-export async function readMachine(
-  shell: Shell,
-  now: () => number,
-  signal: AbortSignal,
-): Promise<MachineReading> {
-  const sentAt = now()
-  let receivedAt: number | null = null
-  const { stdout } = await shell.run(machineScript, { signal, onOutput: () => (receivedAt ??= now()) })
-  const scriptReading = parseInspectionOutput(stdout)
-  // The script prints the server's time first. To allow for network latency, assume that the time was read
-  // halfway between sending the command and receiving the first output.
-  const clockOffsetMs =
-    scriptReading.time === null ? null : Math.round(scriptReading.time - (sentAt + (receivedAt ?? now())) / 2)
-  const userReading = { ...scriptReading, facts: { ...scriptReading.facts, clockOffsetMs } }
+export async function readMachine(shell: Shell, signal: AbortSignal): Promise<MachineReading> {
+  const { stdout } = await shell.run(machineScript, { signal })
+  const userReading = parseInspectionOutput(stdout)
   if (userReading.facts.root !== 'none' || classifySudoError(userReading.sudoError) === null)
     return userReading
   try {
@@ -87,8 +79,7 @@ export async function readMachine(
     // from the first run.
     const asRoot = await shell.run(machineScript, { signal, asRoot: true })
     const userLines = stdout.split('\n').filter((line) => /^(login|groups|sudo|socket) /.test(line))
-    const merged = parseInspectionOutput(['root sudo', ...userLines, asRoot.stdout].join('\n'))
-    return { ...merged, facts: { ...merged.facts, clockOffsetMs } }
+    return parseInspectionOutput(['root sudo', ...userLines, asRoot.stdout].join('\n'))
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'host.rootNeeded') throw error
     const sudoOutput = error.details?.['said']
@@ -145,7 +136,6 @@ has() { command -v "$1" >/dev/null; }
 report() { printf '%s %s\n' "$1" "$2"; }
 each() { while IFS= read -r line || [ -n "$line" ]; do printf '%s %s\n' "$1" "$line"; done; }
 
-report time "$(date +%s%N | tr -d N)"
 report system "$(uname -s)"
 report kernel "$(uname -r)"
 report architecture "$(uname -m)"
@@ -172,6 +162,9 @@ if [ -x /usr/libexec/platform-python ]; then report tool platform-python; fi
 
 report cpus "$(getconf _NPROCESSORS_ONLN || nproc || grep -c '^processor' /proc/cpuinfo)"
 grep '^MemTotal:' /proc/meminfo | each memory
+if [ -r /sys/fs/cgroup/cgroup.controllers ]; then grep -qw memory /sys/fs/cgroup/cgroup.controllers || report memoryCgroup off
+elif grep -q '^memory.*[[:space:]]0$' /proc/cgroups; then report memoryCgroup off; fi
+timeout 5 timedatectl show -p NTPSynchronized --value | each synchronized
 
 # Docker binaries, daemon process, socket and settings.
 if has dockerd; then dockerd --version | head -n 1 | each dockerd; report dockerdPath "$(command -v dockerd)"; fi
@@ -218,10 +211,17 @@ if has apt-get && ! has dockerd; then
   esac
 fi
 
-# Free space on the file system of the data root, or of its nearest existing parent.
-dir=$root
-while [ ! -d "$dir" ] && [ "$dir" != / ]; do dir=$(dirname "$dir"); done
-df -Pk "$dir" | tail -n 1 | each disk
+# Free space on the file system of a directory, or of its nearest existing parent.
+space() {
+  dir=$1
+  while [ ! -d "$dir" ] && [ "$dir" != / ]; do dir=$(dirname "$dir"); done
+  df -Pk "$dir" | tail -n 1
+}
+space "$root" | each disk
+${containerdRootFunction}
+images=$(containerd_root)
+if [ -z "$images$pid" ]; then images=/var/lib/containerd; fi
+if [ -n "$images" ]; then report imageDir "$images"; space "$images" | each imageDisk; fi
 
 # Addresses, default routes and MTUs.
 ip -o addr show | each addr

@@ -1,6 +1,7 @@
 // The parsed output of the script that inspects a server. `facts` is returned by Swarmdeck's API. The other
 // fields are used only by the server checks.
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { DiskSpace } from '../../../../core/hosts/dockerDisks.ts'
 import type { RemoteAccess } from '../../../../core/hosts/insecureAccessCheck.ts'
 
 export interface MachineReading {
@@ -28,6 +29,7 @@ export interface MachineReading {
    * True if daemon.json enables `live-restore`. This field does not reflect dockerd's `--live-restore` flag.
    */
   readonly liveRestoreInFile: boolean
-  /** The server's time when the script started, in milliseconds since the epoch. */
-  readonly time: number | null
+  readonly isMemoryCgroupOff: boolean
+  /** Null if containerd shares Docker's file system, or if Docker reports that it uses another image store. */
+  readonly imageDisk: (DiskSpace & { readonly dir: string }) | null
 }

@@ -1,11 +1,13 @@
+import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { finding, type Finding } from '../../../../../shared/model/setup.ts'
+import { finding, type Finding, type MachineFacts } from '../../../../../shared/model/setup.ts'
 import type { Inspection } from '../findings/finding.ts'
 import {
   respondingEngine,
   failingEngine,
   loadInspection,
 } from '../../../../../testing/setup/inspectionFixture.ts'
+import { withEngine } from './engineStatus.ts'
 import { findingsOf } from './inspectMachine.ts'
 
 const findingFor = (inspection: Inspection, about: Finding['about']): Finding => {
@@ -15,6 +17,11 @@ const findingFor = (inspection: Inspection, about: Finding['about']): Finding =>
 }
 const commands = (inspection: Inspection, about: Finding['about']): string[] =>
   findingFor(inspection, about).remedies[0]?.commands ?? []
+
+const withFacts = (inspection: Inspection, facts: Partial<MachineFacts>): Inspection => ({
+  ...inspection,
+  reading: { ...inspection.reading, facts: { ...inspection.reading.facts, ...facts } },
+})
 
 const sudoersCommands = (login: string): string[] => [
   `echo '${login} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/swarmdeck`,
@@ -46,9 +53,11 @@ describe('server findings', () => {
 
   it('installs Docker from distribution packages and starts it with the init system', () => {
     const bare = commands(loadInspection('debian12Bare'), 'docker')
-    expect(bare.join('\n')).toContain('install -y --reinstall docker.io\nupdate-rc.d docker defaults')
+    expect(bare.join('\n')).toContain(
+      'install -y --reinstall --install-recommends docker.io\nupdate-rc.d docker defaults',
+    )
     expect(commands(loadInspection('ubuntu2404'), 'docker').slice(-3)).toEqual([
-      'apt-get -o DPkg::Lock::Timeout=300 install -y --reinstall docker.io',
+      'apt-get -o DPkg::Lock::Timeout=300 install -y --reinstall --install-recommends docker.io',
       'usermod -aG docker deploy',
       'systemctl enable --now docker',
     ])
@@ -61,11 +70,36 @@ describe('server findings', () => {
       label: 'Install Docker',
       runnable: false,
       commands: [
-        'curl -fsSL https://get.docker.com | sh',
+        'dnf install -y dnf-plugins-core',
+        expect.stringContaining('/linux/rhel/docker-ce.repo'),
+        expect.stringContaining('dnf install -y docker-ce '),
         'usermod -aG docker cloud',
         'systemctl enable --now docker',
       ],
     })
+  })
+
+  it.each([
+    ['almalinux', '6.12.0-55.el10_0.x86_64', 'kernel-modules-extra-$(uname -r)'],
+    ['ol', '6.12.0-107.59.3.3.el10uek.x86_64', 'kernel-uek-modules-extra-netfilter-$(uname -r)'],
+  ])('installs the kernel modules before it installs or starts Docker on %s 10', (id, kernel, name) => {
+    const facts = { kernel, os: { id, version: '10.0', name: id, like: ['fedora'] } }
+    for (const fixture of ['ubuntu2404', 'leap156'] as const)
+      expect(commands(withFacts(loadInspection(fixture), facts), 'docker')[0]).toContain(name)
+  })
+
+  it('warns that memory limits need the memory cgroup', () => {
+    const { reading, ...rest } = loadInspection('debianSid')
+    expect(findingFor({ ...rest, reading: { ...reading, isMemoryCgroupOff: true } }, 'memory')).toMatchObject(
+      { severity: 'warning', reason: expect.stringContaining('cgroup_enable=memory') },
+    )
+  })
+
+  it('only warns about containerd’s disk if the image store is unknown, and ignores it with overlay2', () => {
+    const inspection = loadInspection('ubuntu2404')
+    const reading = { ...inspection.reading, imageDisk: { dir: '/images', totalBytes: 100, freeBytes: 1 } }
+    expect(findingFor({ ...inspection, reading }, 'disk').severity).toBe('warning')
+    expect(withEngine(reading, respondingEngine()).imageDisk).toBeNull()
   })
 
   it('offers to start Docker if it is stopped', () => {
@@ -205,10 +239,7 @@ describe('server findings', () => {
 
   it('offers to correct the clock by the measured skew', () => {
     const inspection = loadInspection('rocky9')
-    const at = (clockOffsetMs: number): Inspection => ({
-      ...inspection,
-      reading: { ...inspection.reading, facts: { ...inspection.reading.facts, clockOffsetMs } },
-    })
+    const at = (clockOffsetMs: number): Inspection => withFacts(inspection, { clockOffsetMs })
     expect(findingFor(at(-900), 'clock').severity).toBe('fine')
     expect(findingFor(at(-4200), 'clock')).toMatchObject({
       severity: 'warning',
@@ -216,10 +247,31 @@ describe('server findings', () => {
     })
     const found = findingFor(at(95_300), 'clock')
     expect(found).toMatchObject({ severity: 'blocking', text: 'The clock is 95 s ahead' })
-    expect(found.remedies.map(({ commands: lines }) => lines[0])).toEqual([
-      'date -s "@$(($(date +%s) - 95))"',
-    ])
   })
+
+  it.skipIf(process.platform !== 'linux')(
+    'shifts the clock exactly, unless it has synchronized since the check',
+    () => {
+      const fix = commands(withFacts(loadInspection('rocky9'), { clockOffsetMs: 95_300 }), 'clock')
+      // This `date` prints the new time instead of setting it. Without a PATH, the real programs cannot run.
+      const run = (synchronized: string): string =>
+        execFileSync(
+          'sh',
+          [
+            '-ec',
+            [
+              'PATH=/nonexistent; grep() { /bin/grep "$@"; }',
+              'date() { /bin/date -u -d "2026-01-01 12:00:00.9 UTC $2" +%T.%1N; }',
+              `timedatectl() { [ "$1" = show ] && echo NTPSynchronized=${synchronized}; }`,
+              ...fix,
+            ].join('\n'),
+          ],
+          { encoding: 'utf8' },
+        )
+      expect(run('no')).toMatch(/^11:58:25.6\n.*Install chrony/)
+      expect(run('yes')).not.toContain('11:58')
+    },
+  )
 
   it('explains why root access is missing and how to grant it', () => {
     expect(findingFor(loadInspection('rocky9'), 'root')).toMatchObject({

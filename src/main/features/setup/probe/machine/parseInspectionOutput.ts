@@ -2,6 +2,7 @@
 // never causes an error.
 import { X509Certificate } from 'node:crypto'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import { parseDockerDisks } from '../../../../core/hosts/dockerDisks.ts'
 import { parseRemoteAccess } from '../../../../core/hosts/insecureAccessCheck.ts'
 import { ScriptLines } from '../../../../core/hosts/scriptOutputLines.ts'
 import { parseAddresses } from '../../../../core/hosts/serverAddresses.ts'
@@ -23,6 +24,7 @@ export function parseInspectionOutput(output: string): MachineReading {
   const root = oneOf(lines.first('root'), ['root', 'sudo'] as const) ?? 'none'
   const groups = lines.first('groups').split(' ')
   const liveRestoreInFile = lines.first('liveRestore') === 'true'
+  const { disk, imageDisk } = parseDockerDisks(lines.first('disk'), lines.first('imageDisk'))
   return {
     facts: {
       hostname: lines.first('hostname'),
@@ -33,7 +35,7 @@ export function parseInspectionOutput(output: string): MachineReading {
       architecture: lines.first('architecture'),
       cpus: parseInteger(lines.first('cpus')),
       memoryBytes: kibToBytes(/(\d+) kB/.exec(lines.first('memory'))?.[1]),
-      disk: diskOf(lines.first('disk')),
+      disk,
       docker: {
         installed,
         running,
@@ -49,6 +51,7 @@ export function parseInspectionOutput(output: string): MachineReading {
       // old swarm after the installation.
       swarm: { state: installed || member.nodeId !== null ? 'unknown' : 'inactive', ...member },
       clockOffsetMs: null,
+      isClockSynchronized: lines.first('synchronized') === 'yes',
       addresses: parseAddresses(lines),
       subnets: parseSubnets(lines),
       modules: modulesOf(lines.all('module')),
@@ -65,7 +68,8 @@ export function parseInspectionOutput(output: string): MachineReading {
     isDaemonMissing: hasDockerCli && !installed,
     snap,
     liveRestoreInFile,
-    time: timeOf(lines.first('time')),
+    isMemoryCgroupOff: lines.first('memoryCgroup') === 'off',
+    imageDisk: imageDisk && { ...imageDisk, dir: lines.first('imageDir') },
   }
 }
 
@@ -83,14 +87,6 @@ function osOf(lines: readonly string[]): MachineFacts['os'] {
     name: values.get('PRETTY_NAME') ?? values.get('NAME') ?? '',
     like: (values.get('ID_LIKE') ?? '').split(/\s+/).filter((each) => each !== ''),
   }
-}
-
-/** Parses a `df -Pk` line: device, blocks, used, available, percent, mount. The device may contain spaces. */
-function diskOf(line: string): MachineFacts['disk'] {
-  const [, total, free] = /\s(\d+)\s+\d+\s+(-?\d+)\s+\d+%\s/.exec(line) ?? []
-  const totalBytes = kibToBytes(total)
-  const freeBytes = kibToBytes(free)
-  return totalBytes === null || freeBytes === null ? null : { totalBytes, freeBytes }
 }
 
 function modulesOf(lines: readonly string[]): MachineFacts['modules'] {
@@ -129,15 +125,6 @@ function parseNodeCertificate(lines: readonly string[]): Omit<MachineFacts['swar
   } catch {
     return none
   }
-}
-
-/**
- * Converts the output of `date +%s%N` to milliseconds. BusyBox prints only whole seconds, so 500 ms is added
- * to minimize the error.
- */
-function timeOf(text: string): number | null {
-  if (!/^\d{10,}$/.test(text)) return null
-  return text.length > 13 ? Number(BigInt(text) / 1000n) / 1000 : Number(text) * 1000 + 500
 }
 
 /** `Docker version 20.10.24+dfsg1, build 5d6db84` → `20.10.24` */

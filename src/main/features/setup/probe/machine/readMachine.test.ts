@@ -23,7 +23,7 @@ async function read(asRoot: string | AppError): Promise<MachineReading> {
       return { stdout: asRoot }
     },
   })
-  return readMachine(await host.shell(signal), Date.now, signal)
+  return readMachine(await host.shell(signal), signal)
 }
 const findings = (reading: MachineReading): Finding[] => findingsOf({ ...loadInspection('rocky9'), reading })
 const root = (reading: MachineReading) => findings(reading).find(({ about }) => about === 'root')
@@ -54,12 +54,4 @@ it('reports a missing or wrong sudo password', async () => {
     text: 'cloud cannot become root: sudo denied access',
     error: null,
   })
-})
-
-it('measures the clock offset at the midpoint of the round trip', async () => {
-  const at = 1_700_000_000_000
-  const host = fakeHost({ run: () => ({ stdout: `time ${at + 5000}000000\n` }) })
-  const times = [at, at + 200]
-  const { facts } = await readMachine(await host.shell(signal), () => times.shift() ?? expect.fail(), signal)
-  expect(facts.clockOffsetMs).toBe(4900)
 })
