@@ -22,11 +22,9 @@ export const labPackages: RequiredPackages = {
   nginx: ['nginx'],
   procps: ['pgrep'],
   openssl: ['openssl'],
+  debootstrap: ['debootstrap'],
   'chromium-headless-shell': ['chromium-headless-shell', 'chromium', 'google-chrome', 'google-chrome-stable'],
 }
-
-/** Adds debootstrap, which is needed to build test hosts that run other Debian releases. */
-export const labBasePackages: RequiredPackages = { ...labPackages, debootstrap: ['debootstrap'] }
 
 export const vmPackages: RequiredPackages = {
   'user-mode-linux': ['linux.uml'],

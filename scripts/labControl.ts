@@ -2,6 +2,7 @@
 // range, so that several labs can run at the same time.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
+import type { LabSystem } from '../e2e/lab/freshLab.ts'
 import { root } from './nodeVersion.mjs'
 import { type ProcessResult, run } from './processes.ts'
 
@@ -21,11 +22,8 @@ export interface RunningLab {
 
 export interface LabOptions {
   readonly hosts?: number
-  /**
-   * The Debian release of the hosts (`trixie` or `sid`), which sets their Docker version. By default, the
-   * hosts run the same system as this computer.
-   */
-  readonly suite?: string
+  /** The hosts take these systems in turn. */
+  readonly systems?: readonly LabSystem[] | undefined
   /** The prefix for network names, up to five letters. */
   readonly name: string
   /**
@@ -46,7 +44,13 @@ export async function whyNoLab(): Promise<string | null> {
  * Starts the hosts and creates the swarm. On failure, rejects with the output of lab.sh.
  * The lab is removed automatically when this process exits.
  */
-export async function startLab({ hosts = 3, suite = '', name, range }: LabOptions): Promise<RunningLab> {
+export async function startLab({
+  hosts = 3,
+  systems = ['sid'],
+  name,
+  range,
+}: LabOptions): Promise<RunningLab> {
+  await Promise.all(systems.map(makeBase))
   let output = ''
   for (const [slot, letter] of 'abcdefghijklmnop'.split('').entries()) {
     const folder = `/var/tmp/swarmdeck-${name}-${letter}`
@@ -57,7 +61,7 @@ export async function startLab({ hosts = 3, suite = '', name, range }: LabOption
       LAB_NAME: name + letter,
       LAB_NET: net,
       LAB_OWNER: String(process.pid),
-      SUITE: suite,
+      LAB_SYSTEM: systems.join(' '),
     }
     const lab = (...args: string[]): Promise<ProcessResult> => run(script, args, { env, timeout: 180_000 })
     const down = () => void spawnSync(script, ['down'], { env, stdio: 'ignore', timeout: 60_000 })
@@ -77,10 +81,10 @@ export async function startLab({ hosts = 3, suite = '', name, range }: LabOption
 }
 
 /**
- * Builds the test hosts' operating system image if it is missing, which takes under a minute. On failure,
+ * Builds the test hosts' operating system image if it is missing, which takes about a minute. On failure,
  * rejects with the output of lab.sh.
  */
-export async function makeBase(suite: string): Promise<void> {
-  const { code, output } = await run(script, ['base', suite], { timeout: 30 * 60_000 })
+export async function makeBase(system: string): Promise<void> {
+  const { code, output } = await run(script, ['base', system], { timeout: 30 * 60_000 })
   if (code !== 0) throw new Error(output.trim())
 }

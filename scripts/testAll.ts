@@ -1,11 +1,11 @@
-// `npm run test:all`: runs all lab tests, slow tests and specs. It also tests the newer Docker Engines and
+// `npm run test:all`: runs all lab tests, slow tests and specs. It also tests the other Docker Engines and
 // the packaged app, and runs the tests that need a virtual machine.
 //   npm run test:all -- storage nodes          only these parts; --list prints their names
 //   npm run test:all -- backups/restore.lab.ts only files whose path contains this text (must include a dot or slash)
 //   npm run test:all -- nodes --grep "drain"   only tests whose name matches
 //   npm run test:all -- --labs 2               how many files run at a time
 import { parseArgs } from 'node:util'
-import { labBasePackages, vmPackages } from './debianPackages.ts'
+import { labPackages, vmPackages } from './debianPackages.ts'
 import { engineJobs, engines, fileJob, packageJob, vmJob } from './testJobs.ts'
 import { isSelected, partOf, testFiles } from './testParts.ts'
 import { parseLabCount, runQueue } from './testQueue.ts'
@@ -37,10 +37,10 @@ if (unknown.length > 0) {
 const includes = (part: string): boolean =>
   grep === undefined && (selectors.length === 0 || selectors.includes(part))
 
-const run = new TestRun({ packages: { ...labBasePackages, ...(includes('vm') ? vmPackages : {}) } })
+const run = new TestRun({ packages: { ...labPackages, ...(includes('vm') ? vmPackages : {}) } })
 const jobs = [
   ...files.filter((file) => isSelected(file, selectors)).map((file) => fileJob(run, file, { grep })),
-  ...(includes('engines') ? engines.slice(1).flatMap((engine) => engineJobs(run, engine)) : []),
+  ...(includes('engines') ? engines.flatMap((engine) => engineJobs(run, engine)) : []),
   ...(includes('package') ? [packageJob(run)] : []),
   ...(includes('vm') ? [vmJob] : []),
 ]

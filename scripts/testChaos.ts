@@ -16,7 +16,7 @@ import { StepRunner } from '../e2e/chaos/runStep.ts'
 import { setUp } from '../e2e/chaos/scenario.ts'
 import type { Step } from '../e2e/chaos/step.ts'
 import { Swarmdeck } from '../e2e/chaos/swarmdeck.ts'
-import { installMissing, labBasePackages } from './debianPackages.ts'
+import { installMissing } from './debianPackages.ts'
 import { buildOrExit } from './ensureBuilt.ts'
 import { makeBase, startLab, whyNoLab } from './labControl.ts'
 import { root } from './nodeVersion.mjs'
@@ -37,7 +37,7 @@ const app = resolve(process.env['INIT_CWD'] ?? '.', options.app ?? root)
 if (options.app === undefined) await buildOrExit()
 if (!existsSync(join(app, 'out', 'main', 'headless.js')))
   fail(`${app} has no build. Run "npm run build" there.`)
-const missingPackages = await installMissing(labBasePackages)
+const missingPackages = await installMissing()
 const noLab = await whyNoLab()
 if (noLab !== null) fail(`The chaos test needs a lab: ${noLab} ${missingPackages ?? ''}`)
 

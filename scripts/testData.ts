@@ -3,7 +3,6 @@
 //   npm run test:data -- restore     only files whose path contains this
 //   npm run test:data -- --labs 1    how many files run at a time
 import { parseArgs } from 'node:util'
-import { labBasePackages } from './debianPackages.ts'
 import { fileJob } from './testJobs.ts'
 import { filesTagged } from './testParts.ts'
 import { parseLabCount, runQueue } from './testQueue.ts'
@@ -15,7 +14,7 @@ const { values, positionals: filters } = parseArgs({
 })
 const labs = parseLabCount(values.labs)
 
-const run = new TestRun({ packages: labBasePackages, strict: true })
+const run = new TestRun({ strict: true })
 const jobs = filesTagged('data')
   .filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)))
   .map((file) => fileJob(run, file, { tag: 'data' }))

@@ -9,11 +9,11 @@ import type { TestJob } from './testQueue.ts'
 import type { LabEnvironment, TestRun } from './testRun.ts'
 import { type Outcome, playwright, vitest } from './testRunners.ts'
 
-/** The supported Docker versions and the Debian releases that ship them. An empty `suite` means the local system. */
+/** The engines that `test:engines` covers in addition to the default lab. */
 export const engines = [
-  { version: '20.10', suite: '' },
-  { version: '26.1', suite: 'trixie' },
-  { version: '28.5', suite: 'sid' },
+  { name: 'overlay2', systems: ['sid-overlay2'] },
+  { name: 'mixed', systems: ['sid', 'trixie', 'sid-overlay2'] },
+  { name: '20.10', systems: ['local'] },
 ] as const
 type Engine = (typeof engines)[number]
 
@@ -32,8 +32,7 @@ interface FileOptions {
 export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileOptions = {}): TestJob {
   const source = readSource(file)
   const { lab, bases } = requirementsOf(file, source)
-  const suite = engine?.suite ?? ''
-  const variant = [filter.tag, filter.grep, engine?.version].filter(Boolean).join(', ')
+  const variant = [filter.tag, filter.grep, engine?.name].filter(Boolean).join(', ')
   const name = variant === '' ? file : `${file} (${variant})`
   const report = name.replaceAll(/[^\w.]+/g, '-').slice(0, 200)
 
@@ -50,15 +49,15 @@ export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileO
     run: async () => {
       if (isSpec(file)) await run.build()
       if (lab === 'none') return await runFile({})
-      await run.makeBases(suite === '' ? bases : [...bases, suite])
-      return await (lab === 'own' ? runFile(await run.allowOwnLabs()) : run.withLab(runFile, suite))
+      await run.makeBases(['sid', ...bases])
+      return await (lab === 'own' ? runFile(await run.allowOwnLabs()) : run.withLab(runFile, engine?.systems))
     },
   }
 }
 
 /**
- * Returns the jobs that test one Docker version: the tests tagged `core` and the REST API workflow tests. Test
- * files that start their own swarm are left out, because that swarm would not use the requested version.
+ * Returns the jobs that test one engine: the tests tagged `core` and the REST API workflow tests. Test
+ * files that start their own swarm are left out, because that swarm would not use the requested engine.
  */
 export const engineJobs = (run: TestRun, engine: Engine): TestJob[] => [
   ...filesTagged('core')

@@ -32,7 +32,7 @@ const labTest = "test('a', { tag: '@lab' }, async ({ swarm }) => {})\n"
 test.each([
   ['a.slow.test.ts', '', 'none', []],
   ['a.lab.ts', "hasLab; labScript('databases', 'newer')", 'provided', ['databases-newer']],
-  ['a.lab.ts', "canStartLab; noBase('bare', 'sid')", 'own', ['bare', 'sid']],
+  ['a.lab.ts', "canStartLab; { system: 'server', more: { node3: 'bare' } }", 'own', ['bare', 'server']],
   ['a.lab.ts', 'canStartLab; hasLab', 'provided', []],
   ['a.spec.ts', "test('a', { tag: '@core' }, run)", 'none', []],
   ['a.spec.ts', labTest, 'provided', []],

@@ -65,15 +65,15 @@ export const hasTag = (source: string, tag: string): boolean =>
 export interface Requirements {
   /** `provided`: the test runner starts a three-node swarm for the file. `own`: the file starts its own servers. */
   readonly lab: 'provided' | 'own' | 'none'
-  /** The operating system images that `lab.sh base` must build before the file runs. */
+  /** The base systems to build before the file runs, so that the build does not use up a test's time. */
   readonly bases: readonly string[]
 }
 
 export function requirementsOf(file: string, source: string): Requirements {
   const bases = Object.entries({
-    bare: /(noBase\(.*|node\d: )'bare'/,
-    sid: /(noBase\(.*|node\d: )'sid'/,
-    trixie: /(noBase\(.*|node\d: )'trixie'/,
+    bare: /(system:|node\d:|'base',) 'bare'/,
+    server: /(system|node\d): 'server'/,
+    trixie: /(system|node\d): 'trixie'/,
     databases: /\('databases'\)/,
     'databases-newer': /\('databases', 'newer'\)/,
   }).flatMap(([base, pattern]) => (pattern.test(source) ? [base] : []))

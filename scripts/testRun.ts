@@ -3,6 +3,7 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
+import type { LabSystem } from '../e2e/lab/freshLab.ts'
 import { installMissing, labPackages, type RequiredPackages } from './debianPackages.ts'
 import { ensureBuilt } from './ensureBuilt.ts'
 import { makeBase, type RunningLab, startLab, whyNoLab } from './labControl.ts'
@@ -56,8 +57,8 @@ export class TestRun {
     return reason
   })
 
-  async makeBases(suites: readonly string[]): Promise<void> {
-    if ((await this.#whyNoLab()) === null) await Promise.all(suites.map(makeBase))
+  async makeBases(systems: readonly string[]): Promise<void> {
+    if ((await this.#whyNoLab()) === null) await Promise.all(systems.map(makeBase))
   }
 
   /** Returns the environment variables that let a test start a separate swarm with `freshLab`. */
@@ -67,10 +68,10 @@ export class TestRun {
   }
 
   /** Runs `work` on a new three-node swarm, and removes the swarm afterward. */
-  async withLab<T>(work: (env: LabEnvironment) => Promise<T>, suite = ''): Promise<T> {
+  async withLab<T>(work: (env: LabEnvironment) => Promise<T>, systems?: readonly LabSystem[]): Promise<T> {
     const reason = await this.#whyNoLab()
     if (reason !== null) return await work({ SWARMDECK_NO_LAB: reason })
-    const lab = await startLab({ name: 'test', range: 0, suite })
+    const lab = await startLab({ name: 'test', range: 0, systems })
     this.#labs.add(lab)
     try {
       return await work(lab.env)

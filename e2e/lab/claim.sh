@@ -61,16 +61,12 @@ has_memory() { [ "$(awk '/^MemAvailable/ {print $2}' /proc/meminfo)" -gt $((8 * 
 assign_default_owner() { [ -n "${LAB_OWNER:-}" ] || cp "$LAB/registry.pid" "$LAB/owner"; }
 
 # Runs in the background and removes the lab when its owner process exits, so that a killed test run leaves
-# nothing behind. Also restarts any host on which `reboot` was run.
+# nothing behind.
 guard() {
-  local owner node; owner=$(cat "$LAB/owner")
-  export LAB
+  local owner; owner=$(cat "$LAB/owner")
   while alive "$owner"; do
     sleep 2
     [ "$(cat "$LAB/owner" 2>/dev/null)" = "$owner" ] || exit 0       # already removed
-    for node in "$LAB"/node*; do
-      [ ! -e "$node/disk/reboot-requested" ] || (with_lock reboot_host "${node##*/}") || true
-    done
   done
   with_lock sweep_owned "$owner"
 }

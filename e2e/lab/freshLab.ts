@@ -1,7 +1,7 @@
 // Starts a dedicated lab for one test. The lab is removed when the test finishes or its process exits.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 
@@ -17,14 +17,16 @@ const letters = 'abcdefghijklmnopqrstuvwxyz'
  */
 export const canStartLab = 'SWARMDECK_OWN_LABS' in process.env || 'SWARMDECK_LAB' in process.env
 
+/** The header of lab.sh describes these systems. */
+export type LabSystem = 'sid' | 'sid-overlay2' | 'trixie' | 'local' | 'server' | 'bare'
+
 export interface FreshLabOptions {
-  /** The number of regular hosts (node1, node2, …). They run the same operating system as this computer. */
+  /** The number of hosts (node1, node2, …) that run `system`. */
   readonly hosts: number
-  /**
-   * Additional hosts, as a map from hostname to operating system image. `bare` has no Docker installed. The
-   * Debian releases `sid` and `trixie` have newer Docker versions.
-   */
-  readonly more?: Readonly<Record<string, 'bare' | 'sid' | 'trixie'>>
+  /** Defaults to `sid`. */
+  readonly system?: LabSystem
+  /** Additional hosts, by hostname. */
+  readonly more?: Readonly<Record<string, LabSystem>>
   /** Creates a swarm with this many managers, starting at node1. The default, 0, creates no swarm. */
   readonly managers?: number
 }
@@ -36,10 +38,13 @@ export interface FreshLab {
   address(node: string): string
   /** Returns the fingerprint of the node's SSH host key, as `SHA256:…`. */
   fingerprint(node: string): string
-  /** The path of the private SSH key for the `root` and `ops` accounts. */
+  /** The path of the private SSH key for the `root`, `admin` and `ops` accounts. */
   readonly key: string
-  /** Returns the settings for an SSH connection as root, including the expected host key. */
-  ssh(node: string): {
+  /** Returns the settings for an SSH connection (as root by default), including the expected host key. */
+  ssh(
+    node: string,
+    user?: 'root' | 'admin' | 'ops',
+  ): {
     kind: 'ssh'
     host: string
     port: number
@@ -56,21 +61,13 @@ export interface FreshLab {
   down(): Promise<void>
 }
 
-/**
- * Returns a reason to skip the test if one of these operating system images has not been built, and null
- * otherwise. `lab.sh base SUITE` builds an image.
- */
-export function noBase(...suites: readonly ('bare' | 'sid' | 'trixie')[]): string | null {
-  const missing = suites.filter(
-    (suite) => !existsSync(join(process.env['BASES'] ?? '/var/tmp', `lab-base-${suite}`, 'usr/sbin/sshd')),
-  )
-  return missing.length === 0
-    ? null
-    : `missing base system ${missing.join(', ')}: run e2e/lab/lab.sh base ${missing[0]}`
-}
-
 /** Starts the hosts with unused names and addresses. On failure, rejects with the output of lab.sh. */
-export async function freshLab({ hosts, more = {}, managers = 0 }: FreshLabOptions): Promise<FreshLab> {
+export async function freshLab({
+  hosts,
+  system = 'sid',
+  more = {},
+  managers = 0,
+}: FreshLabOptions): Promise<FreshLab> {
   for (let slot = 0; slot < 40; slot += 1) {
     const folder = `/var/tmp/swarmdeck-fresh-${slot}`
     const net = `10.80.${slot}`
@@ -80,6 +77,7 @@ export async function freshLab({ hosts, more = {}, managers = 0 }: FreshLabOptio
       LAB_NAME: `fr${letters.charAt(Math.trunc(slot / 26))}${letters.charAt(slot % 26)}`,
       LAB_NET: net,
       LAB_OWNER: String(process.pid),
+      LAB_SYSTEM: system,
       MANAGERS: String(managers),
     }
     const lab = async (...args: string[]): Promise<string> => {
@@ -94,7 +92,7 @@ export async function freshLab({ hosts, more = {}, managers = 0 }: FreshLabOptio
       throw error
     }
     try {
-      for (const [node, suite] of Object.entries(more)) await lab('add', node, suite)
+      for (const host of Object.entries(more)) await lab('add', ...host)
       if (managers > 0) await lab('swarm')
     } catch (error) {
       await down()
@@ -113,11 +111,11 @@ export async function freshLab({ hosts, more = {}, managers = 0 }: FreshLabOptio
       address,
       fingerprint,
       key,
-      ssh: (node) => ({
+      ssh: (node, user = 'root') => ({
         kind: 'ssh',
         host: address(node),
         port: 22,
-        user: 'root',
+        user,
         auth: { kind: 'key', path: key },
         hostKey: fingerprint(node),
         jump: [],

@@ -28,10 +28,22 @@ start_host() {
   local node=$1
   ! powered "$node" || fail "$node is running"
   plug "$node"
-  setsid nsenter --net="/run/netns/$NAME-$node" \
-    unshare --mount --uts --pid --fork --kill-child --mount-proc \
-    "$HERE/lab.sh" host-init "$node" "$LAB" </dev/null >>"$LAB/$node/init.log" 2>&1 9>&- &
-  identity $! >"$LAB/$node/pid"; disown
+  rm -f "$LAB/$node/pid"
+  LAB=$LAB setsid "$HERE/lab.sh" host-run "$node" </dev/null >>"$LAB/$node/init.log" 2>&1 9>&- &
+  while [ ! -s "$LAB/$node/pid" ] && kill -0 $! 2>/dev/null; do sleep 0.02; done
+}
+
+# Runs host $1 until it stops. A reboot ends a PID namespace with SIGHUP (status 129). The host then starts in new
+# namespaces, so that no firewall rule survives the reboot.
+host_run() {
+  local status=0 cgroup=''
+  (
+    if is_server "$1"; then enter_server_cgroup "$1"; cgroup=--cgroup; fi
+    exec nsenter --net="/run/netns/$NAME-$1" unshare --mount --uts --ipc --pid $cgroup --fork --kill-child --mount-proc "$HERE/lab.sh" host-init "$1"
+  ) &
+  identity $! >"$LAB/$1/pid"
+  wait $! || status=$?
+  [ $status != 129 ] || with_lock reboot_host "$1"
 }
 
 powered() { [ -e "$LAB/$1/pid" ] && alive "$(<"$LAB/$1/pid")"; }
@@ -50,8 +62,9 @@ stop_host() {
   rm -f "$LAB/$node/pid"
 }
 
-# Restarts host $1 after its `reboot` command has run.
-reboot_host() { rm "$LAB/$1/disk/reboot-requested" && stop_host "$1" && start_host "$1"; }
+reboot_host() { [ ! -e "$LAB/$1/pid" ] || { stop_host "$1"; start_host "$1"; }; }
+
+wait_host() { if is_server "$1"; then wait_systemd "$1"; else wait_engine "$1"; fi; }
 
 # Waits until Docker responds on host $1. On a very busy computer, dockerd exits after waiting 15 s for
 # containerd. In that case, this function starts dockerd again.
@@ -67,24 +80,35 @@ wait_engine() {
 
 # Runs as PID 1 inside the host's namespaces. Mounts an overlay as its root file system, then starts its services.
 host_init() {
-  local node=$1 root BASE; LAB=$2; root="$LAB/$node/root"; BASE=$(cat "$LAB/$node/base")
+  local node=$1 dir
   hostname "$node"
   mount --make-rprivate /
-  mount -t overlay overlay -o "lowerdir=$BASE,upperdir=$LAB/$node/disk,workdir=$LAB/$node/work" "$root"
-  mount --rbind /dev "$root/dev"
-  mount -t proc proc "$root/proc"
-  mount -t sysfs sysfs "$root/sys"                      # shows this host's network devices
-  mount --rbind /sys/fs/cgroup "$root/sys/fs/cgroup"    # a new sysfs does not include the cgroups
-  for dir in run tmp; do mount -t tmpfs tmpfs "$root/$dir"; done; chmod 1777 "$root/tmp"
+  mount -t overlay overlay -o "lowerdir=$(base_of "$(system_of "$node")"),upperdir=$LAB/$node/disk,workdir=$LAB/$node/work" "$LAB/$node/root"
+  cd "$LAB/$node/root"
+  mount -t proc proc proc
+  local boot=start_services
+  if is_server "$node"; then
+    boot=exec_systemd; mount_server_kernel_folders
+  else
+    mount --rbind /dev dev
+    mount -t sysfs sysfs sys                      # shows this host's network devices
+    mount --rbind /sys/fs/cgroup sys/fs/cgroup    # a new sysfs does not include the cgroups
+  fi
+  mount -t tmpfs -o mode=755 tmpfs run; mount -t tmpfs tmpfs tmp
   # The hosts share this computer's kernel, so their boot ID would never change. Fake a new ID for each start.
-  cat /proc/sys/kernel/random/uuid >"$root/run/boot_id"
-  mount --bind "$root/run/boot_id" "$root/proc/sys/kernel/random/boot_id"
-  mkdir -p "$root/var/lib/docker"
-  mount --bind "$LAB/$node/docker" "$root/var/lib/docker"   # overlay2 does not work on overlayfs
-  cd "$root"; mkdir -p .machine; pivot_root . .machine; cd /
+  cat /proc/sys/kernel/random/uuid >run/boot_id
+  mount --bind run/boot_id proc/sys/kernel/random/boot_id
+  # Neither image store works on overlayfs.
+  for dir in docker containerd; do mkdir -p "var/lib/$dir"; mount --bind "$LAB/$node/$dir" "var/lib/$dir"; done
+  mkdir -p .machine; pivot_root . .machine; cd /; hash -r
   umount -l /.machine
+  $boot
+}
+
+# The init process of a host without systemd.
+start_services() {
   mkdir -p /run/sshd /run/lock; ln -sfn /run /var/run
-  [ ! -x /usr/sbin/dockerd ] && [ ! -x /usr/bin/dockerd ] || env -i PATH="$PATH" HOME=/root service docker start >/dev/null
+  env -i PATH="$PATH" HOME=/root service docker start >/dev/null
   /usr/sbin/sshd -f /etc/ssh/sshd_config
   /usr/sbin/sshd -f /etc/ssh/sshd_strict_config
   while :; do sleep 3600 & wait $!; done
@@ -92,10 +116,10 @@ host_init() {
 
 # Prepares a host's disk on top of base system $2: users, keys, hostname and service configuration.
 make_host() {
-  local node=$1 disk="$LAB/$1/disk" BASE port user
+  local node=$1 disk="$LAB/$1/disk" BASE user
   BASE=$(base_of "$2")
-  [ -x "$BASE/usr/sbin/sshd" ] || fail "no base system for ${2:-this computer}: run lab.sh base $2, or apt-get install docker.io openssh-server"
-  mkdir -p "$LAB/$node"/{docker,work,root}; echo "$BASE" >"$LAB/$node/base"
+  (base "$2")
+  mkdir -p "$LAB/$node"/{docker,containerd,work,root}; echo "$2" >"$LAB/$node/system"
   mkdir -p "$disk"/{etc/docker,etc/ssh,etc/default,root/.ssh,root/.docker,home/ops/.ssh,home/guest}
 
   cp "$BASE"/etc/{passwd,shadow,group} "$disk/etc/"
@@ -121,6 +145,13 @@ make_host() {
   echo "$node" >"$disk/etc/hostname"
   ssh-keygen -q -t ed25519 -N '' -C "$node" -f "$disk/etc/ssh/ssh_host_ed25519_key"
   cp "$disk/etc/ssh/ssh_host_ed25519_key.pub" "$LAB/$node/host_key.pub"
+  if is_server "$node"; then configure_server "$node"; else configure_services "$node" "$2"; fi
+}
+
+# Configures sshd and Docker on host $1, which runs system $2 without systemd.
+configure_services() {
+  local node=$1 disk="$LAB/$1/disk" BASE port
+  BASE=$(base_of "$2")
   for port in 22 2222; do
     cat >"$disk/etc/ssh/sshd$([ $port = 22 ] || echo _strict)_config" <<CONFIG
 ListenAddress $(address "$node"):$port
@@ -133,22 +164,13 @@ AllowStreamLocalForwarding $([ $port = 22 ] && echo yes || echo no)
 AllowTcpForwarding $([ $port = 22 ] && echo yes || echo no)
 CONFIG
   done
-  # Replace `reboot` with a script that only creates a marker file. `guard` in claim.sh then restarts the host.
-  mkdir -p "$disk/usr/sbin"
-  printf '#!/bin/sh\nsetsid sh -c "service docker stop; : >/reboot-requested" </dev/null >/dev/null 2>&1 &\n' >"$disk/usr/sbin/reboot"
-  chmod 755 "$disk/usr/sbin/reboot"
-  # In a sandbox, root cannot raise resource limits, so Docker's init script fails at `ulimit`. Patch the script
-  # now, and add an apt hook that patches it again after each package installation.
-  mkdir -p "$disk/etc/apt/apt.conf.d" "$disk/etc/init.d"
-  local fix="sed -i 's/^\\([[:space:]]*ulimit .*[^e]\\)\$/\\1 || true/' /etc/init.d/docker 2>/dev/null || true"
-  echo "DPkg::Post-Invoke { \"$fix\"; };" >"$disk/etc/apt/apt.conf.d/99lab"
-  [ ! -e "$BASE/etc/init.d/docker" ] || { cp -p "$BASE/etc/init.d/docker" "$disk/etc/init.d/"; (cd "$disk" && sh -c "${fix//\/etc/etc}"); }
+  # In a sandbox, root cannot raise resource limits, so Docker's init script would fail at `ulimit`.
+  mkdir -p "$disk/etc/init.d"; cp -p "$BASE/etc/init.d/docker" "$disk/etc/init.d/"
+  sed -i 's/^\([[:space:]]*ulimit .*[^e]\)$/\1 || true/' "$disk/etc/init.d/docker"
   # Hide the base system's engine key with an overlay whiteout. Otherwise all hosts would have the same engine ID.
   [ ! -e "$BASE/etc/docker/key.json" ] || mknod "$disk/etc/docker/key.json" c 0 0
-  # Replace this computer's Docker options. Skip hosts without Docker, because dpkg would prompt about the file
-  # when Docker is installed later.
-  [ ! -e "$BASE/etc/default/docker" ] || echo "export GOGC=$GO_GC" >"$disk/etc/default/docker"
+  echo "export GOGC=$GO_GC" >"$disk/etc/default/docker"
   cat >"$disk/etc/docker/daemon.json" <<JSON
-{ "insecure-registries": ["$REGISTRY"], "storage-driver": "overlay2", "userland-proxy": false, "cgroup-parent": "/$NAME-$node" }
+{ "insecure-registries": ["$REGISTRY"], $(image_store "$2"), "userland-proxy": false, "cgroup-parent": "/$NAME-$node" }
 JSON
 }

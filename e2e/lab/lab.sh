@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# A real Docker Swarm lab on one Debian computer: a registry and N hosts. Each host has its own disk (an overlay on this
-# computer's), network, hostname and processes, and runs sshd and dockerd (`service docker stop|start`, configured in
+# A real Docker Swarm lab on one Debian computer: a registry and N hosts. Each host has its own disk (an overlay on a
+# base system), network, hostname and processes, and runs sshd and dockerd (`service docker stop|start`, configured in
 # /etc/docker/daemon.json). Needs root and these Debian packages:
-#   docker.io docker-registry openssh-server openssh-client iproute2 iptables busybox-static util-linux procps openssl
+#   docker.io docker-registry openssh-server openssh-client iproute2 iptables busybox-static util-linux procps openssl debootstrap
 #
 #   lab.sh check             check that a lab can run here; prints the reason if it cannot
 #   lab.sh up [N]            start N hosts (default 3), the registry and the sample images; no swarm yet
@@ -12,18 +12,23 @@
 #   lab.sh exec NODE CMD…    run CMD on NODE as root
 #   lab.sh kill NODE         simulate a power loss by killing every process on NODE
 #   lab.sh start NODE        power on again (NODE keeps its disk and its swarm membership)
-#   lab.sh exec NODE reboot   restart only NODE, with a new boot ID (only in a lab with LAB_OWNER)
 #   lab.sh cut NODE / heal NODE   unplug / replug NODE's network cable
 #   lab.sh registry stop|start    stop the registry, or start it again with its images (only in a lab with LAB_OWNER)
 #   lab.sh disk SIZE         mount a file system of SIZE (as in 256m) at $LAB/disk, for tests that fill a disk
 #   lab.sh status            print the address and swarm state of each host
 #   lab.sh whole             recreate the swarm if any node is down, drained or has the wrong role
-#   lab.sh base SUITE        build a base system with another Engine for SUITE=… lab.sh up (under a minute; needs debootstrap)
-#                            default = Engine 20.10 (API 1.41) · trixie = 26.1 (1.45) · sid = 28.5 (1.51), with Compose v2
-#                            · bare = no Docker at all
-#   lab.sh databases [newer] push postgres:15, mariadb:10.11 and redis:7 to the registry (needs debootstrap, once); newer: 17, 11.8 and 8
-#   lab.sh add NODE [SUITE]  add a host with any base system ("add node4 bare" adds a server without Docker)
+#   lab.sh base SYSTEM       build the base of SYSTEM now instead of on first use (about a minute, once)
+#   lab.sh databases [newer] push postgres:15, mariadb:10.11 and redis:7 to the registry; newer: 17, 11.8 and 8
+#   lab.sh add NODE [SYSTEM] add a host
 #   lab.sh uplink on|off     let the hosts reach the package registry, so that `apt-get install docker.io` works on them
+#
+# LAB_SYSTEM selects the system for `up`. With several, separated by spaces, the hosts take them in turn.
+#   sid (default)   Debian's newest Engine with the containerd image store
+#   sid-overlay2    the same Engine with overlay2
+#   trixie          Engine 26.1 with overlay2
+#   local           this computer's system and Engine (20.10 on Debian 12) with overlay2
+#   server          like sid, with systemd, PAM, sudo, `reboot`, and ufw, which allows only SSH
+#   bare            like server, on Debian 13 without Docker
 #
 # Several labs can run at once if each has its own LAB (folder, default /var/tmp/swarmdeck-lab), LAB_NAME (a prefix of 1 to 6
 # lowercase letters for network and cgroup names, default deck) and LAB_NET (first three octets, default 10.79.0).
@@ -34,6 +39,7 @@
 # forwarding (so a client has to fall back to `docker system dial-stdio`). Accounts:
 #   root  key  $LAB/id_ed25519           ops   password "swarm" or the same key; in group docker
 #   root  key  $LAB/id_locked (passphrase "open sesame")   guest password "guest"; NOT in group docker
+# server and bare have no port 2222. There, ops may use sudo with its password, and admin (same key; NOT in group docker) without one.
 # Registry: registry.lab:5000 (plain HTTP, known to every host; from this machine $LAB_NET.2:5000). Images pushed there by `up`:
 #   web:1.0 web:2.0 (httpd on 80, /index.html names the version) · crash:1.0 (exits 3 after 1 s)
 #   sick:1.0 (healthcheck always fails) · chatty:1.0 (prints RATE lines/s, env RATE, default 10)
@@ -45,7 +51,6 @@ export PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 LAB=${LAB:-/var/tmp/swarmdeck-lab}
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 REGISTRY=registry.lab:5000
-SUITE=${SUITE:-}                                   # if empty, hosts use this computer's system
 NAME=${LAB_NAME:-deck}
 NET=${LAB_NET:-10.79.0}
 # A running lab stores its name and subnet, so later commands need only LAB.
@@ -55,22 +60,24 @@ FORWARD=/run/swarmdeck-lab.forward
 GO_GC=400                                          # Docker collects garbage less often, which saves CPU time
 
 . "$HERE/claim.sh"
+. "$HERE/systems.sh"
 . "$HERE/host.sh"
+. "$HERE/server.sh"
 . "$HERE/images.sh"
 . "$HERE/databases.sh"
 
 fail() { echo "lab: $*" >&2; exit 1; }
 fail_in_use() { echo "lab: $*" >&2; exit 3; }                # tells the caller to retry with other names
-base_of() { [ -n "$1" ] && echo "${BASES:-/var/tmp}/lab-base-$1" || echo /; }
 address() { echo "$NET.$((10 + ${1#node}))"; }
 hosts() { find "$LAB" -maxdepth 1 -name 'node*' -printf '%f\n' 2>/dev/null | sort -V; }
 require_host() { [[ ${1:-} =~ ^node[1-9][0-9]?$ ]] && [ -d "$LAB/$1" ] || fail "no host ${1:-(none given)} in $LAB; available hosts: $(hosts | paste -sd' ')"; }
 
-# Runs a command inside a host, with the environment of a fresh login rather than the caller's.
+# Runs a command inside a host, with the environment of a fresh login rather than the caller's. Until
+# /.machine exists, a starting host still sees this computer's files.
 on() {
   local node=$1 init; shift
-  powered "$node" && init=$(init_pid "$node") && [ -n "$init" ] || { echo "lab: $node is not running" >&2; return 1; }
-  nsenter -t "$init" -m -u -n -p -w -- env -i HOME=/root USER=root TERM="${TERM:-dumb}" LANG=C.UTF-8 GOGC=$GO_GC \
+  powered "$node" && init=$(init_pid "$node") && [ -d "/proc/$init/root/.machine" ] || { echo "lab: $node is not running" >&2; return 1; }
+  nsenter -t "$init" -m -u -i -n -p -w -- env -i HOME=/root USER=root TERM="${TERM:-dumb}" LANG=C.UTF-8 GOGC=$GO_GC \
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
 }
 
@@ -96,7 +103,8 @@ check() {
 }
 
 up() {
-  local count=${1:-3} i
+  local count=${1:-3} i systems
+  read -ra systems <<<"${LAB_SYSTEM:-sid}"
   [[ $count =~ ^[1-9]$ ]] || fail "up takes a number of hosts from 1 to 9, not '$count'"
   with_lock claim
   trap 'exit 130' INT; trap 'exit 143' TERM HUP
@@ -105,11 +113,11 @@ up() {
   ssh-keygen -q -t ed25519 -N 'open sesame' -C lab -f "$LAB/id_locked"
   make_switch
   start_registry
-  for i in $(seq "$count"); do make_host "node$i" "$SUITE"; done
+  for i in $(seq "$count"); do make_host "node$i" "${systems[(i - 1) % ${#systems[@]}]}"; done
   # LAB_PACE=one starts the hosts one at a time, for systems with a single CPU.
-  for i in $(seq "$count"); do start_host "node$i"; [ "${LAB_PACE:-}" != one ] || wait_engine "node$i"; done
-  for i in $(seq "$count"); do wait_engine "node$i"; done
-  push_images
+  for i in $(seq "$count"); do start_host "node$i"; [ "${LAB_PACE:-}" != one ] || wait_host "node$i"; done
+  for i in $(seq "$count"); do wait_host "node$i"; done
+  [ "$(system_of node1)" = bare ] || push_images
   assign_default_owner
   status
 }
@@ -119,34 +127,10 @@ down() {
   if [ -n "${LAB_OWNER:-}" ]; then with_lock sweep_owned "$(identity "$LAB_OWNER")"; else with_lock sweep; fi
 }
 
-base() {
-  local root mirror suite=${1:-} engine=docker.io,docker-cli,docker-compose; root=$(base_of "${1:-}")
-  case $suite in
-    trixie|sid) ;;
-    bare) suite=bookworm; engine=sudo ;;
-    databases) suite=bookworm; engine=postgresql,mariadb-server,redis-server ;;
-    databases-newer) suite=trixie; engine=postgresql,mariadb-server,redis-server ;;
-    *) fail "base takes trixie, sid, bare, databases or databases-newer" ;;
-  esac
-  exec 8>"$root.lock"; flock 8                       # concurrent builds would delete each other's files
-  [ ! -x "$root/usr/sbin/sshd" ] || { echo "lab: $root already exists"; return 0; }
-  command -v debootstrap >/dev/null || fail "needs debootstrap: apt-get install debootstrap"
-  mirror=${MIRROR:-$(cat /etc/apt/sources.list.d/debian.sources /etc/apt/sources.list 2>/dev/null | sed -nE 's/^(URIs:|deb) +(\[[^]]*\] +)?([^ ]*debian[^ ]*).*/\3/p' | head -n 1 || true)}
-  [ -n "$mirror" ] || fail "no Debian mirror in apt's sources; set one with MIRROR="
-  umount "$root.part/proc" "$root.part/sys" 2>/dev/null || true   # left over from an interrupted build
-  rm -rf --one-file-system "$root.part"; mkdir -p "$root.part"
-  debootstrap --variant=minbase --include="$engine",openssh-server,openssh-client,iproute2,iptables,procps,kmod,nftables,busybox-static,openssl,ca-certificates,python3-minimal \
-    "$suite" "$root.part" "$mirror" >"$root.log" || fail "debootstrap failed; its last lines: $(tail -n 3 "$root.log")"
-  echo "deb $mirror $suite main" >"$root.part/etc/apt/sources.list"
-  rm -rf --one-file-system "$root"; mv "$root.part" "$root"      # renamed last, so a partial build is never used
-}
-
 add() {
   [[ ${1:-} =~ ^node[1-9]$ ]] || fail "add takes a name from node1 to node9, not '${1:-}'"
   [ ! -d "$LAB/$1" ] || fail "$1 already exists"
-  make_host "$1" "${2:-}"; start_host "$1"
-  for _ in $(seq 50); do on "$1" pgrep -x sshd >/dev/null 2>&1 && break; sleep 0.1; done
-  [ "${2:-}" = bare ] || wait_engine "$1"
+  make_host "$1" "${2:-sid}"; start_host "$1"; wait_host "$1"
 }
 
 uplink() {
@@ -172,6 +156,7 @@ uplink() {
 
 swarm() {
   local managers=${MANAGERS:-1} token node
+  for node in $(hosts); do ! is_server "$node" || open_swarm_ports "$node"; done
   on node1 docker swarm init --advertise-addr "$(address node1)" >/dev/null
   for node in $(hosts); do
     [ "$node" != node1 ] || continue
@@ -207,7 +192,7 @@ whole() {
     ip -n "$SWITCH" link set "v${node#node}" up 2>/dev/null || true   # a killed host has no interface
     powered "$node" || start_host "$node"
   done
-  for node in $(hosts); do wait_engine "$node"; done
+  for node in $(hosts); do wait_host "$node"; done
   reset
   swarm >/dev/null
 }
@@ -227,7 +212,7 @@ case ${1:-help} in
   reset) reset ;;
   exec) require_host "${2:-}"; shift; on "$@" ;;
   kill) require_host "${2:-}"; stop_host "$2" ;;
-  start) require_host "${2:-}"; start_host "$2"; [ "$(cat "$LAB/$2/base")" = "$(base_of bare)" ] || wait_engine "$2" ;;
+  start) require_host "${2:-}"; start_host "$2"; wait_host "$2" ;;
   cut) require_host "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" down ;;
   heal) require_host "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" up ;;
   registry) registry "${2:-}" ;;
@@ -238,7 +223,8 @@ case ${1:-help} in
   databases) push_databases "${2:-}" ;;
   add) add "${2:-}" "${3:-}" ;;
   uplink) uplink "${2:-}" ;;
-  host-init) host_init "$2" "$3" ;;
+  host-run) host_run "$2" ;;
+  host-init) host_init "$2" ;;
   guard) guard ;;
   *) sed -n '2,/^set -/{/^set -/d;s/^# \{0,1\}//;p}' "${BASH_SOURCE[0]}"; exit 1 ;;
 esac

@@ -24,6 +24,7 @@ TAP=vm-$(echo "$LINK" | cksum | cut -c1-8)              # one TAP device per VM_
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 NET=10.77.0
 . "$HERE/claim.sh"                                     # provides `identity` and `alive`
+. "$HERE/systems.sh"                                   # provides `debian_mirror`
 
 fail() { echo "vm-lab: $*" >&2; exit 1; }
 inside() {
@@ -47,8 +48,7 @@ check() {
 build() {
   local mirror root="$VM/root"
   mkdir -p "$VM"
-  mirror=${MIRROR:-$(cat /etc/apt/sources.list.d/debian.sources /etc/apt/sources.list 2>/dev/null | sed -nE 's/^(URIs:|deb) +(\[[^]]*\] +)?([^ ]*debian[^ ]*).*/\3/p' | head -n 1 || true)}
-  [ -n "$mirror" ] || fail "no Debian mirror in apt's sources; set one with MIRROR="
+  mirror=$(debian_mirror)
   if [ "$(cat "$root/.complete" 2>/dev/null)" != "$packages" ]; then
     rm -rf --one-file-system "$root"
     debootstrap --variant=minbase --include="$packages" \
@@ -59,7 +59,7 @@ build() {
   mkdir -p "$root/root/.ssh" "$root"/srv/{nfs,readonly,team,open} "$root/opt/lab" "$root/lib/modules"
   cp "$VM/id_ed25519.pub" "$root/root/.ssh/authorized_keys"
   install -m 755 "$HERE"/*.sh "$root/opt/lab/"
-  printf '#!/bin/sh\nexport LAB_NAME=vm LAB_NET=%s LAB=/var/tmp/swarm-lab LAB_PACE=one\nexec /opt/lab/lab.sh "$@"\n' "$NET" >"$root/usr/local/bin/lab.sh"
+  printf '#!/bin/sh\nexport LAB_NAME=vm LAB_NET=%s LAB=/var/tmp/swarm-lab LAB_SYSTEM=local LAB_PACE=one\nexec /opt/lab/lab.sh "$@"\n' "$NET" >"$root/usr/local/bin/lab.sh"
   chmod +x "$root/usr/local/bin/lab.sh"
   rm -rf "$root"/lib/modules/*; cp -r /usr/lib/uml/modules/. "$root/lib/modules/"
   # The VM's kernel supports only legacy iptables, not nftables.

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { DesktopSession } from '../../e2e/electron/session.ts'
 import { saveConnection } from '../../e2e/fixtures/browserHost.ts'
-import { freshLab, noBase, type FreshLab, type FreshLabOptions } from '../../e2e/lab/freshLab.ts'
+import { freshLab, type FreshLab, type FreshLabOptions } from '../../e2e/lab/freshLab.ts'
 import { root } from '../nodeVersion.mjs'
 import { type Camera, withWindow } from './takeScreenshot.ts'
 import { captureSetup } from './setup.ts'
@@ -42,7 +42,7 @@ async function withLab(
   options: FreshLabOptions,
   take: (machines: FreshLab) => Promise<void>,
 ): Promise<void> {
-  const problem = (await findLabProblem()) ?? (options.more === undefined ? null : noBase('bare'))
+  const problem = await findLabProblem()
   if (problem !== null) {
     process.stderr.write(`Skipped the screenshots that need real servers: ${problem}\n`)
     return

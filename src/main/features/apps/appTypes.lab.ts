@@ -4,7 +4,6 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { noBase } from '../../../../e2e/lab/freshLab.ts'
 import { hasLab, labInput, labScript } from '../../../testing/lab/labMachines.ts'
 import { findBaseImages } from '../images/dockerfile.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -414,9 +413,10 @@ words = { path = "../words" }
   },
 }
 
-describe.skipIf(!hasLab || noBase('bare') !== null)('an app on the lab', () => {
+describe.skipIf(!hasLab)('an app on the lab', () => {
   let lab: LabApp
   beforeAll(async () => {
+    labScript('base', 'bare')
     labScript('uplink', 'on')
     // Use only one node, because these images are large. apps.lab.ts tests delivery to other nodes.
     for (const node of [2, 3]) dockerOn(node, 'swarm', 'leave')

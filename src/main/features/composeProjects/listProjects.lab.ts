@@ -1,7 +1,7 @@
 // Tests Compose projects on a host that is not in a swarm. The host runs Compose v2, and the Docker CLI
 // verifies the results.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'
 import {
   freshFolder,
@@ -35,7 +35,7 @@ services:
     volumes: [ "./page.txt:/page.txt:ro" ]
 `
 
-describe.skipIf(!canStartLab || noBase('sid') !== null)('a Compose project, on the lab', () => {
+describe.skipIf(!canStartLab)('a Compose project, on the lab', () => {
   const data = freshFolder()
   const folder = '/root/.local/share/swarmdeck/projects'
   let lab: FreshLab

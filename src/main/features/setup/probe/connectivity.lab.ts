@@ -1,7 +1,7 @@
 // Tests connectivity probes on five real hosts. Each test blocks a port with a different kind of firewall.
 // The probes must identify the firewall rule, and the suggested fix must open the port.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { ReachProbe, Remedy } from '../../../../shared/model/setup.ts'
 import { LabProbes } from '../../../../testing/lab/labProbes.ts'
 
@@ -10,7 +10,7 @@ const notOpen = (all: readonly ReachProbe[]): ReachProbe[] => all.filter(({ stat
 const describeBlocked = (all: readonly ReachProbe[]): string[] =>
   notOpen(all).map(({ from, to, label, state }) => `${from} ${to} ${label} ${state}`)
 
-describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, on the lab', () => {
+describe.skipIf(!canStartLab)('connectivity probes, on the lab', () => {
   let lab: FreshLab
   let probes: LabProbes
   beforeAll(async () => {

@@ -1,6 +1,6 @@
 // Uses five real hosts to reproduce the problems that the server checks detect, and runs the suggested fixes.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { compareMachines } from './compareServers.ts'
 import { LabProbes } from '../../../../testing/lab/labProbes.ts'
@@ -21,7 +21,7 @@ case $1 in
 esac
 `
 
-describe.skipIf(!canStartLab || noBase('bare', 'sid') !== null)('server checks, on the lab', () => {
+describe.skipIf(!canStartLab)('server checks, on the lab', () => {
   let lab: FreshLab
   let probes: LabProbes
   beforeAll(async () => {
