@@ -218,6 +218,10 @@ export async function createApp(deps: AppDeps): Promise<App> {
       return volumes
     },
     rules: automation.tokenRules,
+    findSourceOwners: ({ kind, id }) =>
+      kind === 'revision'
+        ? stacks.findRevisionOwners(id)
+        : [...stacks.findRepositoryOwners(id), ...apps.findRepositoryOwners(id)],
   })
   const alwaysOn = createAlwaysOnFeature(core, {
     localClient: () => localClient(contract, lateBindings.all.get().handlers, core.self),

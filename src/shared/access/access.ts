@@ -18,7 +18,20 @@ export interface AccessRequirement {
    * Defaults to the call's `connectionId`, or to `all` if the call has no `connectionId`.
    */
   readonly clusters?: 'all' | 'none' | readonly string[]
+  /** The repositories and revisions that the call reads, or saves to be read later. */
+  readonly sources?: readonly SourceReference[]
 }
+
+/** A Git address or the ID of a stack revision. Neither has to belong to the cluster that a call names. */
+export interface SourceReference {
+  readonly kind: 'repository' | 'revision'
+  readonly id: string
+}
+
+export const toSources = (
+  kind: SourceReference['kind'],
+  ...ids: readonly (string | undefined)[]
+): SourceReference[] => ids.flatMap((id) => (id === undefined ? [] : { kind, id }))
 
 /** Resource kinds that API calls identify by ID alone, without specifying a cluster. */
 export type ResourceKind = 'operation' | 'terminal' | 'forward' | 'rule' | 'alert' | 'revision'
@@ -34,6 +47,8 @@ export interface Access {
   /** Null grants access to all stacks and to resources outside any stack. */
   readonly stacks: TokenStackScope | null
   readonly find: FindRequirement
+  /** Throws an AppError if the token may not read the source. */
+  readonly checkSource: (source: SourceReference) => void
 }
 
 export const hasRequiredRole = (granted: Role, needed: Role): boolean =>
@@ -54,11 +69,12 @@ export const formatRequiredRole = (needed: Role): string =>
  * @throws AppError `connection.notFound` if the token cannot see the cluster
  */
 export function assertAccess(
-  { role: needed = 'viewer', clusters = 'all' }: AccessRequirement,
+  { role: needed = 'viewer', clusters = 'all', sources = [] }: AccessRequirement,
   access: Access,
 ): void {
   if (!hasRequiredRole(access.role, needed))
     throw new AppError('access.denied', `${formatRequiredRole(needed)}.`, { details: { role: needed } })
+  for (const source of sources) access.checkSource(source)
   if (access.clusters === null || clusters === 'none') return
   if (clusters === 'all')
     throw new AppError(

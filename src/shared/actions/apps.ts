@@ -1,5 +1,6 @@
 // Actions on apps, which are services built from a Git repository.
 import { z } from 'zod'
+import { toSources } from '../access/access.ts'
 import { appAddress } from '../apps/appAddress.ts'
 import { appSource, appType, imagePrefix } from '../model/app.ts'
 import { previewMark } from '../model/appPreview.ts'
@@ -162,6 +163,7 @@ export const deployApp = describeAction(
     acceptDataLoss,
   }),
   {
+    sources: ({ source }) => toSources('repository', source.url),
     verb: () => 'Deploy',
     labels: ({ app, commit }) =>
       onService(app, `Deploying ${app}`, `build and deploy commit ${commit.slice(0, 12)}`),

@@ -1,6 +1,6 @@
 // The static definition of an action kind: its schema, its labels and the equivalent docker commands.
 import { z } from 'zod'
-import type { Role } from '../access/access.ts'
+import type { Role, SourceReference } from '../access/access.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import type { StackResources } from '../access/stackScope.ts'
@@ -74,6 +74,8 @@ export interface ActionDescription<Parsed, Input = Parsed> {
    * to specific stacks cannot run the action.
    */
   resources?(request: Input): StackResources
+  /** Returns every Git address and stack revision that the action names. */
+  sources?(request: Input): SourceReference[]
   /** The button text before the target's name, such as `Change image of`. */
   verb(request: Input): string
   /**

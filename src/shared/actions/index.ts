@@ -151,8 +151,9 @@ export function getRequiredRole(input: Pick<ActionInput, 'kind'>): Role {
   return adminFields.some((field) => Reflect.get(input, field) === true) ? 'admin' : role
 }
 
-export const getRequiredAccess = (actions: readonly Pick<ActionInput, 'kind'>[]): AccessRequirement => ({
+export const getRequiredAccess = (actions: readonly ActionInput[]): AccessRequirement => ({
   role: highestRole(actions.map(getRequiredRole)),
+  sources: actions.flatMap((input) => getDescription(input).sources?.(input) ?? []),
   ...(actions.some((input) => getDescription(input).isShared === true) && { clusters: 'all' }),
 })
 

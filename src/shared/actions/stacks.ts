@@ -1,6 +1,7 @@
 // Actions on stacks, and on Compose projects on standalone engines. The commands here are approximate. A deploy
 // plan shows more exact commands, because it has access to the stack files.
 import { z } from 'zod'
+import { toSources } from '../access/access.ts'
 import { gitLocation, stackName } from '../model/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
@@ -51,6 +52,7 @@ export const deployNewest = describeAction(
   {
     repeats: true,
     resources: ({ stack }) => toStackResources('stack', stack),
+    sources: ({ from }) => toSources('repository', from?.url),
     verb: () => 'Deploy the latest commit of',
     labels: ({ stack }) => onStack(stack, `Deploying ${stack} from Git`, 'deploy the latest commit'),
     commands: deployCommands,
@@ -71,6 +73,7 @@ export const restoreStack = describeAction(
   }),
   {
     resources: ({ stack }) => toStackResources('stack', stack),
+    sources: ({ revision }) => toSources('revision', revision),
     verb: () => 'Restore a revision of',
     labels: ({ stack }) => onStack(stack, `Restoring a revision of ${stack}`, 'deploy an earlier revision'),
     commands: deployCommands,

@@ -1,5 +1,6 @@
 // Apps are services built from a Git repository. They are changed through actions.
 import { z } from 'zod'
+import { toSources } from '../access/access.ts'
 import {
   app,
   appBuild,
@@ -78,7 +79,11 @@ export const appsContract = {
   /**
    * Lists the branches and tags that can be built. Throws a `git.*` error if the repository cannot be read.
    */
-  refs: query(z.object({ url: appSource.shape.url }), repositoryRefs, { role: 'operator', clusters: 'none' }),
+  refs: query(z.object({ url: appSource.shape.url }), repositoryRefs, {
+    role: 'operator',
+    clusters: 'none',
+    needs: ({ url }) => ({ sources: toSources('repository', url) }),
+  }),
   /**
    * Clones the repository and detects the app type. The files are kept for an hour, for use by `app.deploy`.
    * Throws AppError `input.invalid` on the `type` field if no app is detected. `git.*` errors are
@@ -93,7 +98,7 @@ export const appsContract = {
       files: z.number().int(),
       bytes: z.number(),
     }),
-    { clusters: 'none' },
+    { clusters: 'none', needs: ({ url }) => ({ sources: toSources('repository', url) }) },
   ),
   /**
    * Generates the build settings and Dockerfile for the files that `apps.look` cloned, using the user's

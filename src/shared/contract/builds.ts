@@ -1,5 +1,6 @@
 // Build contexts can be large, so they stay in the main process until an image.build action uses them.
 import { z } from 'zod'
+import { toSources } from '../access/access.ts'
 import { stackFile } from '../model/stack.ts'
 import { command } from './defineMethod.ts'
 
@@ -51,7 +52,12 @@ export const buildsContract = {
     }),
     heldContext,
     // Only an admin may build from a local folder, because the folder could contain Swarmdeck's own keys.
-    { needs: ({ origin }) => (origin.kind === 'folder' ? { role: 'admin' } : { clusters: 'none' }) },
+    {
+      needs: ({ origin }) =>
+        origin.kind === 'folder'
+          ? { role: 'admin' }
+          : { clusters: 'none', sources: origin.kind === 'git' ? toSources('repository', origin.url) : [] },
+    },
   ),
   /** Discards a cached build context without waiting for it to expire. */
   forget: command(z.object({ id: z.string() }), z.void(), { clusters: 'none' }),

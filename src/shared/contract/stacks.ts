@@ -1,6 +1,7 @@
 // The API for live stacks and their files, plans and revisions. A stack is the set of services that share a
 // com.docker.stack.namespace label.
 import { z } from 'zod'
+import { toSources } from '../access/access.ts'
 import { repositoryCommit } from '../model/app.ts'
 import { service, serviceHealth } from '../model/service.ts'
 import {
@@ -44,6 +45,9 @@ const onStack = onConnection.extend({ stack: z.string().min(1) })
  */
 const variablesIn = ({ source: { variablesOf } }: { readonly source: StackSource }) =>
   variablesOf === undefined ? [] : toStackResources('revision', variablesOf)
+const needsVariables = ({ source }: { readonly source: StackSource }) => ({
+  sources: toSources('revision', source.variablesOf),
+})
 
 export const stacksContract = {
   list: query(onConnection, z.array(stackSummary), {
@@ -53,6 +57,7 @@ export const stacksContract = {
   /** Parses and validates files without contacting Docker. Fast enough to run while the user types. */
   check: query(z.object({ source: stackSource }), stackCheck, {
     clusters: 'none',
+    needs: needsVariables,
     stacks: { about: variablesIn },
   }),
   /** Adapts single-host Compose files for a swarm. Returns the changes and the resulting files. */
@@ -71,7 +76,7 @@ export const stacksContract = {
       source: stackSource,
       problems: z.array(composeProblem),
     }),
-    { clusters: 'none', stacks: { about: variablesIn } },
+    { clusters: 'none', needs: needsVariables, stacks: { about: variablesIn } },
   ),
   /** Returns a copy of the stack files with the given published ports removed. Nothing is saved. */
   unpublishPorts: query(z.object({ source: stackSource, ports: servicePorts }), stackSource, {
@@ -104,6 +109,10 @@ export const stacksContract = {
     stackPlan,
     {
       role: 'operator',
+      // The deploy saves `source.git`, and later checks for new commits read that repository.
+      needs: ({ source }) => ({
+        sources: [...toSources('revision', source.variablesOf), ...toSources('repository', source.git?.url)],
+      }),
       stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
     },
   ),
@@ -121,7 +130,11 @@ export const stacksContract = {
       resolveImage: resolveImage.optional(),
     }),
     stackPlan,
-    { role: 'operator', stacks: scopedByField('stack') },
+    {
+      role: 'operator',
+      needs: ({ revision }) => ({ sources: toSources('revision', revision) }),
+      stacks: scopedByField('stack'),
+    },
   ),
   /**
    * Compares the revisions `left` and `right` item by item.
@@ -132,7 +145,10 @@ export const stacksContract = {
   compare: query(
     onStack.extend({ left: z.string().min(1), right: z.string().min(1) }),
     z.object({ items: z.array(planItem), unread: z.array(z.number().int()) }),
-    { stacks: scopedByField('stack') },
+    {
+      needs: ({ left, right }) => ({ sources: toSources('revision', left, right) }),
+      stacks: scopedByField('stack'),
+    },
   ),
   /** Manual changes since Swarmdeck's last successful deploy. `revision` is null if no deploy has succeeded. */
   drift: query(
@@ -145,6 +161,7 @@ export const stacksContract = {
    * two can be diffed.
    */
   written: query(onStack.extend({ source: stackSource }), z.object({ live: z.string(), files: z.string() }), {
+    needs: needsVariables,
     stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
   }),
   /**
@@ -173,6 +190,7 @@ export const stacksContract = {
    * lost. Can also fail with `input.invalid` or a `git.*` error.
    */
   newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {
+    needs: ({ from }) => ({ sources: toSources('repository', from?.url) }),
     stacks: scopedByField('stack'),
   }),
   /**
@@ -190,7 +208,10 @@ export const stacksContract = {
   revision: query(
     onStack.extend({ revision: z.string().min(1) }),
     z.object({ revision: stackRevision, source: stackSource, plan: stackPlan.nullable() }),
-    { stacks: scopedByField('stack') },
+    {
+      needs: ({ revision }) => ({ sources: toSources('revision', revision) }),
+      stacks: scopedByField('stack'),
+    },
   ),
   /** Exports a live stack or a single service as a stack file. The service does not have to belong to a stack. */
   export: query(
@@ -221,6 +242,10 @@ export const stacksContract = {
       path: z.string().trim().default(''),
     }),
     stackSource,
-    { clusters: 'none', stacks: stackIndependent },
+    {
+      clusters: 'none',
+      needs: ({ url }) => ({ sources: toSources('repository', url) }),
+      stacks: stackIndependent,
+    },
   ),
 }

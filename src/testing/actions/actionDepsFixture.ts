@@ -89,6 +89,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     followMove: () => [],
     replicaJournal: { note: () => {}, forget: () => {} },
     appStore: { addBuild: () => {}, builds: () => [], commits: () => [], forget: () => {} },
+    allowRepository: () => {},
     buildVersion,
     buildSecrets: { save: async () => {}, get: () => ({}) },
     saveDockerfile: unexpected('a Dockerfile to push'),

@@ -5,10 +5,17 @@ import { join, resolve } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
 import { isInsideFolder } from '../platform/paths.ts'
 import { fetchSubmodulesAndLfs } from './fetchSubmodulesAndLfs.ts'
-import { validateGitAddress, redactUrl } from './gitAddress.ts'
+import { redactUrl } from './gitAddress.ts'
 import { mergeGitIndexes, readGitIndex, resolveLinks, type GitIndex } from './gitIndex.ts'
 import { isPlainFolder, rejectPlainFolder, snapshotFolder } from './nonGitFolder.ts'
-import { createGitRunner, runGit, type GitDeps, type Git, type RunOptions } from './runGit.ts'
+import {
+  createGitRunner,
+  resolveGitAddress,
+  runGit,
+  type GitDeps,
+  type Git,
+  type RunOptions,
+} from './runGit.ts'
 
 export interface GitLocation {
   readonly url: string
@@ -45,7 +52,7 @@ export async function withClone<T>(
   signal: AbortSignal,
   callback: (path: string, root: string, git: Git, index: GitIndex) => Promise<T>,
 ): Promise<T> {
-  const inputUrl = validateGitAddress(location.url)
+  const inputUrl = resolveGitAddress(location.url, deps)
   validateRef(location.ref)
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-git-'))
   try {
@@ -126,7 +133,7 @@ export async function withHistory<T>(
   signal: AbortSignal,
   callback: (git: Git, folder: string) => Promise<T>,
 ): Promise<T> {
-  const url = validateGitAddress(inputUrl)
+  const url = resolveGitAddress(inputUrl, deps)
   validateRef(ref)
   await rejectPlainFolder(url)
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-git-'))

@@ -12,6 +12,23 @@ export function gitServerOf(url: string): string | null {
 /** Whether the address is an absolute local path, in either POSIX or Windows syntax. */
 export const isLocalRepository = (url: string): boolean => isAbsoluteLocalPath(cleanTypedPath(url))
 
+/** Compares the text only. `..` is not resolved, because it leads elsewhere after a symbolic link. */
+export function isSameLocalRepository(a: string, b: string): boolean {
+  const normalize = (url: string) => toPosixPath(cleanTypedPath(url), process.platform).replace(/\/$/, '')
+  return normalize(a) === normalize(b)
+}
+
+export const localRepositoryError = (url: string): AppError =>
+  new AppError(
+    'access.denied',
+    `An admin must deploy from ${url} first, because it is a folder on the computer that runs Swarmdeck.`,
+    {
+      hint: 'Deploy from this folder once as an admin of all clusters, or use the URL of a Git server.',
+      field: 'url',
+      details: { role: 'admin' },
+    },
+  )
+
 /**
  * Accepts only Git's built-in transports: https, http, ssh, git, `user@host:path`, or an absolute local path.
  */

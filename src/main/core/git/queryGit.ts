@@ -2,9 +2,9 @@
 import { tmpdir } from 'node:os'
 import { AppError } from '../../../shared/errors.ts'
 import { MAX_COMMITS, type RepositoryCommit, type RepositoryRefs } from '../../../shared/model/app.ts'
-import { validateGitAddress, redactUrl } from './gitAddress.ts'
+import { redactUrl } from './gitAddress.ts'
 import { isPlainFolder, rejectPlainFolder } from './nonGitFolder.ts'
-import { createGitRunner, type GitDeps } from './runGit.ts'
+import { createGitRunner, resolveGitAddress, type GitDeps } from './runGit.ts'
 import { isPullRequestRef, validateRef, withHistory, type GitLocation } from './cloneRepository.ts'
 
 /**
@@ -17,7 +17,7 @@ export async function getLatestCommit(
   signal: AbortSignal,
 ): Promise<string> {
   if (/^[0-9a-f]{40}$/.test(ref)) return ref
-  const url = validateGitAddress(inputUrl)
+  const url = resolveGitAddress(inputUrl, deps)
   validateRef(ref)
   await rejectPlainFolder(url)
   // Look up refs in the same order as `git clone --branch`. `^{}` resolves an annotated tag to its commit.
@@ -92,7 +92,7 @@ export async function listRefs(
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<RepositoryRefs> {
-  const url = validateGitAddress(inputUrl)
+  const url = resolveGitAddress(inputUrl, deps)
   if (await isPlainFolder(url)) return { head: '', branches: [], tags: [] }
   const git = createGitRunner(tmpdir(), deps, signal)
   const lines = (await git(['ls-remote', '--symref', '--', url], { url })).split('\n')
@@ -127,7 +127,7 @@ export async function listBranches(
   signal: AbortSignal,
   only?: string,
 ): Promise<Branches> {
-  const url = validateGitAddress(inputUrl)
+  const url = resolveGitAddress(inputUrl, deps)
   validateRef(only ?? '')
   await rejectPlainFolder(url)
   const git = createGitRunner(tmpdir(), deps, signal)

@@ -2,7 +2,13 @@
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
-import { gitServerOf, redactUrl } from './gitAddress.ts'
+import {
+  gitServerOf,
+  isLocalRepository,
+  localRepositoryError,
+  redactUrl,
+  validateGitAddress,
+} from './gitAddress.ts'
 
 export interface GitDeps {
   readonly env: Readonly<Record<string, string | undefined>>
@@ -10,6 +16,15 @@ export interface GitDeps {
   readonly gitLogin?: (origin: string) => string | null
   /** Sends requests to the Git server's API; see `AppDeps.fetch`. */
   readonly fetch?: typeof fetch
+  /** Restricts local repositories. Set this if the address has not passed the access check of a request. */
+  readonly allowsLocal?: (url: string) => boolean
+}
+
+/** Returns the address to pass to git. Throws AppError `git.failed` or `access.denied`. */
+export function resolveGitAddress(input: string, { allowsLocal }: GitDeps): string {
+  const url = validateGitAddress(input)
+  if (isLocalRepository(url) && allowsLocal?.(url) === false) throw localRepositoryError(url)
+  return url
 }
 
 const QUERY_TIMEOUT_MS = 30_000

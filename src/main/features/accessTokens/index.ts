@@ -10,6 +10,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { OwnedRule, Person } from '../../../shared/model/person.ts'
 import type { TokenStackScope, StackResources } from '../../../shared/access/stackScope.ts'
 import type { Core } from '../../core/core.ts'
+import { checkSource, type FindSourceOwners } from './sourceAccess.ts'
 import { createStackScope, type StackScopeDeps } from './stackScope.ts'
 import { TokenStore } from './tokenStore.ts'
 
@@ -41,11 +42,12 @@ interface PeopleFeatureDeps {
   readonly resolvers: ResourceResolvers
   readonly volumes: StackScopeDeps['volumes']
   readonly rules: TokenRules
+  readonly findSourceOwners: FindSourceOwners
 }
 
 export function createPeopleFeature(
   { deps, store, clusters }: Core,
-  { resolvers, volumes, rules }: PeopleFeatureDeps,
+  { resolvers, volumes, rules, findSourceOwners }: PeopleFeatureDeps,
 ) {
   const find: FindRequirement = (kind, ids) => {
     const found = ids.flatMap((id) => resolvers[kind](String(id)) ?? [])
@@ -63,9 +65,14 @@ export function createPeopleFeature(
   const stackScopes = new Map<string, TokenStackScope>()
   const people = new TokenStore(
     store.database,
-    ({ id, stacks }) => {
+    (token) => {
+      const { id, stacks } = token
       if (stacks !== null && !stackScopes.has(id)) stackScopes.set(id, createStackScope(stacks, sources))
-      return { stacks: stackScopes.get(id) ?? null, find }
+      return {
+        stacks: stackScopes.get(id) ?? null,
+        find,
+        checkSource: (source) => checkSource(source, token, findSourceOwners, store.swarms),
+      }
     },
     deps.log,
   )

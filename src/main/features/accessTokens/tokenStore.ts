@@ -87,7 +87,7 @@ const readRows = (database: DatabaseSync, where: string, ...values: string[]): S
   )
 
 /** Builds a token's access checks. It is injected because the checks need data from other features. */
-type ScopeResolver = (token: Pick<StoredToken, 'id' | 'stacks'>) => Pick<Access, 'stacks' | 'find'>
+type ScopeResolver = (token: StoredToken) => Pick<Access, 'stacks' | 'find' | 'checkSource'>
 
 export class TokenStore {
   readonly #database: DatabaseSync

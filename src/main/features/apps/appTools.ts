@@ -8,6 +8,8 @@ import type { Repositories } from './previewEnvironments/repositories.ts'
 
 export interface AppTools extends ImageTools, StackActionTools {
   readonly appStore: Pick<AppStore, 'addBuild' | 'builds' | 'commits' | 'forget'>
+  /** Lets the swarm's apps read this address from now on, even if it is a local folder. */
+  readonly allowRepository: (url: string) => void
   readonly buildSecrets: BuildSecrets
   /** Builds the image of a commit and delivers it to the nodes. */
   readonly buildVersion: typeof buildVersion

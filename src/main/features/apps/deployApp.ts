@@ -46,6 +46,7 @@ export async function deployApp(
   const plan = await planDeploy(engine, resolvedInput, tools, signal)
   const { action, existing, currentRecord, registry, resources, image: tag } = plan
   const { app, port } = action
+  tools.allowRepository(action.source.url)
   const commit = action.commit.slice(0, 12)
   const credentials = await tools.logins(tag)
   const { steps: buildSteps, built } = await tools.buildVersion(plan, credentials, tools, signal)

@@ -21,6 +21,7 @@ export interface AppsDeps {
   readonly checkApp: Sites['checkApp']
   readonly contexts: ExpiringStore<BuildContext>
   readonly git: GitDeps
+  readonly gitFor: (connectionId: string) => GitDeps
   readonly store: AppStore
   readonly watch: CommitWatch
   readonly secrets: Pick<Secrets, 'listOwners' | 'forgetAll' | 'save' | 'get' | 'persistent'>
@@ -31,6 +32,7 @@ export function appsHandlers({
   checkApp,
   contexts,
   git,
+  gitFor,
   store,
   watch,
   secrets,
@@ -53,7 +55,7 @@ export function appsHandlers({
       const app = await getApp(connectionId, name, signal)
       const [commits, refs] = await Promise.all([
         watch.list(connectionId, app, signal),
-        listRefs(app.source.url, git, signal),
+        listRefs(app.source.url, gitFor(connectionId), signal),
       ])
       return { commits, refs }
     },

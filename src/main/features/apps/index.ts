@@ -23,6 +23,7 @@ import { createSites } from './siteChecks/index.ts'
 import { deployLatestCommit } from './deployLatestCommit.ts'
 import { countErrorLines } from './countErrorLines.ts'
 import { appsHandlers } from './handlers.ts'
+import { createLocalRepositories } from './localRepositories.ts'
 import { createPreviews } from './previewEnvironments/index.ts'
 import { readRegistryAuth } from './registry/builtInRegistry.ts'
 import { saveDockerfile } from './saveDockerfile.ts'
@@ -104,7 +105,13 @@ export function createAppsFeature(
         return [{ connectionId: id, app, service, next, readOnly, isChanging: isChanging(id, app.name) }]
       })
     })
-  const previews = createPreviews(core, { git, contexts, store: appStore, run, isChanging })
+  const localRepositories = createLocalRepositories(core)
+  /** For addresses that come from the labels of a cluster's services. */
+  const gitFor = (connectionId: string): GitDeps => ({
+    ...git,
+    allowsLocal: (url) => localRepositories.isAllowed(connectionId, url),
+  })
+  const previews = createPreviews(core, { gitFor, contexts, store: appStore, run, isChanging })
   const lateWatch = lateBinding<CommitWatch>('commitWatch')
   const webhooks = createWebhooks(core, {
     followed: () => lateWatch.get().repositories(),
@@ -114,10 +121,14 @@ export function createAppsFeature(
     store: appStore,
     // The demo's repositories do not exist, so they cannot be polled.
     apps: () => connectedApps().filter(({ connectionId }) => !clusters.connection(connectionId).demo),
-    newest: ({ source }, signal) => getLatestCommit(source, git, signal),
-    recent: ({ source }, signal) => listRecentCommits(source, git, signal),
+    newest: (connectionId, { source }, signal) => getLatestCommit(source, gitFor(connectionId), signal),
+    recent: (connectionId, { source }, signal) => listRecentCommits(source, gitFor(connectionId), signal),
     deploy: (connectionId, app, signal) =>
-      deployLatestCommit(app, { git, contexts, run: (action) => run(connectionId, action) }, signal),
+      deployLatestCommit(
+        app,
+        { git: gitFor(connectionId), contexts, run: (action) => run(connectionId, action) },
+        signal,
+      ),
     followed: () => [...previews.followed(), ...followed()],
     pushedAt: webhooks.pushedAt,
     log,
@@ -129,6 +140,7 @@ export function createAppsFeature(
     checkApp: sites.checkApp,
     contexts,
     git,
+    gitFor,
     store: appStore,
     watch,
     secrets: store.secrets,
@@ -147,6 +159,8 @@ export function createAppsFeature(
       stacks,
       context: (contextId) => contexts.get(contextId),
       appStore,
+      // A demo preview does not read its repository, so the address has passed no check.
+      allowRepository: isDemo ? () => {} : (url) => localRepositories.allow(id, url),
       buildVersion: isDemo ? buildDemoVersion : buildVersion,
       buildSecrets: createBuildSecretStore(store.secrets, id),
       saveDockerfile: isDemo ? rejectRepositoryChange : (file, signal) => saveDockerfile(file, git, signal),
@@ -154,6 +168,8 @@ export function createAppsFeature(
   }
   return {
     store: appStore,
+    findRepositoryOwners: localRepositories.findOwners,
+    close: localRepositories.close,
     receiveWebhook: webhooks.receive,
     /**
      * Counts the services that need Swarmdeck to keep running: canaries, and apps with automatic deploys or

@@ -31,6 +31,8 @@ export async function* restoreAppImage(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, RawSpec> {
   const app = spec.Name
+  // Only an admin of all clusters can restore an app.
+  tools.allowRepository(record.source.url)
   const { nodes, info } = steps.state()
   const criteria = {
     buildOn: '',

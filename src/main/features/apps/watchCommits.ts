@@ -49,9 +49,9 @@ export interface CommitWatchDeps {
   /** The apps of all connected clusters. */
   readonly apps: () => readonly WatchedApp[]
   /** Returns the full hash of the branch's latest commit. */
-  readonly newest: (app: App, signal: AbortSignal) => Promise<string>
+  readonly newest: (connectionId: string, app: App, signal: AbortSignal) => Promise<string>
   /** Returns the branch's recent commits, newest first. */
-  readonly recent: (app: App, signal: AbortSignal) => Promise<RepositoryCommit[]>
+  readonly recent: (connectionId: string, app: App, signal: AbortSignal) => Promise<RepositoryCommit[]>
   /** Resolves once the deploy has been accepted, without waiting for it to finish. */
   readonly deploy: (connectionId: string, app: App, signal: AbortSignal) => Promise<void>
   readonly followed: () => readonly FollowedBranch[]
@@ -181,7 +181,7 @@ export class CommitWatch {
     let next: AppCommits
     try {
       const readAt = new Date().toISOString()
-      const commit = await newest(app, signal)
+      const commit = await newest(connectionId, app, signal)
       const problem = this.#findRejectionReason(connectionId, app, commit)
       // A commit that is about to be deployed automatically does not count as pending.
       const isPending = newCommitOf(app, { newest: commit }) !== null && (!app.autoDeploy || problem !== null)
@@ -191,7 +191,7 @@ export class CommitWatch {
         ? []
         : isListed
           ? storedCommits.recent
-          : await recent(app, signal).catch(() => [])
+          : await recent(connectionId, app, signal).catch(() => [])
       next = { app: app.name, newest: commit, recent: list, readAt, problem }
     } catch (error) {
       signal.throwIfAborted()
@@ -214,7 +214,7 @@ export class CommitWatch {
   /** Lists the branch's recent commits and updates the app's stored commit status. Throws AppError `git.*`. */
   async list(connectionId: string, app: App, signal: AbortSignal): Promise<RepositoryCommit[]> {
     const readAt = new Date().toISOString()
-    const recent = await this.#deps.recent(app, signal)
+    const recent = await this.#deps.recent(connectionId, app, signal)
     const newest = recent[0]?.commit ?? null
     const problem = newest === null ? null : this.#findRejectionReason(connectionId, app, newest)
     const isPending = newCommitOf(app, { newest }) !== null

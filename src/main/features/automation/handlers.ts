@@ -131,7 +131,8 @@ async function authorize(
   { caller: { access }, signal }: HandlerContext,
 ): Promise<void> {
   if (access === undefined) return
-  assertAccess({ clusters: [rule.connectionId], ...getRequiredAccess(rule.actions) }, access)
+  // Sources are checked when the actions are saved, so an operator may run a rule with an admin's repository.
+  assertAccess({ clusters: [rule.connectionId], ...getRequiredAccess(rule.actions), sources: [] }, access)
   if (access.stacks === null) return
   const affected = ruleResources(rule)
   if (affected === null) throw new AppError('access.denied', `${allStacksRequiredMessage}.`)

@@ -290,6 +290,7 @@ test('lets two swarms with the same name write concurrently, but not prune or ac
     clusters: new Set(['c']),
     stacks: null,
     find: () => ({}),
+    checkSource: () => {},
   } as const
   const second = backupsFor('swarm2', { access })
   const [first] = await Promise.all(
@@ -377,7 +378,14 @@ test('reports an unreadable manifest until it is repaired, keeps its data, and c
   await backups.add('nas', volume, chunksToStream('2'), signal)
   const saved = destinations.find('nas')
   expect(saved.problem).toMatchObject({ code: 'backup.damaged', hint: expect.stringContaining(backup.path) })
-  const access = { id: 't', role: 'admin', clusters: new Set(['c']), stacks: null, find: () => ({}) } as const
+  const access = {
+    id: 't',
+    role: 'admin',
+    clusters: new Set(['c']),
+    stacks: null,
+    find: () => ({}),
+    checkSource: () => {},
+  } as const
   const visible = visibleDestination(
     { ...saved, copies: 1, storedBytes: 1 },
     { via: 'rest', user: 't', access },

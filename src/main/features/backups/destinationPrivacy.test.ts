@@ -103,7 +103,7 @@ test.each([bucket, ssh])(
       visibleDestination(state, {
         via: 'rest',
         user: 'x',
-        access: { id: 'x', role, clusters, stacks: null, find: () => ({}) },
+        access: { id: 'x', role, clusters, stacks: null, find: () => ({}), checkSource: () => {} },
       })
     for (const shown of [shownTo('viewer', null), shownTo('admin', new Set(['a']))])
       expect(JSON.stringify(destinationState.parse(shown))).not.toMatch(PRIVATE)

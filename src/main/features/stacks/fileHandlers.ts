@@ -6,7 +6,8 @@ import { adaptStack } from '../../core/compose/adaptToSwarm/adaptStack.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import { readRepository } from './files/readRepository.ts'
 import { readStackFolder } from './files/readStackFolder.ts'
-import { withInheritedVariables, type RevisionStores } from './inheritedVariables.ts'
+import type { RevisionStores } from './inheritedVariables.ts'
+import { withVisibleVariables } from './viewerSource.ts'
 import type { ShareProfiles } from '../storage/index.ts'
 import { unpublishPorts } from './checkServiceExposure.ts'
 
@@ -21,8 +22,8 @@ export function stackFileHandlers(
   shares: Pick<ShareProfiles, 'list'>,
 ): StackFileHandlers {
   return {
-    adapt: async ({ source, stack, choices, nodes, managers }) => {
-      const env = redactEnv(withInheritedVariables(source, stacks).source.env, source.env)
+    adapt: async ({ source, stack, choices, nodes, managers }, { caller }) => {
+      const env = redactEnv(withVisibleVariables(source, stacks, caller).env, source.env)
       return adaptStack(source, stack, choices, env, shares.list(), nodes, managers)
     },
     unpublishPorts: async ({ source, ports }) => unpublishPorts(source, ports),

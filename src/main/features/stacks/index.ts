@@ -6,6 +6,7 @@ import { imageUses } from '../../core/store/imageUsageStore.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { BranchChanges, type StackBranchStatus } from './branchChanges.ts'
 import { stackFileHandlers } from './fileHandlers.ts'
+import { isSameLocalRepository } from '../../core/git/gitAddress.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import { stacksHandlers } from './handlers.ts'
 import { PendingPlans } from './pendingPlans.ts'
@@ -13,7 +14,7 @@ import { inspectNodes } from './inspectNodes.ts'
 import { stackFileTools } from './syncStackFile.ts'
 import { stackPlanHandlers } from './planHandlers.ts'
 import { hasStackServices } from './planLatestCommit.ts'
-import { revisionTable } from './revisionTable.ts'
+import { findRevisionOwners, listStackRepositories, revisionTable } from './revisionTable.ts'
 import { Catalogs } from './templates/catalogs.ts'
 import { templatesHandlers } from './templates/handlers.ts'
 import { createTemplateLibrary } from './templates/templateLibrary.ts'
@@ -105,6 +106,11 @@ export function createStacksFeature(
       const found = stacks.revisions.get(id)
       return found && { parts: toStackResources('stack', found.revision.stack) }
     },
+    findRevisionOwners: (id: string) => findRevisionOwners(store.database, id),
+    findRepositoryOwners: (url: string) =>
+      catalogs.hasReadTemplateFrom(url)
+        ? (['everyone'] as const)
+        : listStackRepositories(store.database).filter((each) => isSameLocalRepository(each.url, url)),
     stacks,
     actions: bindTools(stackActions, (tools): StackActionTools => ({ ...tools, stacks })),
     tools: ({ id }: ActionTools['connection']): Pick<ActionTools, 'stackFile' | 'findVolumes'> => ({

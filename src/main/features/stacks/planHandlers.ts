@@ -25,6 +25,7 @@ import {
   renameChangedObjects,
 } from './planLatestCommit.ts'
 import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
+import { getVisibleFiles, HIDDEN_VALUE, withVisibleVariables } from './viewerSource.ts'
 import type { StackTools } from './stackTools.ts'
 import { findLiveRevisions } from './runningRevisions.ts'
 import { isNewer, upgradeTemplate } from './templates/upgradeTemplate.ts'
@@ -81,9 +82,9 @@ export function stackPlanHandlers({
     return { ...document.source, kept: [...document.secretFiles], variablesOf: revision.id }
   }
   return {
-    check: async ({ source }, { signal }) =>
+    check: async ({ source }, { signal, caller }) =>
       markInheritedVariables(
-        await checkInWorker(withInheritedVariables(source, stacks).source, signal),
+        await checkInWorker(withVisibleVariables(source, stacks, caller), signal),
         source,
       ),
     plan: async (request, { signal }) => {
@@ -134,8 +135,8 @@ export function stackPlanHandlers({
         ),
       }
     },
-    written: async ({ connectionId, stack, source }, { signal }) => {
-      const resolved = withInheritedVariables(source, stacks).source
+    written: async ({ connectionId, stack, source }, { signal, caller }) => {
+      const resolved = withVisibleVariables(source, stacks, caller)
       const { file, problems } = await loadInWorker(resolved, signal)
       if (file === null) throw invalidFilesError(problems, stack)
       const engine = await clusters.engine(connectionId, signal)
@@ -143,8 +144,16 @@ export function stackPlanHandlers({
       const sides = renderForDiff(live, stackRequests(file, stack, engine.apiVersion))
       // Mask secret values before returning the text, except for values that the renderer sent itself.
       const userEnteredValues = new Set(Object.values(source.env))
-      const secretValues = findSecretValues([resolved]).filter((value) => !userEnteredValues.has(value))
-      return { live: maskText(secretValues, sides.live), files: maskText(secretValues, sides.files) }
+      const mask = (text: string, variables: StackSource): string =>
+        maskText(
+          [HIDDEN_VALUE, ...findSecretValues([variables]).filter((value) => !userEnteredValues.has(value))],
+          text,
+        )
+      // Masking the saved values in a viewer's own files would confirm a guess.
+      return {
+        live: mask(sides.live, withInheritedVariables(source, stacks).source),
+        files: mask(sides.files, resolved),
+      }
     },
     newCommits: async ({ connectionId, stack }, { signal }) => {
       const history = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
@@ -195,9 +204,10 @@ export function stackPlanHandlers({
     },
     revisions: async ({ connectionId, stack }, { signal }) =>
       stacks.revisions.list(await getSwarmId(connectionId, signal), stack).map(({ revision }) => revision),
-    revision: async ({ stack, revision: id }) => {
+    revision: async ({ stack, revision: id }, { caller }) => {
       const { revision, document } = getRevision(stacks, id, stack)
-      const source = { ...document.source, kept: document.secretFiles, variablesOf: revision.id }
+      const files = getVisibleFiles({ revision, document }, stacks, caller)
+      const source = { ...document.source, files, kept: document.secretFiles, variablesOf: revision.id }
       return { revision, source, plan: document.plan }
     },
   }

@@ -164,3 +164,28 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
       }),
   }
 }
+
+const ownerRow = z.object({ swarmId: z.string(), stack: z.string() })
+
+/** Empty if the revision does not exist. */
+export const findRevisionOwners = (database: DatabaseSync, id: string) =>
+  withStoreErrors('read the revision', () =>
+    database
+      .prepare('SELECT swarm_id AS swarmId, stack FROM stack_revisions WHERE id = ?')
+      .all(id)
+      .map((each) => ownerRow.parse(each)),
+  )
+
+const repositoryRow = ownerRow.extend({ url: z.string() })
+
+/** Lists the repositories that the stored revisions came from. */
+export const listStackRepositories = (database: DatabaseSync) =>
+  withStoreErrors('read the revisions', () =>
+    database
+      .prepare(
+        `SELECT DISTINCT swarm_id AS swarmId, stack, document ->> '$.source.git.url' AS url
+         FROM stack_revisions WHERE url IS NOT NULL`,
+      )
+      .all()
+      .map((each) => repositoryRow.parse(each)),
+  )

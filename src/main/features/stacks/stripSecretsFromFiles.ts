@@ -66,11 +66,13 @@ const textOf = (file: StackFile): string => Buffer.from(bytesOf(file)).toString(
 /**
  * Replaces `NAME=secret` with `NAME` in `.env`, so that the stored file contains no secret. The file remains
  * valid, because Compose reads a name without a value from the environment.
+ * @param replacement the text to put after `NAME`
  */
-function redactDotEnv(
+export function redactDotEnv(
   file: StackFile,
   values: ReadonlyMap<string, string>,
   isSecret: (name: string, value: string) => boolean,
+  replacement = '',
 ): StackFile {
   const text = textOf(file)
   const statements: string[] = []
@@ -90,7 +92,9 @@ function redactDotEnv(
       .replace(/^(["'])(.*)\1$/s, '$2')
       .trimEnd()
     statements.push(
-      isSecret(name, unquotedValue) || isSecret(name, values.get(name)?.trimEnd() ?? '') ? prefix : statement,
+      isSecret(name, unquotedValue) || isSecret(name, values.get(name)?.trimEnd() ?? '')
+        ? prefix + replacement
+        : statement,
     )
     offset = end + 1
   }

@@ -18,7 +18,7 @@ import { createRepositories, type Repositories } from './repositories.ts'
 import { PreviewReconciler } from './previewReconciler.ts'
 
 interface PreviewsDeps {
-  readonly git: GitDeps
+  readonly gitFor: (connectionId: string) => GitDeps
   readonly contexts: ExpiringStore<BuildContext>
   readonly store: AppStore
   readonly run: (connectionId: string, action: Action) => Promise<unknown>
@@ -34,11 +34,20 @@ const fakeRepositories: Repositories = {
   },
 }
 
-export function createPreviews({ clusters }: Core, { git, contexts, store, run, isChanging }: PreviewsDeps) {
-  const realRepositories = createRepositories(git)
+export function createPreviews(
+  { clusters }: Core,
+  { gitFor, contexts, store, run, isChanging }: PreviewsDeps,
+) {
+  // Each instance caches the responses of the Git servers.
+  const byConnection = new Map<string, Repositories>()
+  const getRepositories = (id: string): Repositories => {
+    const repositories = byConnection.get(id) ?? createRepositories(gitFor(id))
+    byConnection.set(id, repositories)
+    return repositories
+  }
   const reconciler = new PreviewReconciler(store)
   const tools = (id: string) => ({
-    repositories: clusters.connection(id).demo ? fakeRepositories : realRepositories,
+    repositories: clusters.connection(id).demo ? fakeRepositories : getRepositories(id),
     cacheContext: (context: BuildContext) => contexts.add(context),
     isChanging: (name: string) => isChanging(id, name),
   })

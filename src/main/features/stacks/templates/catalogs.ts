@@ -54,6 +54,7 @@ export class Catalogs {
   readonly #failures = new Map<string, string>()
   /** The time of the last background refresh attempt, by URL. */
   readonly #triedAt = new Map<string, number>()
+  readonly #templateRepositories = new Set<string>()
 
   constructor(deps: CatalogDeps) {
     this.#deps = deps
@@ -139,6 +140,11 @@ export class Catalogs {
     }
   }
 
+  /** Only admins add catalogs, so any operator may deploy from the repository of a template. */
+  hasReadTemplateFrom(url: string): boolean {
+    return this.#templateRepositories.has(url)
+  }
+
   #withFailure({ catalog, templates }: LoadedCatalog): LoadedCatalog {
     return { templates, catalog: { ...catalog, error: this.#failures.get(catalog.url) ?? null } }
   }
@@ -147,6 +153,7 @@ export class Catalogs {
     withClone({ url, ref: '', path }, this.#deps.git, signal, async (target, root, _git, index) => {
       const source = await readStackFolder(target, signal, root, index)
       const { commit } = await getHeadCommit(root, this.#deps.git, signal)
+      this.#templateRepositories.add(url)
       return { ...source, git: { url, ref: '', path, commit } }
     })
 
