@@ -135,6 +135,9 @@ export class Lifecycle {
 
   async #exit({ isUserPresent }: { readonly isUserPresent: boolean }): Promise<void> {
     if (this.exiting.aborted) return
+    // A signal to the whole process group also kills the helper that launches Chromium's GPU process. After
+    // three failed launches, Chromium would abort this process in the middle of the cleanup.
+    app.commandLine.appendSwitch('disable-gpu-process-crash-limit')
     this.#exiting.abort()
     const { application, windows, tray, log } = this.#deps
     let exitCode = 1
