@@ -1,4 +1,4 @@
-// Checks the steps that `swarmdeck service install` generates. The unit file was tested separately with real systemd.
+// Checks the steps that `swarmdeck service install` generates. alwaysOn.lab.ts runs them with systemd.
 import { expect, it } from 'vitest'
 import { isWindows } from '../testing/platform/platformFixture.ts'
 import { toShellScript, installSteps, type HostInfo } from './systemdService.ts'

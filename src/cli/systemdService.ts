@@ -2,7 +2,7 @@
 // as a `Step`, so that `--dry-run` can print the change instead of making it.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs'
-import { hostname, userInfo } from 'node:os'
+import { userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { SHUTDOWN_TIMEOUT_MS } from '../main/core/deps.ts'
@@ -282,7 +282,7 @@ async function printAccessInstructions({ port, user }: { port: number; user: str
   console.log(`Swarmdeck is running at ${address}${token} and will start automatically at boot.`)
   if (token === '') console.log(`The access token is in ${tokenFile}.`)
   const username = process.env['SUDO_USER'] ?? userInfo().username
-  const localMachine = { user: username, env: process.env, platform: process.platform, name: hostname() }
+  const localMachine = { user: username, env: process.env, platform: process.platform }
   const forward = buildPortForwardCommand(new URL(address), localMachine)
   if (forward !== null)
     console.log(

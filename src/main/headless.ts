@@ -1,7 +1,7 @@
 // The entry point of the browser host, which serves Swarmdeck over HTTP. It runs in plain Node.js without
 // Electron. Use it for scripts, end-to-end tests and servers that have no display.
 import './core/platform/v8MemoryFlags.ts'
-import { homedir, hostname, networkInterfaces } from 'node:os'
+import { homedir } from 'node:os'
 import { resolve } from 'node:path'
 import { contract, type Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
@@ -81,11 +81,10 @@ async function main(): Promise<void> {
     console.log(
       `Swarmdeck is ready at ${showToken ? address : `${host.address}, with the token in ${tokenFile}`}`,
     )
-    const localHost = { user, env, platform, name: guessExternalAddress() }
     // Print the port forwarding hint only in a terminal, because scripts expect exactly one line of output.
     const forward =
       isLoopback(listen) && process.stdout.isTTY
-        ? buildPortForwardCommand(new URL(host.address), localHost)
+        ? buildPortForwardCommand(new URL(host.address), { user, env, platform })
         : null
     if (forward !== null)
       console.log(
@@ -96,12 +95,6 @@ async function main(): Promise<void> {
     await app.close()
     throw error
   }
-}
-
-/** The address that other computers are most likely to use to reach this computer. */
-function guessExternalAddress(): string {
-  const all = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
-  return all.find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? hostname()
 }
 
 function readOptionsOrPrintUsage(): HeadlessOptions | null {

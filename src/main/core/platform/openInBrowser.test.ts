@@ -12,17 +12,16 @@ describe('opening the browser', () => {
 
   it('suggests port forwarding only in an SSH session or without a display', () => {
     const command = (env: NodeJS.ProcessEnv): string | null =>
-      buildPortForwardCommand(new URL('http://127.0.0.1:7780/'), {
-        user: 'ops',
-        platform: 'linux',
-        name: 'box',
-        env,
-      })
+      buildPortForwardCommand(
+        new URL('http://127.0.0.1:7780/'),
+        { user: 'ops', platform: 'linux', env },
+        '10.0.0.6',
+      )
     const inSession = { SSH_CONNECTION: '10.0.0.9 50122 10.0.0.5 22', DISPLAY: ':10' }
     expect(command(inSession)).toBe('ssh -L 7780:127.0.0.1:7780 ops@10.0.0.5')
     const other = { SSH_CONNECTION: 'fd00::9 50122 fd00::5 2222' }
     expect(command(other)).toBe('ssh -L 7780:127.0.0.1:7780 -p 2222 ops@fd00::5')
-    expect(command({})).toBe('ssh -L 7780:127.0.0.1:7780 ops@box')
+    expect(command({})).toBe('ssh -L 7780:127.0.0.1:7780 ops@10.0.0.6')
     expect(command({ DISPLAY: ':0' })).toBeNull()
   })
 

@@ -2,7 +2,7 @@
 // which other accounts can read. Instead, the browser opens a private file that redirects to the URL.
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { hostname, networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { planSpawn, type Command } from './processes.ts'
@@ -27,8 +27,6 @@ interface LocalSystem {
   readonly user: string
   readonly platform: NodeJS.Platform
   readonly env: NodeJS.ProcessEnv
-  /** The hostname or address that other computers most likely use to reach this computer. */
-  readonly name: string
 }
 
 /**
@@ -39,12 +37,19 @@ interface LocalSystem {
  */
 export function buildPortForwardCommand(
   address: URL,
-  { user, platform, env, name }: LocalSystem,
+  { user, platform, env }: LocalSystem,
+  fallbackAddress = guessExternalAddress(),
 ): string | null {
-  const [, , server = name, sshPort = '22'] = (env.SSH_CONNECTION ?? '').split(' ')
+  const [, , server = fallbackAddress, sshPort = '22'] = (env.SSH_CONNECTION ?? '').split(' ')
   if (env.SSH_CONNECTION === undefined && openerFor(platform, env) !== null) return null
   const portArgs = sshPort === '22' ? [] : ['-p', sshPort]
   return shellLine(['ssh', '-L', `${address.port}:${address.host}`, ...portArgs, `${user}@${server}`])
+}
+
+/** The address that other computers are most likely to use to reach this computer. */
+function guessExternalAddress(): string {
+  const all = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
+  return all.find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? hostname()
 }
 
 type Opener = (file: string) => Command
