@@ -76,7 +76,7 @@ export async function* waitForMembership(
       continue
     }
     if (Date.now() > deadline) {
-      const reason = membership.error === '' ? `it is ${membership.state}` : membership.error
+      const reason = membership.error === '' ? `its swarm state is “${membership.state}”` : membership.error
       throw new AppError(
         'timeout',
         `Docker is running on ${name}, but the node has not rejoined the swarm: ${reason}.`,
@@ -85,7 +85,7 @@ export async function* waitForMembership(
         },
       )
     }
-    yield { detail: membership.error === '' ? `${name} is ${membership.state}` : membership.error }
+    yield { detail: membership.error || `The swarm state of ${name} is “${membership.state}”` }
     await pause(POLL_INTERVAL_MS, signal)
     signal.throwIfAborted()
   }

@@ -10,7 +10,7 @@ import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../..
 import type { Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { changeNode } from '../nodes/index.ts'
+import { changeNode, isUpdateLabel } from '../nodes/index.ts'
 import { createNetwork, type LiveSwarm } from '../stacks/index.ts'
 import { createVolume } from '../storage/index.ts'
 import type { NodeMapping } from './nodeMapping.ts'
@@ -177,7 +177,7 @@ function planLabels({ definition, state, mapping }: ObjectsInput) {
   const skipped: string[] = []
   for (const { from, to } of mapping)
     for (const [key, value] of Object.entries(from.labels)) {
-      if (key.startsWith(imageLabelPrefix) || Object.hasOwn(to.labels, key)) continue
+      if (key.startsWith(imageLabelPrefix) || isUpdateLabel(key) || Object.hasOwn(to.labels, key)) continue
       if (definition.stack !== null && !placements.includes(`node.labels.${key}`)) continue
       if (constraintLabelKeys.has(key)) skipped.push(`${key} on ${to.hostname}`)
       else labels.set(to.id, { [key]: value, ...labels.get(to.id) })

@@ -25,7 +25,14 @@ const updateNodes = defineAction<'node.update', UpdateTools>({
     }
     assertNotRunning()
     const nodes = selectNodes(all, action, tools.caller.ruleId !== undefined)
-    const run: RunState = { updated: [], excluded: 0, notes: [], nodeState: null, brokenRoutes: null }
+    const run: RunState = {
+      updated: [],
+      excluded: 0,
+      notes: [],
+      nodeState: null,
+      restoresOnFailure: false,
+      brokenRoutes: null,
+    }
     const steps = nodes.map((node, index): Step => ({
       title: `Update ${node.hostname}`,
       async *run(cluster, stopSignal) {

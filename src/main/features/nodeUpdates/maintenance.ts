@@ -3,6 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability } from '../../../shared/model/node.ts'
 import { isJob } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
 import { findPlacementFailure } from '../../../shared/swarm/placement.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { runInSlices } from '../../core/jobs/runInSlices.ts'
@@ -11,10 +12,13 @@ import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import {
+  BROKEN_ROUTES_LABEL,
   changeNode,
   drainNode,
   planDrain,
   readDrainContext,
+  RESTORE_LABEL,
+  withoutUpdateLabels,
   type DrainContext,
   type ServiceMove,
 } from '../nodes/index.ts'
@@ -22,6 +26,7 @@ import { assertNoFloatingDatabaseTags, staleValueError } from '../services/index
 import { pinService, returnToNode } from '../storage/index.ts'
 import { logProgress, request, type NodeContext } from './nodeUpdateContext.ts'
 import { poll, type Work } from './poll.ts'
+import { getIgnoredRoutes } from './restartChecks.ts'
 import {
   assertDrainable,
   findTaskNodes,
@@ -29,10 +34,11 @@ import {
   hasLocalData,
   isNeverReplaced,
   isUnfinished,
-  RESTORE_LABEL,
 } from './updatePlan.ts'
 
 const SERVICES_TIMEOUT_MS = 15 * 60_000
+/** Swarm prefers another node after five failures, so a replica gets to try up to three nodes. */
+const MAX_REJECTED_TASKS = 15
 
 export interface Workload extends DrainContext {
   readonly moves: readonly ServiceMove[]
@@ -89,12 +95,16 @@ export function readWorkload(context: NodeContext): Work<Workload> {
 }
 
 /**
- * Sets the node's availability. The same update saves the original availability in a node label, so that it
- * can be restored even after an interruption.
+ * Sets the node's availability. The same request saves the original availability and the broken routes in
+ * node labels, so that an interrupted update can continue.
  */
 export async function* setAvailability(context: NodeContext, to: Availability, from: Availability): Work {
   const { node } = context
-  const previous = getPreviousAvailability(node)
+  const routes = getIgnoredRoutes(context).join(',')
+  const labels = {
+    [RESTORE_LABEL]: getPreviousAvailability(node),
+    ...(routes !== '' && { [BROKEN_ROUTES_LABEL]: routes }),
+  }
   yield* request(context, (engine, signal) =>
     changeNode(
       engine,
@@ -103,25 +113,21 @@ export async function* setAvailability(context: NodeContext, to: Availability, f
         const current = Spec.Availability ?? 'active'
         if (current !== from && current !== to)
           throw staleValueError(`The availability of ${node.hostname}`, from, current)
-        return { ...Spec, Labels: { ...Spec.Labels, [RESTORE_LABEL]: previous }, Availability: to }
+        return { ...Spec, Labels: { ...withoutUpdateLabels(Spec).Labels, ...labels }, Availability: to }
       },
       signal,
     ),
   )
 }
 
-/** Restores the node's original availability and removes the label in which it was saved. */
+/** Restores the node's original availability and removes the update's labels. */
 export async function* endMaintenance(context: NodeContext): Work {
   const { node } = context
   yield* request(context, (engine, signal) =>
     changeNode(
       engine,
       node.id,
-      ({ Spec }) => {
-        const Labels = { ...Spec.Labels }
-        delete Labels[RESTORE_LABEL]
-        return { ...Spec, Labels, Availability: getPreviousAvailability(node) }
-      },
+      ({ Spec }) => ({ ...withoutUpdateLabels(Spec), Availability: getPreviousAvailability(node) }),
       signal,
     ),
   )
@@ -161,7 +167,10 @@ export async function* emptyNode(context: NodeContext, { moves, tasks, nodes, ex
     ),
   )
   for await (const { state, detail } of follow.run(cluster, stopSignal)) {
-    if (state === 'superseded') throw new AppError('engine.conflict', `${detail}.`)
+    if (state === 'superseded') {
+      context.run.restoresOnFailure = false
+      throw new AppError('engine.conflict', `${detail}.`)
+    }
     yield { detail }
   }
   const moved = moves.filter((move) => move.placed > 0 && !hasLocalData(move))
@@ -175,6 +184,7 @@ export async function* emptyNode(context: NodeContext, { moves, tasks, nodes, ex
         ]),
       ),
       stopSignal,
+      createRejectionCheck(),
     )
   } catch (error) {
     if (!stopSignal.aborted) throw error
@@ -200,10 +210,43 @@ export async function* restoreNode(context: NodeContext, { expected, moves }: Wo
   run.nodeState = null
 }
 
+type TaskCheck = (service: { readonly id: string; readonly name: string }, tasks: readonly Task[]) => void
+
+/**
+ * Returns a check that throws if the other nodes keep rejecting a replica, for example because they lack its
+ * image or bind mount. Waiting for the timeout would only prolong the outage.
+ */
+function createRejectionCheck(): TaskCheck {
+  const seenIds = new Map<string, Set<string>>()
+  const counts = new Map<string, number>()
+  return (service, tasks) => {
+    const rejected = tasks.filter(({ state }) => state === 'rejected')
+    // The first call sees the service's task history, which does not count.
+    const seen = seenIds.get(service.id) ?? new Set(rejected.map(({ id }) => id))
+    seenIds.set(service.id, seen)
+    for (const { id, slot, error } of rejected) {
+      if (seen.has(id)) continue
+      seen.add(id)
+      const replica = `${service.id}.${slot}`
+      const count = (counts.get(replica) ?? 0) + 1
+      counts.set(replica, count)
+      if (count >= MAX_REJECTED_TASKS)
+        throw new AppError(
+          'operation.failed',
+          `${service.name} cannot start on another node: ${error ?? 'its tasks were rejected'}.`,
+          {
+            hint: 'Fix the cause, or constrain the service to its node and select “Continue if tasks cannot move” (acceptDowntime).',
+          },
+        )
+    }
+  }
+}
+
 async function* waitForServices(
   { cluster }: NodeContext,
   expected: Workload['expected'],
   signal: AbortSignal,
+  checkMissing?: TaskCheck,
 ): Work {
   if (expected.size === 0) return
   yield* poll('services to start', SERVICES_TIMEOUT_MS, signal, async (each) => {
@@ -219,6 +262,7 @@ async function* waitForServices(
         Math.min(expected.get(id) ?? 0, mode.kind === 'replicated' ? mode.replicas : Infinity)
       )
     })
+    for (const service of missing) checkMissing?.(service, tasks.get(service.id) ?? [])
     return missing.length === 0 ? null : formatList(missing.map(({ name }) => name))
   })
 }

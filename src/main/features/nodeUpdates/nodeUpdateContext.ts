@@ -1,5 +1,6 @@
 // The state that is shared by all phases of a node update.
 import { AppError } from '../../../shared/errors.ts'
+import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { retryRequest, type StepProgress } from '../../core/actions/steps.ts'
@@ -20,10 +21,15 @@ export interface RunState {
    */
   nodeState: string | null
   /**
+   * Whether a failure puts the node back into service. False once its packages may have changed, its reboot
+   * was requested, or someone else has set its availability.
+   */
+  restoresOnFailure: boolean
+  /**
    * The node-to-node connections that already failed the network test before any node was updated. Null until
    * that test has run.
    */
-  brokenRoutes: ReadonlySet<string> | null
+  brokenRoutes: readonly BrokenRoute[] | null
 }
 
 export interface NodeContext {

@@ -1,5 +1,15 @@
-import { assert, expect, test } from 'vitest'
-import { buildInstallScript, parseInspection, selectPackages } from './packageScripts.ts'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { assert, expect, onTestFinished, test } from 'vitest'
+import {
+  buildInstallScript,
+  inspectScript,
+  parseInspection,
+  refreshScript,
+  selectPackages,
+} from './packageScripts.ts'
 
 test('reads upgrades, new packages and security updates from apt', () => {
   const output = `manager apt
@@ -30,6 +40,31 @@ test('holds back a new major version of Docker with its related packages', () =>
   expect(pending).toMatchObject({ dockerMajor: 29, rebootRequired: true })
   const { install, held } = selectPackages(pending)
   expect(install).toEqual([{ name: 'curl', version: '8.1-1', security: true }])
-  expect(buildInstallScript('dnf', held)).toBe('dnf -y --exclude=containerd.io --exclude=docker-ce upgrade')
+  expect(buildInstallScript('dnf', held)).toContain(' -y --exclude=containerd.io --exclude=docker-ce upgrade')
   expect(selectPackages(pending, true).held).toEqual([])
+})
+
+test.runIf(process.platform === 'linux').each([
+  { id: 'amzn', chosenRelease: null, usesLatest: true },
+  { id: 'amzn', chosenRelease: '2023.5.20240624', usesLatest: false },
+  { id: 'rocky', chosenRelease: null, usesLatest: false },
+])('every dnf command selects the same release: %o', ({ id, chosenRelease, usesLatest }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-dnf-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  mkdirSync(join(folder, 'etc/dnf/vars'), { recursive: true })
+  writeFileSync(join(folder, 'etc/os-release'), `ID="${id}"\n`)
+  if (chosenRelease !== null) writeFileSync(join(folder, 'etc/dnf/vars/releasever'), chosenRelease)
+  writeFileSync(join(folder, 'dnf'), '#!/bin/sh\necho dnf "$@"', { mode: 0o755 })
+  const script = [refreshScript, inspectScript, buildInstallScript('dnf', [])].join('\n')
+
+  const output = execFileSync('sh', ['-c', script.replaceAll(/ \/(etc|run)\//g, ' $1/')], {
+    cwd: folder,
+    env: { PATH: `${folder}:${process.env['PATH']}` },
+    encoding: 'utf8',
+    stdio: 'pipe',
+  })
+
+  expect(output.match(/^dnf .*/gm)?.map((line) => line.includes('--releasever=latest'))).toEqual(
+    Array(4).fill(usesLatest),
+  )
 })

@@ -4,7 +4,14 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 
 type PackageManager = PendingUpdates['packageManager']
 
-const detectManager = `
+/**
+ * Amazon Linux locks dnf to the installed release, which never gets updates. Use the latest release, unless
+ * the administrator has chosen a release.
+ */
+const selectDnfRelease = `release=
+if grep -Eqs '^ID="?amzn"?$' /etc/os-release && [ ! -s /etc/dnf/vars/releasever ]; then release=--releasever=latest; fi`
+
+const detectManager = `${selectDnfRelease}
 if command -v apt-get >/dev/null && [ -e /etc/debian_version ]; then manager=apt
 elif command -v dnf >/dev/null && [ ! -e /run/ostree-booted ]; then manager=dnf
 else exit 0; fi`
@@ -21,7 +28,7 @@ if [ $manager = apt ]; then
     case $output in *'Could not get lock'*) sleep 5 ;; *) break ;; esac
   done
   echo "$output" >&2; exit 1
-else dnf -q -y --refresh '--setopt=*.skip_if_unavailable=0' makecache; fi`
+else dnf $release -q -y --refresh '--setopt=*.skip_if_unavailable=0' makecache; fi`
 
 /**
  * Lists pending updates without needing root access or the network.
@@ -45,7 +52,7 @@ if [ $manager = apt ]; then
   nice apt-get --simulate --with-new-pkgs upgrade
 else
   rpm -q --qf '%{INSTALLTIME}\n' kernel kernel-core kernel-rt kernel-uek glibc systemd dbus dbus-broker linux-firmware microcode_ctl | flag_if_newer
-  query() { nice dnf -q --cacheonly '--setopt=*.skip_if_unavailable=0' repoquery --upgrades "$@"; }
+  query() { nice dnf $release -q --cacheonly '--setopt=*.skip_if_unavailable=0' repoquery --upgrades "$@"; }
   query --latest-limit=1 --queryformat 'rpm %{name} %{evr}\n'
   query --security --queryformat 'security %{name}\n'
 fi`
@@ -103,6 +110,9 @@ export function selectPackages({ packages, dockerMajor }: PendingUpdates, allows
 /**
  * Holds packages back with a temporary apt preferences file. `apt-mark hold` is avoided because its holds
  * would remain after a crash.
+ *
+ * `DPkg::Lock::Timeout` does not cover the lock on apt's download folder, so the script retries after that
+ * error. Its output must be redirected to the file `log`.
  */
 export function buildInstallScript(
   manager: PackageManager,
@@ -110,18 +120,27 @@ export function buildInstallScript(
   downloadOnly = false,
 ): string {
   if (manager === 'dnf')
-    return shellLine([
-      'dnf',
-      '-y',
-      ...held.map((name) => `--exclude=${name}`),
-      'upgrade',
-      ...(downloadOnly ? ['--downloadonly'] : []),
-    ])
+    return `${selectDnfRelease}
+dnf $release ${shellLine(['-y', ...held.map((name) => `--exclude=${name}`), 'upgrade'])}${downloadOnly ? ' --downloadonly' : ''}`
   const pins = held.flatMap((name) => [`Package: ${name}`, 'Pin: version *', 'Pin-Priority: -1', ''])
   return `set -e
-export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_MODE=l
+export LANGUAGE=C DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_MODE=l
 ${shellLine(['printf', String.raw`%s\n`, ...pins])} >preferences
 [ ! -e /etc/apt/preferences ] || cat /etc/apt/preferences >>preferences
-apt-get -q -y --with-new-pkgs -o Dir::Etc::Preferences="$PWD/preferences" -o DPkg::Lock::Timeout=600 \\
-  -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold upgrade${downloadOnly ? ' --download-only' : ''}`
+for attempt in $(seq 120); do
+  apt-get -q -y --with-new-pkgs -o Dir::Etc::Preferences="$PWD/preferences" -o DPkg::Lock::Timeout=600 \\
+    -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold upgrade${downloadOnly ? ' --download-only' : ''} && exit
+  code=$?
+  tail -n 1 log | grep -q '^E: Unable to lock directory' || break
+  sleep 5
+done
+exit $code`
 }
+
+const isErrorLine = (line = ''): boolean => /^(?:E|Error): \S/.test(line)
+
+/** Returns the first line of the last group of errors. Earlier groups belong to attempts that were retried. */
+export const findErrorLine = (log: readonly string[]): string | undefined =>
+  log
+    .findLast((line, index) => isErrorLine(line) && !isErrorLine(log[index - 1]))
+    ?.replaceAll(/^\w+: |[.\s]+$/g, '')

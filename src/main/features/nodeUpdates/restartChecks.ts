@@ -2,6 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { BrokenRoute, NetworkTest } from '../../../shared/model/networkTest.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
+import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import {
   createOverlayRepair,
@@ -9,10 +10,10 @@ import {
   isActiveManager,
   waitForMembership,
 } from '../cluster/index.ts'
-import { isAvailableManager, isSimulated } from '../nodes/index.ts'
+import { BROKEN_ROUTES_LABEL, isAvailableManager, isSimulated } from '../nodes/index.ts'
 import { logProgress, request, type NodeContext } from './nodeUpdateContext.ts'
 import { poll, withTimeout, type Work } from './poll.ts'
-import { assertNoOtherUpdate, findNode, findQuorumProblem } from './updatePlan.ts'
+import { assertNoOtherUpdate, findNode, findQuorumProblem, isUnfinished } from './updatePlan.ts'
 
 const SETTLE_TIMEOUT_MS = 3 * 60_000
 const REJOIN_TIMEOUT_MS = 10 * 60_000
@@ -29,13 +30,24 @@ export const waitForQuorum = ({ node, action, cluster }: NodeContext, signal: Ab
   })
 
 /**
+ * If Docker's swarm component exits and recovers, for example during a promotion, Docker reports `error`
+ * without a message until the daemon restarts. The node is ready and runs tasks in the meantime.
+ */
+const hasStaleError = ({ state, error, nodeId }: SwarmMembership): boolean =>
+  state === 'error' && error === '' && nodeId !== null
+
+/**
  * Waits for the node to rejoin the swarm. Queries the node itself first, because the managers keep reporting
  * a restarted node as ready until its heartbeat expires.
  */
-export async function* rejoin({ node, tools, cluster, signal }: NodeContext, key: string): Work {
-  if (isSimulated(node)) return
-  yield* waitForMembership(
-    (membership) => (node.manager === null ? membership.state === 'active' : isActiveManager(membership)),
+export async function* rejoin(
+  { node, tools, cluster, signal }: NodeContext,
+  key: string,
+): Work<{ readonly needsDockerRestart: boolean }> {
+  if (isSimulated(node)) return { needsDockerRestart: false }
+  const membership = yield* waitForMembership(
+    (each) =>
+      hasStaleError(each) || (node.manager === null ? each.state === 'active' : isActiveManager(each)),
     {
       engine: async (each) => (await tools.nodeHost(node.id, each)).engine(each),
       name: node.hostname,
@@ -49,6 +61,7 @@ export async function* rejoin({ node, tools, cluster, signal }: NodeContext, key
     const isReady = current.manager === null ? current.state === 'ready' : isAvailableManager(current)
     return isReady ? null : 'the swarm does not report the node as ready'
   })
+  return { needsDockerRestart: hasStaleError(membership) }
 }
 
 /**
@@ -73,7 +86,13 @@ export async function* repairOverlays(context: NodeContext): Work {
   if (outcome.state === 'failed') throw outcome.error ?? new AppError('engine.failed', `${outcome.detail}.`)
 }
 
-const toRouteKey = ({ from, to, port }: BrokenRoute): string => `${from} ${to} ${port}`
+const toRouteKey = ({ from, to, port }: BrokenRoute): string => `${from}:${to}:${port}`
+
+/** Returns the keys of the node's routes that were broken before the first attempt to update it. */
+export function getIgnoredRoutes({ node, run }: NodeContext): string[] {
+  if (isUnfinished(node)) return node.labels[BROKEN_ROUTES_LABEL]?.split(',') ?? []
+  return (run.brokenRoutes ?? []).filter(({ from, to }) => [from, to].includes(node.id)).map(toRouteKey)
+}
 
 /** Repeats the network test until the test includes the node and `findProblem` returns null. */
 async function* testNetwork(context: NodeContext, findProblem: (test: NetworkTest) => string | null): Work {
@@ -94,17 +113,18 @@ async function* testNetwork(context: NodeContext, findProblem: (test: NetworkTes
 export async function* recordBrokenRoutes(context: NodeContext): Work {
   if (context.run.brokenRoutes !== null) return
   yield* testNetwork(context, ({ broken }) => {
-    context.run.brokenRoutes = new Set(broken.map(toRouteKey))
+    context.run.brokenRoutes = broken
     return null
   })
 }
 
 export function verifyNetwork(context: NodeContext): Work {
   const { node, run } = context
+  const ignored = new Set(getIgnoredRoutes(context))
   return testNetwork(context, ({ broken, nodes }) => {
     const find = (nodeId: string) => nodes.find(({ id }) => id === nodeId)
     const route = broken.find(
-      (each) => [each.from, each.to].includes(node.id) && run.brokenRoutes?.has(toRouteKey(each)) !== true,
+      (each) => [each.from, each.to].includes(node.id) && !ignored.has(toRouteKey(each)),
     )
     if (route !== undefined)
       return `${find(route.from)?.name} cannot reach ${find(route.to)?.name} on ${route.label}`

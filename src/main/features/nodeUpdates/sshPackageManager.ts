@@ -8,7 +8,13 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { createCommandFailedError } from '../../core/hosts/scriptFailure.ts'
 import { detachFunction } from '../cluster/index.ts'
-import { buildInstallScript, inspectScript, parseInspection, refreshScript } from './packageScripts.ts'
+import {
+  buildInstallScript,
+  findErrorLine,
+  inspectScript,
+  parseInspection,
+  refreshScript,
+} from './packageScripts.ts'
 import { poll, withTimeout, type Work } from './poll.ts'
 
 export interface Server {
@@ -25,7 +31,10 @@ export interface Server {
    * repair.
    */
   download(pending: PendingUpdates, heldPackages: readonly string[], signal: AbortSignal): Work
-  /** The installation continues on the node if the signal aborts or the connection drops. */
+  /**
+   * The installation continues on the node if the signal aborts or the connection drops. An error has
+   * `details.exitCode` only if the package manager has exited without being killed.
+   */
   install(pending: PendingUpdates, heldPackages: readonly string[], signal: AbortSignal): Work
   /** Reboots the node and waits until it reports a new boot ID. */
   reboot(signal: AbortSignal): Work
@@ -135,8 +144,10 @@ tail -n 15 $dir/log`
     if (status === '0') return
     const detail = `${packageManager} ${status === 'idle' ? 'was interrupted' : `exited with code ${status}`} on ${hostname}`
     yield { detail, log: output }
+    const cause = findErrorLine(output)
     const repair = packageManager === 'apt' ? 'dpkg --configure -a' : 'dnf check'
-    throw new AppError('host.commandFailed', `${detail}.`, {
+    throw new AppError('host.commandFailed', `${detail}${cause === undefined ? '' : `: ${cause}`}.`, {
+      ...(Number(status) <= 128 && { details: { exitCode: Number(status) } }),
       hint: downloadOnly
         ? `No package was changed. Read ${folder}/log on the node, fix the cause, and run the update again.`
         : `On the node, read ${folder}/log and run “sudo ${repair}”. Then run the update again to continue.`,

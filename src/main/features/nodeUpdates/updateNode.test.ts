@@ -4,11 +4,17 @@ import type { BrokenRoute, NetworkState } from '../../../shared/model/networkTes
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
-import { fakeNodeHost, runSteps, startFakeSwarm } from '../../../testing/nodes/nodeActionFixture.ts'
+import {
+  fakeNodeHost,
+  run as runAction,
+  runSteps,
+  startFakeSwarm,
+} from '../../../testing/nodes/nodeActionFixture.ts'
 import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { nodeUpdateActions } from './actions.ts'
 import { createDemoServer } from './demoPackageManager.ts'
+import type { Work } from './poll.ts'
 import type { Server } from './sshPackageManager.ts'
 
 beforeAll(startFastClock)
@@ -33,6 +39,14 @@ const route: BrokenRoute = {
   since: at,
 }
 
+const aptError = new AppError('host.commandFailed', 'apt failed.', { details: { exitCode: 100 } })
+const timeoutError = new AppError('timeout', 'Timed out.')
+
+async function* fail(error: AppError, after: Work | [] = []): Work {
+  yield* after
+  throw error
+}
+
 async function setUp({
   runsSwarmdeck = false,
   isRule = false,
@@ -40,13 +54,14 @@ async function setUp({
   breaksNetwork = false,
   failsDownload = false,
   staysIncomplete = false,
+  hasBrokenRoute = false,
 }) {
   const worker = rawNode('node2')
   worker.Spec.Availability = availability
   const swarm = await startFakeSwarm({ nodes: [rawNode('node1', 'leader'), worker] })
   swarm.intercept = ({ path }) =>
     path === '/swarm' ? { body: { ID: 'swarm', Version: { Index: 1 }, Spec: {} } } : undefined
-  const { host } = await fakeNodeHost(worker.ID, () => {})
+  const { host, own } = await fakeNodeHost(worker.ID, () => {})
   const demo = createDemoServer(nodeOf('node2'))
   const server: Server = {
     ...demo,
@@ -63,7 +78,7 @@ async function setUp({
   }
   const testNetwork = async (): Promise<NetworkState> => {
     const isBroken = breaksNetwork && (await demo.inspect('root', signal))?.packages.length === 0
-    if (isBroken) vi.setSystemTime(Date.now() + 3_600_000)
+    if (isBroken || hasBrokenRoute) vi.setSystemTime(Date.now() + 3_600_000)
     const nodes = ['node1', 'node2'].map((name) => ({
       id: `id-${name}`,
       name,
@@ -78,7 +93,7 @@ async function setUp({
       nodes,
       ways: {},
       latencies: [],
-      broken: isBroken ? [route] : [],
+      broken: isBroken || hasBrokenRoute ? [route] : [],
     }
     return { everyMinutes: 0, running: false, latest, overlay: null, earlier: [] }
   }
@@ -93,13 +108,18 @@ async function setUp({
     },
     updates: { ...defaults.updates, server: () => server, testNetwork },
   })
-  const accepted = await nodeUpdateActions['node.update'].run(
-    { kind: 'node.update', nodes: ['node2'] },
-    { engine: swarm.engine, tools, signal },
-  )
+  const start = () =>
+    nodeUpdateActions['node.update'].run(
+      { kind: 'node.update', nodes: ['node2'] },
+      { engine: swarm.engine, tools, signal },
+    )
   return {
-    run: (stopAt?: string) =>
-      runSteps(swarm, accepted, ({ detail }, stop) => {
+    swarm,
+    worker,
+    workerEngine: own,
+    server,
+    run: async (stopAt?: string) =>
+      runSteps(swarm, await start(), ({ detail }, stop) => {
         if (stopAt !== undefined && detail.startsWith(stopAt)) stop()
       }),
     read: async () => {
@@ -130,9 +150,10 @@ test('a drained node stays drained', async () => {
   expect(await read()).toEqual({ availability: 'drain', updates: 0, reboot: false })
 })
 
-test('a node whose network breaks is not activated', async () => {
+test('a node whose network breaks is not activated, even by a second attempt', async () => {
   const { run, read } = await setUp({ breaksNetwork: true })
   await expect(run()).rejects.toThrow('node1 cannot reach node2 on 4789/udp. node2 is drained')
+  await expect(run()).rejects.toThrow('node1 cannot reach node2')
   expect(await read()).toMatchObject({ availability: 'drain' })
 })
 
@@ -157,4 +178,80 @@ test('a node with unconfigured packages is not rebooted', async () => {
   const { run, read } = await setUp({ staysIncomplete: true })
   await expect(run()).rejects.toThrow('not configured')
   expect(await read()).toMatchObject({ availability: 'drain', reboot: true })
+})
+
+test.each([
+  ['exits before it changes a package', aptError, false, 'active'],
+  ['exits after it changed a package', aptError, true, 'drain'],
+  ['may still be running', timeoutError, false, 'drain'],
+])('a failed installation that %s', async (_, error, installs, availability) => {
+  const { run, read, server } = await setUp({})
+  const install = server.install.bind(server)
+  server.install = (...args) => fail(error, installs ? install(...args) : [])
+  await expect(run()).rejects.toThrow(error.message)
+  expect(await read()).toMatchObject({ availability })
+})
+
+test('a second attempt that changes nothing does not activate the node', async () => {
+  const { run, read, server } = await setUp({})
+  for (const error of [timeoutError, aptError]) {
+    server.install = () => fail(error)
+    await expect(run()).rejects.toThrow(error.message)
+  }
+  expect(await read()).toMatchObject({ availability: 'drain' })
+})
+
+test('a node that someone pauses during the drain stays paused', async () => {
+  const { run, read, swarm, worker } = await setUp({})
+  swarm.onChange = () => {
+    if (worker.Spec.Availability === 'drain') worker.Spec.Availability = 'pause'
+  }
+  await expect(run()).rejects.toThrow('Someone set node2 to pause')
+  expect(await read()).toMatchObject({ availability: 'pause' })
+})
+
+test('a resumed update ignores a route that was broken before the first attempt', async () => {
+  const { run, server, worker } = await setUp({ hasBrokenRoute: true })
+  vi.spyOn(server, 'reboot').mockReturnValueOnce(fail(timeoutError)).mockReturnValueOnce(fail(timeoutError))
+  await expect(run()).rejects.toThrow('node2 is drained')
+  await expect(run()).rejects.toThrow('node2 is drained')
+  expect(await run()).toMatchObject({ state: 'converged' })
+  expect(worker.Spec).toEqual(rawNode('node2').Spec)
+})
+
+test.each(['activates', 'drains'])(
+  'a failed update is abandoned when Swarmdeck %s the node',
+  async (change) => {
+    const { run, read, server, swarm, worker } = await setUp({})
+    vi.spyOn(server, 'install').mockReturnValueOnce(fail(timeoutError))
+    await expect(run()).rejects.toThrow('node2 is drained')
+    if (change === 'activates') {
+      await runAction(swarm, { kind: 'node.availability', node: 'node2', availability: 'active' })
+      worker.Spec.Availability = 'drain'
+    } else {
+      worker.Spec.Availability = 'active'
+      await runAction(swarm, { kind: 'node.drain', node: 'node2', scaleUpFirst: false })
+    }
+    await run()
+    expect(await read()).toMatchObject({ availability: 'drain', updates: 0 })
+  },
+)
+
+test('a ready node whose Docker reports an error without a message is updated', async () => {
+  const { run, read, worker, workerEngine } = await setUp({})
+  workerEngine.intercept = () => ({
+    body: { Swarm: { NodeID: worker.ID, LocalNodeState: 'error', Error: '' } },
+  })
+  expect((await run()).detail).toContain('Updated node2. Restart Docker on node2')
+  expect(await read()).toMatchObject({ availability: 'active', updates: 0 })
+})
+
+test('a node whose Docker has dropped out of the swarm is not drained', async () => {
+  const { run, worker, workerEngine } = await setUp({})
+  workerEngine.intercept = () => {
+    vi.setSystemTime(Date.now() + 3_600_000)
+    return { body: { Swarm: { NodeID: '', LocalNodeState: 'error', Error: 'certificate has expired' } } }
+  }
+  await expect(run()).rejects.toThrow('certificate has expired')
+  expect(worker).toEqual(rawNode('node2'))
 })

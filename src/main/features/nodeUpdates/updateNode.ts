@@ -1,5 +1,6 @@
 // Updates the packages of one node. Each phase first reads the node's current state, so an interrupted update
 // can be resumed by running it again.
+import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
 import { UNSUPPORTED_REASON, type PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
@@ -7,8 +8,16 @@ import { formatList, pluralize } from '../../core/actions/previewText.ts'
 import type { Outcome } from '../../core/actions/steps.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import { readUnlockKey, retryTransient } from '../cluster/index.ts'
+import { RESTORE_LABEL } from '../nodes/index.ts'
 import { staleValueError } from '../services/index.ts'
-import { emptyNode, endMaintenance, readWorkload, restoreNode, setAvailability } from './maintenance.ts'
+import {
+  emptyNode,
+  endMaintenance,
+  readWorkload,
+  restoreNode,
+  setAvailability,
+  type Workload,
+} from './maintenance.ts'
 import { recordBrokenRoutes, rejoin, repairOverlays, verifyNetwork, waitForQuorum } from './restartChecks.ts'
 import { logProgress, request, type NodeContext } from './nodeUpdateContext.ts'
 import { selectPackages } from './packageScripts.ts'
@@ -16,10 +25,10 @@ import { poll, type Work } from './poll.ts'
 import {
   assertNoOtherUpdate,
   assertSameRelease,
+  getPreviousAvailability,
   hasLocalData,
   hasWork,
   isUnfinished,
-  RESTORE_LABEL,
 } from './updatePlan.ts'
 
 const RECONNECT_TIMEOUT_MS = 2 * 60_000
@@ -61,12 +70,16 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
     yield logProgress(`Downloading the updates for ${hostname}`)
     yield* server.download(pending, heldPackages, stopSignal)
   }
-  // Record the node-to-node connections that are already broken, so that they are not blamed on the update.
-  // Skip this when resuming, because the earlier attempt may have caused the failures.
-  if (!isResumed) yield* recordBrokenRoutes(context)
+  if (!isResumed) {
+    // The node must pass these checks after the update, so find the existing problems before the drain.
+    yield* rejoin({ ...context, signal: AbortSignal.any([signal, stopSignal]) }, '')
+    yield* recordBrokenRoutes(context)
+  }
   yield* waitForQuorum(context, stopSignal)
 
   const workload = yield* pauseNode(context)
+  // An earlier attempt may have left the node broken.
+  run.restoresOnFailure = !isResumed
   try {
     run.nodeState = `${hostname} is paused or drained, and its packages have not been updated`
     yield logProgress(`Draining ${hostname}`)
@@ -84,15 +97,36 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
     // Keep the node drained: the previous attempt may have left it broken, and the user stopped this attempt
     // before it changed anything.
     if (changes === null && isResumed) return { state: 'stopped' }
+    run.restoresOnFailure = false
     yield* restoreNode(context, workload)
     if (changes === null) return { state: 'stopped' }
     run.updated.push(hostname)
     return stopSignal.aborted
       ? { state: 'stopped', step: { state: 'done', detail: changes } }
       : { state: 'done', detail: changes }
+  } catch (error) {
+    if (run.restoresOnFailure && !signal.aborted) yield* restoreAfterFailure(context, workload)
+    throw error
   } finally {
     for (const { service } of workload.moves.filter(hasLocalData))
       tools.replicaJournal.pins?.releaseLater(service.id)
+  }
+}
+
+/** Logs its own errors, so that the result reports the original failure. */
+async function* restoreAfterFailure(context: NodeContext, workload: Workload): Work {
+  const { node, run } = context
+  try {
+    // The label is gone if a user has set the node's availability in the meantime.
+    if (!(RESTORE_LABEL in (yield* readNode(context)).labels)) {
+      run.nodeState = null
+      return
+    }
+    yield logProgress(`The update failed before it changed a package. Restoring ${node.hostname}`)
+    yield* restoreNode(context, workload)
+    run.notes.push(`${node.hostname} is unchanged and was set back to ${getPreviousAvailability(node)}`)
+  } catch (error) {
+    yield logProgress(errorMessage(error))
   }
 }
 
@@ -120,7 +154,7 @@ async function* pauseNode(context: NodeContext) {
  * user stopped the update before anything changed.
  */
 async function* upgrade(context: NodeContext, setState: (state: string) => void): Work<string | null> {
-  const { node, action, tools, stopSignal, signal } = context
+  const { node, action, tools, run, stopSignal, signal } = context
   const server = tools.updates.server(node)
   let key = yield* prepareRestart(context)
   const lockWarning = key === '' ? '' : ' (the manager may need to be unlocked)'
@@ -130,6 +164,7 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
   if (stopSignal.aborted) return null
   const { install, held: heldPackages } = selectPackages(before, action.dockerMajor)
   if (install.length > 0 || before.incomplete) {
+    run.restoresOnFailure = false
     setState(`its packages may be only partly upgraded${lockWarning}`)
     yield logProgress(`Installing ${pluralize(install.length, 'update')} on ${node.hostname}`)
     try {
@@ -141,13 +176,13 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
             }
           : progress
     } catch (error) {
-      if (key !== '' && !signal.aborted) yield* tryRejoin(context, key)
+      if (!signal.aborted) yield* checkFailedInstall(context, key, before, error)
       throw error
     }
   }
   setState(`its packages are upgraded, but it has not been rebooted${lockWarning}`)
   // Installing a package may have restarted Docker, so wait for the node to rejoin the swarm.
-  yield* rejoin(context, key)
+  let membership = yield* rejoin(context, key)
   let after = yield* inspect(context)
   if (after.incomplete) {
     // Another installer, such as unattended-upgrades, may still be running. Wait for it before rebooting,
@@ -161,26 +196,41 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
   if (mayReboot) key = yield* prepareRestart(context)
   const reboots = mayReboot && !stopSignal.aborted
   if (reboots) {
+    run.restoresOnFailure = false
     setState(`it has not rejoined the swarm since its reboot was requested${lockWarning}`)
     yield logProgress(`Rebooting ${node.hostname}`)
     yield* server.reboot(signal)
-    yield* rejoin(context, key)
+    membership = yield* rejoin(context, key)
   }
   setState('it is upgraded, but has not passed the network test')
   if (key !== '') yield* repairOverlays(context)
   yield* verifyNetwork(context)
+  if (membership.needsDockerRestart)
+    run.notes.push(`Restart Docker on ${node.hostname} to clear its swarm state “error”`)
   noteRemaining(context, { ...after, rebootRequired: after.rebootRequired && !reboots })
   const installed = install.filter(({ name }) => !after.packages.some((each) => each.name === name))
   return `Installed ${pluralize(installed.length, 'update')}${reboots ? ' and rebooted' : ''}`
 }
 
-/**
- * Tries to bring the node back into the swarm after a failed installation. If Docker restarted, the manager
- * may be locked, and a locked manager does not count toward quorum.
- */
-async function* tryRejoin(context: NodeContext, key: string): Work {
+/** Lets the node return to service if the failed installation changed no package and the node is healthy. */
+async function* checkFailedInstall(
+  context: NodeContext,
+  key: string,
+  before: PendingUpdates,
+  failure: unknown,
+): Work {
   try {
-    yield* rejoin(context, key)
+    // If Docker restarted, the manager may be locked, and a locked manager does not count toward quorum.
+    if (key !== '') yield* rejoin(context, key)
+    // Without an exit code, the installation was killed or may still be running.
+    const hasExited = failure instanceof AppError && failure.details?.['exitCode'] !== undefined
+    if (!hasExited || before.incomplete || isUnfinished(context.node)) return
+    const after = yield* inspect(context)
+    if (after.incomplete || !isDeepStrictEqual(after.packages, before.packages)) return
+    // A package's script may have stopped Docker before dpkg rolled the package back.
+    yield* key === '' ? rejoin(context, key) : repairOverlays(context)
+    yield* verifyNetwork(context)
+    context.run.restoresOnFailure = true
   } catch (error) {
     yield logProgress(errorMessage(error))
   }
@@ -194,6 +244,7 @@ async function* prepareRestart(context: NodeContext): Work<string> {
   yield* waitForQuorum(context, context.signal)
   const { hostname, availability } = yield* readNode(context)
   if (availability === 'drain') return yield* readKey(context)
+  context.run.restoresOnFailure = false
   context.run.nodeState = `The update of ${hostname} is incomplete`
   throw staleValueError(`The availability of ${hostname}`, 'drain', availability)
 }

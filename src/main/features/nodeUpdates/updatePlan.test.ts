@@ -8,8 +8,8 @@ import {
   serviceOf,
   taskOf,
 } from '../../../testing/services/swarmFixtures.ts'
-import { planDrain } from '../nodes/index.ts'
-import { assertDrainable, findQuorumProblem, RESTORE_LABEL, selectNodes } from './updatePlan.ts'
+import { planDrain, RESTORE_LABEL } from '../nodes/index.ts'
+import { assertDrainable, findQuorumProblem, selectNodes } from './updatePlan.ts'
 
 const action = { kind: 'node.update' } as const
 const managers = [manager('node1'), manager('node2'), manager('node3')]

@@ -6,17 +6,11 @@ import type { PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { formatList } from '../../core/actions/previewText.ts'
-import { quorumOf, type DrainContext, type ServiceMove } from '../nodes/index.ts'
+import { quorumOf, RESTORE_LABEL, type DrainContext, type ServiceMove } from '../nodes/index.ts'
 import { isLive } from '../services/index.ts'
 import { selectPackages } from './packageScripts.ts'
 
 export type UpdateAction = ActionOf<'node.update'>
-
-/**
- * This node label stores the availability that the node had before the update. A label survives a crash and
- * is visible to every Swarmdeck instance.
- */
-export const RESTORE_LABEL = 'swarmdeck.update.restore'
 
 export const getPreviousAvailability = (node: SwarmNode): Availability =>
   availability.safeParse(node.labels[RESTORE_LABEL]).data ?? node.availability
@@ -65,7 +59,7 @@ export function assertNoOtherUpdate(all: readonly SwarmNode[], current: SwarmNod
   const other = all.find((node) => node.id !== current?.id && isUnfinished(node))
   if (other === undefined) return
   throw new AppError('engine.conflict', `An earlier update of ${other.hostname} has not finished.`, {
-    hint: `If the update has stopped, run it again manually for ${other.hostname}, or set the node’s availability back to ${getPreviousAvailability(other)}.`,
+    hint: `If the update has stopped, run it again manually for ${other.hostname}, or set the node’s availability back to ${getPreviousAvailability(other)} in Swarmdeck.`,
   })
 }
 

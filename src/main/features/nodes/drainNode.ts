@@ -22,6 +22,7 @@ import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import { planDrain, type DrainPlan, type ScaleUp } from './drainPlan.ts'
 import { drainCommands, assertAvailabilityUnchanged, type DrainAction } from './drainPreview.ts'
 import { readDrainContext } from './drainContext.ts'
+import { withAvailability } from './updateLabels.ts'
 import { waitForOtherNodesStep } from './waitForNodesToPause.ts'
 import { createTemporaryScaleUp } from './temporaryScaleUp.ts'
 
@@ -147,7 +148,7 @@ async function setAvailability(
       if (current !== from && current !== availability) {
         throw staleValueError(`The availability of ${hostnameOf(raw)}`, from, current)
       }
-      return { ...raw.Spec, Availability: availability }
+      return withAvailability(raw.Spec, availability)
     },
     signal,
   )

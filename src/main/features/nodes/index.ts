@@ -7,6 +7,7 @@ import { NetworkMonitor } from './network/networkMonitor.ts'
 import type { NodeTools } from './nodeTools.ts'
 import { nodeActions } from './actions.ts'
 
+export { BROKEN_ROUTES_LABEL, isUpdateLabel, RESTORE_LABEL, withoutUpdateLabels } from './updateLabels.ts'
 export { queryNodes, type NodeQueryResults } from './queryNodes.ts'
 export { readDrainContext } from './drainContext.ts'
 export { drainNode } from './drainNode.ts'

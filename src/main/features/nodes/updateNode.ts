@@ -8,6 +8,7 @@ import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { getNodeCommands } from './nodeCommands.ts'
 import { changeNode, hostnameOf, readNode, type RawNode } from './nodeRequests.ts'
+import { withAvailability } from './updateLabels.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 
 export type AvailabilityAction = ActionOf<'node.availability'>
@@ -36,7 +37,7 @@ export async function setAvailability(
       if (action.from !== undefined && action.from !== current) {
         throw staleValueError(`The availability of ${hostnameOf(node)}`, action.from, current)
       }
-      return { ...node.Spec, Availability: action.availability }
+      return withAvailability(node.Spec, action.availability)
     },
     signal,
   )
