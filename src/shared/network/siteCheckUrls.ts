@@ -2,6 +2,7 @@
 import { readProxySettings } from '../apps/proxyService.ts'
 import type { Service } from '../model/service.ts'
 import { findRoutePort, type ProxyPorts } from './traefikRouterPort.ts'
+import { findRuleAddresses } from './traefikRule.ts'
 
 /** A service label that lists additional URLs to monitor. The value `false` turns off all its URL checks. */
 export const CHECK_LABEL = 'swarmdeck.check'
@@ -19,6 +20,8 @@ export interface SiteTarget {
   readonly router: string | null
   /** True if Traefik's published port could not be determined. `url` then assumes port 80 or 443. */
   readonly isPortUnknown?: boolean
+  /** True if a plain GET of `url` may not match the Traefik rule. */
+  readonly isConditional?: boolean
 }
 
 export const isCheckDisabled = ({ labels }: Labeled): boolean =>
@@ -41,12 +44,15 @@ export function findSiteTargets(service: Labeled, proxy?: Labeled & ProxyPorts):
       route !== undefined &&
       (route.url === parsed.url || route.isPortUnknown === true || new URL(route.url).port !== '')
     if (isOverride && targets.get(route.url) === route) targets.delete(route.url)
+    for (const { url, isConditional } of targets.values())
+      if (isConditional === true && hostOf(url) === hostOf(parsed.url)) targets.delete(url)
     targets.set(parsed.url, { ...parsed, router: isOverride ? route.router : null })
   }
   return [...targets.values()]
 }
 
 const hostAndPath = (url: string): string => url.replace(/^\w+:\/\/([^/:]+)(?::\d+)?/, '$1')
+const hostOf = (url: string): string => hostAndPath(url).replace(/\/.*/, '')
 
 function parseUrl(text: string): Omit<SiteTarget, 'router'> {
   const url = text.length <= MAX_URL_LENGTH && URL.canParse(text) ? new URL(text) : null
@@ -64,15 +70,22 @@ export function findRoutes({ name, labels }: Labeled, proxy?: Labeled & ProxyPor
   const options = new Map(Object.entries(labels).map(([key, value]) => [key.toLowerCase(), value]))
   const keys = [...options.keys()]
   const routes = new Map<string, SiteTarget>()
-  const addRoute = (address: string, router: string, { hasTls, port }: ReturnType<typeof findRoutePort>) => {
+  const addRoute = (
+    address: string,
+    router: string,
+    { hasTls, port }: ReturnType<typeof findRoutePort>,
+    isConditional = false,
+  ) => {
     const existing = routes.get(address)
-    const isBetter = port !== null && (hasTls || existing?.isPortUnknown === true)
+    const isSkipped = existing?.isPortUnknown === true || existing?.isConditional === true
+    const isBetter = port !== null && (isConditional ? hasTls && isSkipped : hasTls || isSkipped)
     if (existing !== undefined && !isBetter) return
     const withPort = port === null ? address : address.replace(/^[^/]+/, (host) => `${host}:${port}`)
     routes.set(address, {
       ...parseUrl(`${hasTls ? 'https' : 'http'}://${withPort}`),
       router,
       ...(port === null && { isPortUnknown: true }),
+      ...(isConditional && { isConditional }),
     })
   }
   for (const [key, rule] of options) {
@@ -82,8 +95,8 @@ export function findRoutes({ name, labels }: Labeled, proxy?: Labeled & ProxyPor
     const routerHasTls =
       keys.some((each) => each.startsWith(`${prefix}.tls`) && options.get(each) !== 'false') ||
       (entryPoints === undefined && managed !== null)
-    for (const address of splitAlternatives(rule).flatMap(findAddresses))
-      addRoute(address, router, findRoutePort(entryPoints, routerHasTls, proxy))
+    for (const { host, path, isConditional } of findRuleAddresses(rule))
+      addRoute(host + path, router, findRoutePort(entryPoints, routerHasTls, proxy), isConditional)
   }
   if (managed?.domain && !keys.some((key) => /^traefik\.(?:tcp\.|udp\.|.*\.rule$)/.test(key))) {
     // The service has no routing rule, so Traefik's default rule applies. That rule uses the service name as
@@ -92,24 +105,4 @@ export function findRoutes({ name, labels }: Labeled, proxy?: Labeled & ProxyPor
     addRoute(`${router}.${managed.domain}`, router, findRoutePort(undefined, true, proxy))
   }
   return [...routes.values()].filter(({ url }) => url !== '')
-}
-
-/** Splits a rule at each `||` outside parentheses. */
-function splitAlternatives(rule: string): string[] {
-  const alternatives = ['']
-  let depth = 0
-  for (const token of rule.split(/(\(|\)|\|\|)/)) {
-    depth += Number(token === '(') - Number(token === ')')
-    alternatives.push(token === '||' && depth === 0 ? '' : `${alternatives.pop()}${token}`)
-  }
-  return alternatives
-}
-
-function findAddresses(rule: string): string[] {
-  const positive = rule.replaceAll(/!\s*\w*\((?:[^()]|\([^()]*\))*\)/g, '')
-  const path = /\bPath(?:Prefix)?\(\s*[`"](\/[^`"{]+)[`"]/.exec(positive)?.[1] ?? ''
-  // Traefik 2 allows several hosts in one matcher.
-  return [...positive.matchAll(/\bHost\(([^()]*)\)/g)].flatMap(([, hosts = '']) =>
-    [...hosts.matchAll(/[`"]([\w.-]+)[`"]/g)].map(([, host]) => `${host}${path}`),
-  )
 }

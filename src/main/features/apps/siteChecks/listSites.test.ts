@@ -40,3 +40,13 @@ test.each([
   const sites = listSites(sampleState({ services: [proxy, sampleService({ labels })] }).services)
   expect(sites.map(({ url, skipped }) => skipped?.split('.')[0] ?? url)).toEqual([expected])
 })
+
+test.each([
+  [{}, 'The rule matches only some requests'],
+  [{ 'swarmdeck.check': 'http://a.test/v1' }, 'http://a.test/v1'],
+  [{ 'traefik.http.routers.b.rule': 'Host(`a.test`)' }, 'http://a.test'],
+])('skips a conditional route, unless another URL replaces it: %j', (others, expected) => {
+  const labels = { 'traefik.http.routers.a.rule': 'Host(`a.test`) && PathRegexp(`^/v[12]`)', ...others }
+  const sites = listSites(sampleState({ services: [sampleService({ labels })] }).services)
+  expect(sites.map(({ url, skipped }) => skipped?.split('.')[0] ?? url)).toEqual([expected])
+})

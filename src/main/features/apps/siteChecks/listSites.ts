@@ -49,13 +49,15 @@ export const listSites = memoize((services: ClusterState['services']): ListedSit
   let count = 0
   const findReasonToSkip = (
     service: Service,
-    { url, isPortUnknown }: SiteTarget,
+    { url, isPortUnknown, isConditional }: SiteTarget,
     index: number,
   ): string | null => {
     if (url === '') return `The label ${CHECK_LABEL} must list http:// or https:// URLs`
     if (isCheckDisabled(service)) return 'Checks are off for this service'
     if (service.mode.kind === 'replicated' && service.mode.replicas === 0) return 'The service is stopped'
     if (isPortUnknown === true) return `The port is unknown. Add the site’s URL to the ${CHECK_LABEL} label`
+    if (isConditional === true)
+      return `The rule matches only some requests. Add a matching URL to the ${CHECK_LABEL} label`
     if (index >= MAX_SITES_PER_SERVICE) return `Over the limit of ${MAX_SITES_PER_SERVICE} checks per service`
     count += 1
     return count > MAX_SITES_PER_CLUSTER
