@@ -15,10 +15,13 @@ import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Sit
 import { readListeners } from '../watchPort.ts'
 import { findProxyOf, type ServiceSite } from './listSites.ts'
 import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
+import { getPublicAddress, hasAddress, pickPublicNode } from './nodeAddress.ts'
 
 export interface CheckTools {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
   readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
+  /** Returns the IP addresses that Swarmdeck uses for SSH, by node ID. */
+  readonly sshAddresses: () => Promise<ReadonlyMap<string, string>>
   /**
    * Sends a request to the site. If `at` is set, it connects to that address instead of resolving the
    * hostname.
@@ -61,8 +64,11 @@ export async function checkSite(
   // If the site works while the Traefik service is stopped, another proxy must be serving the site. Ignore
   // Traefik in that case.
   const proxy = works && target.proxy?.running === 0 ? undefined : target.proxy
+  const isKnownAddress =
+    works || [...state.nodes.values()].some(({ address }) => address === response?.address)
+  const sshAddresses = isKnownAddress ? null : await tools.sshAddresses().catch(() => null)
   const site = {
-    ...describeSite({ ...target, proxy }, state),
+    ...describeSite({ ...target, proxy }, state, sshAddresses),
     workingAddress: (works ? response?.address : history?.workingAddress) ?? null,
   }
   const limit = AbortSignal.any([signal, AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS)])
@@ -111,8 +117,9 @@ export function findAppSite(app: App, domain: string | undefined, { services }: 
 function describeSite(
   { url, router, service, proxy: traefik, appPort }: CheckedSite,
   { nodes, tasks }: ClusterState,
+  sshAddresses: ReadonlyMap<string, string> | null,
 ): Site {
-  const all = [...nodes.values()]
+  const all = [...nodes.values()].map((node) => ({ ...node, sshAddress: sshAddresses?.get(node.id) }))
   const traefikNodeIds = findRunningNodes(tasks, traefik?.id)
   // Traefik is reachable on every node if its ports use the routing mesh. Assume the same if Traefik's tasks
   // are not loaded yet, which can happen in a large swarm.
@@ -130,6 +137,7 @@ function describeSite(
     url: new URL(url),
     source: router !== null ? 'route' : appPort === undefined ? 'label' : undefined,
     isRunning: service.running > 0,
+    isStarting: service.health === 'starting',
     nodes: all,
     proxy:
       traefik === undefined
@@ -168,11 +176,11 @@ async function collectDiagnostics(
     return { ...noDiagnostics, listeners: await tryOrNull(listeners) }
   if (probe.kind !== 'answer' || proxy === null) return noDiagnostics
   const { code, certificate, isPlain404, address } = probe
-  const [traefikNode] = proxy.nodes
-  const isOtherAddress = address !== workingAddress && !proxy.nodes.some((each) => each.address === address)
+  const traefikNode = pickPublicNode(proxy.nodes)
+  const isOtherAddress = address !== workingAddress && !proxy.nodes.some((each) => hasAddress(each, address))
   const matchesTraefikCertificate = async (): Promise<boolean | null> => {
     if (!isOtherAddress || certificate === null || traefikNode === undefined) return null
-    const direct = await tools.probe(target, signal, traefikNode.address)
+    const direct = await tools.probe(target, signal, getPublicAddress(traefikNode) ?? traefikNode.address)
     return direct.kind === 'answer' ? direct.certificate?.fingerprint === certificate.fingerprint : null
   }
   const traefikError = async (): Promise<string | null> => {

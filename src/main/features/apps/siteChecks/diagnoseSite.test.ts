@@ -78,6 +78,35 @@ test('diagnoses missing and wrong DNS records, and accepts a load balancer', () 
   ).toMatch('10.0.0.11 is a private address')
 })
 
+function behindNat(sshAddress?: string): Partial<Site> {
+  const nodes = [{ hostname: 'node1', address: '10.0.0.11', sshAddress }]
+  return { nodes, proxy: { name: 'traefik', nodes, staging: false, isTooOld: false } }
+}
+const withoutCertificate = {
+  ...response,
+  certificate: { ...certificate, trusted: false, subject: 'TRAEFIK DEFAULT CERT' },
+}
+
+test.each([node1.address, '100.64.0.1', undefined])(
+  'does not blame DNS behind NAT (SSH address: %s)',
+  (sshAddress) => {
+    const nat = behindNat(sshAddress)
+    expect(diagnose(withoutCertificate, {}, nat).text).toBe('No certificate yet')
+    expect(diagnose({ kind: 'silent', address: node1.address }, {}, nat)).toMatchObject({
+      text: 'No response on port 443',
+      record: null,
+    })
+  },
+)
+
+test('still finds a wrong DNS record behind NAT, and proposes the public address', () => {
+  const nat = behindNat(node1.address)
+  const elsewhere = { ...withoutCertificate, address: '198.51.100.7' }
+  expect(diagnose(elsewhere, {}, nat)).toMatchObject({ cause: 'dns', record })
+  expect(diagnose(elsewhere, { matchesOurCertificate: false }, behindNat()).cause).toBe('dns')
+  expect(diagnose({ kind: 'silent', address: '10.0.0.11' }, {}, nat).hint).toContain('use 203.0.113.11')
+})
+
 test('diagnoses a closed port and a stopped Traefik', () => {
   expect(diagnose({ kind: 'refused', address: node1.address }).text).toBe('Nothing is listening on port 443')
   expect(diagnose({ kind: 'silent', address: node1.address }).hint).toMatch('firewall')

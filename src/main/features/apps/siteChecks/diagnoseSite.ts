@@ -4,11 +4,8 @@ import type { SiteCheck } from '../../../../shared/model/app.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Certificate, ProbeResult } from './probeSite.ts'
 import type { Listener } from '../healthCheck.ts'
-
-export interface NodeAddress {
-  readonly hostname: string
-  readonly address: string
-}
+import { isPrivateAddress } from '../../../../shared/network/subnets.ts'
+import { getPublicAddress, hasAddress, pickPublicNode, type NodeAddress } from './nodeAddress.ts'
 
 export interface Site {
   readonly app: string
@@ -24,6 +21,8 @@ export interface Site {
   readonly workingAddress?: string | null
   /** Whether at least one task is running. */
   readonly isRunning: boolean
+  /** Whether the missing tasks are still within their startup time. */
+  readonly isStarting?: boolean
   readonly nodes: readonly NodeAddress[]
   /** The Traefik service that routes the domain. Null if there is none. */
   readonly proxy: {
@@ -81,12 +80,15 @@ export function diagnoseSite(
     hint = '',
     extra: Partial<SiteCheck> = {},
   ): SiteCheck => ({ status, ...(cause && { cause }), text, hint, record: null, certificate: null, ...extra })
-  const [target] = proxy?.nodes ?? []
+  const target = pickPublicNode(proxy?.nodes ?? [])
+  const targetAddress = target && (getPublicAddress(target) ?? target.address)
   const record =
-    target === undefined ? null : `${hostname} ${isIP(target.address) === 6 ? 'AAAA' : 'A'} ${target.address}`
+    targetAddress === undefined
+      ? null
+      : `${hostname} ${isIP(targetAddress) === 6 ? 'AAAA' : 'A'} ${targetAddress}`
   const privateAddressHint =
-    target !== undefined && isPrivate(target.address)
-      ? ` ${target.address} is a private address. Point the DNS record to the public address that forwards traffic to this address.`
+    targetAddress !== undefined && isPrivateAddress(targetAddress)
+      ? ` ${targetAddress} is a private address. Point the DNS record to the public address that forwards traffic to this address.`
       : ''
   if (probe.kind === 'blocked')
     return result(
@@ -129,12 +131,19 @@ export function diagnoseSite(
 
   const { address } = probe
   const port = url.port || (url.protocol === 'https:' ? '443' : '80')
-  const node = nodes.find((each) => each.address === address)
+  const node = nodes.find((each) => hasAddress(each, address))
   const destination = node?.hostname ?? address
   const isOtherAddress =
     proxy !== null &&
     address !== site.workingAddress &&
-    !proxy.nodes.some((proxyNode) => proxyNode.address === address)
+    !proxy.nodes.some((proxyNode) => hasAddress(proxyNode, address))
+  // If a Traefik node's public address is unknown, the domain may well point to that node.
+  const mayBeNat =
+    isOtherAddress &&
+    node === undefined &&
+    !isPrivateAddress(address) &&
+    proxy.nodes.some((proxyNode) => getPublicAddress(proxyNode) === undefined)
+  const isFirstStart = site.isStarting === true && !site.workingAddress
   const wrongDnsResult = (): SiteCheck =>
     result(
       'bad',
@@ -144,6 +153,13 @@ export function diagnoseSite(
       { record },
     )
   if (probe.kind !== 'answer') {
+    if (mayBeNat)
+      return result(
+        'bad',
+        'proxy',
+        `No response on port ${port}`,
+        `${hostname} points to ${address}. Check that this address leads to ${proxy.name}, and that no firewall blocks the port.`,
+      )
     if (isOtherAddress) return wrongDnsResult()
     if (probe.kind === 'handshake')
       return result(
@@ -159,6 +175,14 @@ export function diagnoseSite(
         `No response on port ${port}`,
         'The service has a Traefik route, but this swarm has no Traefik service. Set up Traefik on the Apps page.',
       )
+    const isPublishedPort = proxy === null && site.source === undefined
+    if (proxy === null && !site.isRunning)
+      return result(
+        isPublishedPort || isFirstStart ? 'warn' : 'bad',
+        'service',
+        'No running tasks',
+        `This address will respond once ${site.app} has a running task.`,
+      )
     if (probe.kind === 'stalled')
       return result(
         'bad',
@@ -166,15 +190,7 @@ export function diagnoseSite(
         'The request timed out',
         `${destination} accepted the connection, but ${site.app} did not respond. Check the app’s logs.`,
       )
-    const isPublishedPort = proxy === null && site.source === undefined
     const listener = proxy === null ? 'service' : 'proxy'
-    if (isPublishedPort && !site.isRunning)
-      return result(
-        'warn',
-        'service',
-        'No running tasks',
-        `This address will respond once ${site.app} has a running task.`,
-      )
     if (isPublishedPort && probe.kind === 'refused')
       return result('bad', 'service', ...explainRefusal(site, diagnostics, destination))
     if (probe.kind === 'refused')
@@ -184,21 +200,26 @@ export function diagnoseSite(
         `Nothing is listening on port ${port}`,
         `${destination} refused the connection. ${proxy?.name ?? site.app} may still be starting, or may publish other ports.`,
       )
+    const publicAddress = (node && getPublicAddress(node)) ?? address
     return result(
       'bad',
       listener,
       `No response on port ${port}`,
-      `${destination} ${probe.kind === 'silent' ? 'is not responding' : 'is unreachable'}. Check whether a firewall blocks the port.`,
+      isPrivateAddress(address) && publicAddress !== address
+        ? `${address} is the private address of ${destination}. From outside its network, use ${publicAddress}.`
+        : `${destination} ${probe.kind === 'silent' ? 'is not responding' : 'is unreachable'}. Check whether a firewall blocks the port.`,
     )
   }
 
   const { code, certificate: servedCertificate, isPlain404 } = probe
   // An address outside the swarm may be a router or load balancer that forwards to Traefik. Use the
   // certificate to tell: a forwarded request gets Traefik's certificate, but an unrelated server has its own.
+  const mayBeOurs =
+    mayBeNat && servedCertificate !== null && (isDefaultCertificate(servedCertificate) || proxy.staging)
   const isOtherServer =
     isOtherAddress &&
     (diagnostics.matchesOurCertificate === false ||
-      (diagnostics.matchesOurCertificate === null && servedCertificate?.trusted === false))
+      (diagnostics.matchesOurCertificate === null && servedCertificate?.trusted === false && !mayBeOurs))
   if (isOtherServer) return wrongDnsResult()
   const certificate =
     servedCertificate === null || isDefaultCertificate(servedCertificate)
@@ -222,7 +243,7 @@ export function diagnoseSite(
     )
   if (!site.isRunning && (code === 503 || isPlain404))
     return result(
-      'bad',
+      isFirstStart ? 'warn' : 'bad',
       'service',
       'No healthy tasks',
       'No task is running, or none has passed its health check yet.',
@@ -341,8 +362,3 @@ function explainNoResponse(
     `The app listens on ${listeners.length === 1 ? 'port' : 'ports'} ${others}. Change the app’s port setting, or configure the app to listen on $PORT.`,
   ]
 }
-
-const isPrivate = (address: string): boolean =>
-  /^(?:10\.|127\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.|f[cd])/i.test(
-    address,
-  )

@@ -65,6 +65,10 @@ export interface ProbeOptions {
 /** Prefers IPv4, because many networks resolve IPv6 addresses that they cannot reach. */
 export const resolveLocally = (host: string) => lookup(host, { order: 'ipv4first' })
 
+/** Returns null if the lookup times out. */
+export const resolveWithTimeout = (host: string, resolve: ProbeOptions['resolve'] = resolveLocally) =>
+  Promise.race([resolve(host), once(AbortSignal.timeout(TIMEOUT_MS), 'abort').then(() => null)])
+
 /** Whether the site itself responded without a server error. */
 export const isWorking = (probe: ProbeResult): boolean =>
   probe.kind === 'answer' && probe.code < 500 && !probe.isPlain404
@@ -72,7 +76,7 @@ export const isWorking = (probe: ProbeResult): boolean =>
 /** Sends one GET without credentials, and does not follow redirects. Rejects only if `signal` is aborted. */
 export async function probeSite(
   url: string,
-  { resolve = resolveLocally, at, connect, blocksLoopback = false }: ProbeOptions,
+  { resolve, at, connect, blocksLoopback = false }: ProbeOptions,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
   signal.throwIfAborted()
@@ -82,8 +86,7 @@ export async function probeSite(
   let address = at ?? name
   try {
     if (at === undefined && isDomain) {
-      const timeout = once(AbortSignal.timeout(TIMEOUT_MS), 'abort').then(() => null)
-      const found = await Promise.race([resolve(name), timeout])
+      const found = await resolveWithTimeout(name, resolve)
       if (found === null) return { kind: 'dns' }
       address = found.address
     }

@@ -6,11 +6,10 @@ import { resolveSshRoute } from '../../../core/ssh/sshRoute.ts'
 import type { CheckTools } from './checkSite.ts'
 import { probeSite } from './probeSite.ts'
 import { probeThroughSsh } from './probeThroughSsh.ts'
+import { findSshAddresses } from './findSshAddresses.ts'
 
-export function createCheckTools(
-  { deps, clusters, nodeConnections, transportDeps }: Core,
-  id: string,
-): CheckTools {
+export function createCheckTools(core: Core, id: string): CheckTools {
+  const { deps, clusters, nodeConnections, transportDeps } = core
   const isBehindBastion = async (): Promise<boolean> => {
     const { endpoint } = clusters.connection(id)
     if (endpoint.kind !== 'ssh') return false
@@ -21,6 +20,7 @@ export function createCheckTools(
   return {
     engine: (signal) => clusters.engine(id, signal),
     host: (nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),
+    sshAddresses: () => findSshAddresses(core, id),
     probe: async (site, signal, address) => {
       const { demo, endpoint } = clusters.connection(id)
       if (demo) return probeDemoSite(site, clusters.snapshot(id)?.info?.nodeAddress ?? '')

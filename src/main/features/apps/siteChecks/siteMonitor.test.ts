@@ -5,6 +5,7 @@ import { checkSite } from './checkSite.ts'
 import { listSites } from './listSites.ts'
 import type { ProbeResult } from './probeSite.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
+import type { Service } from '../../../../shared/model/service.ts'
 
 const { signal } = new AbortController()
 /** This address belongs to no node, which simulates a load balancer in front of the swarm. */
@@ -18,7 +19,7 @@ function withCertificate(ageDays: number, daysLeft: number): ProbeResult {
   return { ...ok, certificate: { ...names, validFrom: inDays(-ageDays), validTo: inDays(daysLeft) } }
 }
 
-function startMonitor(saved: Record<string, string> = {}, count = 1) {
+function startMonitor(saved: Record<string, string> = {}, count = 1, service: Partial<Service> = {}) {
   const state = sampleState({
     nodes: [sampleNode({})],
     services: [
@@ -26,6 +27,7 @@ function startMonitor(saved: Record<string, string> = {}, count = 1) {
         sampleService({
           id: `web${index || ''}`,
           labels: { 'traefik.http.routers.web.rule': 'Host(`a.test`)' },
+          ...service,
         }),
       ),
       sampleService({
@@ -50,7 +52,13 @@ function startMonitor(saved: Record<string, string> = {}, count = 1) {
     workingAddresses: { read: () => ({ ...saved }), write: (next) => void Object.assign(saved, next) },
     isReachable: async () => network.isOnline,
     check: (site, history) =>
-      checkSite(site, state, { probe, engine: unavailable, host: unavailable }, signal, history),
+      checkSite(
+        site,
+        state,
+        { probe, engine: unavailable, host: unavailable, sshAddresses: unavailable },
+        signal,
+        history,
+      ),
   })
   const read = () => ({ ...state, sites: sites.map((site) => monitor.describe(site)) })
   const respond = async (result: ProbeResult, seconds = 120) => {
@@ -154,4 +162,18 @@ test.each([
   // publish the result, evaluate the alert rules and group the alerts.
   await vi.advanceTimersByTimeAsync(160_000)
   expect(siteFindings(read())).toHaveLength(count)
+})
+
+test.each<ProbeResult>([
+  { kind: 'silent', address },
+  { ...ok, code: 503 },
+])('waits for the first task of a new site, but reports any other lack of tasks ($kind)', async (failure) => {
+  const start = (health: Service['health']) =>
+    startMonitor({}, 1, { running: 0, health, labels: { 'swarmdeck.check': 'http://a.test:81' } })
+  const { respond, read } = start('starting')
+  expect(await respond(failure)).toEqual([])
+  expect(read().sites).toMatchObject([{ state: 'pending', text: expect.stringMatching(/^No \w+ tasks$/) }])
+  await respond(ok)
+  expect(await respond(failure)).toEqual(['siteDown service web'])
+  expect(await start('degraded').respond(failure)).toEqual(['siteDown service web'])
 })

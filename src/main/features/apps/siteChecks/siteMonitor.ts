@@ -145,6 +145,8 @@ export class SiteMonitor {
       record.failures = 0
       return
     }
+    // A service that is still starting is neither up nor down.
+    if (status === 'warn' && check.cause === 'service') return markUnknown(record, check.text, check.hint)
     const isDown = status === 'bad'
     if (probe.kind !== 'answer') {
       if (!isDown) return markUnknown(record, check.text, check.hint)

@@ -87,6 +87,21 @@ $create --name traefik --entrypoint /traefik -p mode=host,published=443,target=4
     await expectUp(remote)
   })
 
+  it('counts a node’s SSH address as its own, although Docker reports another', async () => {
+    const address = addressOfNode(1).replace(/\d+$/, '201')
+    onNode1(`ip address add ${address}/32 dev lo
+iptables -t nat -I PREROUTING -d ${address} -p tcp --dport 443 -j REDIRECT --to-ports 1`)
+    const remote = await connectTestApp(
+      () => ({ ...sshTo(1), host: address }),
+      () => [{ host: address, port: 22, key: hostKeyOfNode(1) }],
+      false,
+      { siteChecks: { resolve: async () => ({ address }), intervalMs: 2000 } },
+    )
+    onTestFinished(async () => void (await remote.close()))
+    await waitFor(async () => expect((await listSites(remote))[0]?.state).toBe('down'))
+    expect((await listSites(remote))[0]?.hint).toContain('node1 refused the connection')
+  })
+
   it('raises and resolves one alert each for a 500, an expiring certificate and a stopped proxy', async () => {
     // Wait until no alert is active, because a site that started slowly may have raised one.
     await waitFor(async () =>
