@@ -58,6 +58,17 @@ const web = {
   Mode: { Replicated: { Replicas: 2 } },
 }
 
+it('removes the swap limit only together with the memory limit', async () => {
+  const Resources = { Limits: { MemoryBytes: 2 ** 30 }, SwapBytes: 0, MemorySwappiness: 10 }
+  const stored = await startEngineWith({ ...web, TaskTemplate: { ...web.TaskTemplate, Resources } })
+  await edit({ field: 'limits.memoryBytes', to: 2 ** 29 })
+  expect(stored.spec).toHaveProperty('TaskTemplate.Resources.SwapBytes', 0)
+  const { warnings } = await edit({ field: 'limits.memoryBytes', to: null })
+  expect(stored.spec).not.toHaveProperty('TaskTemplate.Resources.SwapBytes')
+  expect(stored.spec).toHaveProperty('TaskTemplate.Resources.MemorySwappiness', 10)
+  expect(warnings).toEqual([expect.stringContaining('swap limit')])
+})
+
 it('sends only the edited settings and can be undone', async () => {
   const stored = await startEngineWith(web)
   const { undo, action: recorded } = await edit(

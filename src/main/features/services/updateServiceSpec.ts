@@ -8,6 +8,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
 import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { recordOf } from '../../../shared/util/json.ts'
 
 export interface SpecChange {
   /**
@@ -44,7 +45,8 @@ export async function updateServiceSpec(
 ): Promise<ChangedService> {
   for (let attempt = 1; ; attempt += 1) {
     const before = await readService(engine, reference, signal)
-    const spec = preservePlacement(before.Spec, await change.apply(before))
+    const requested = preservePlacement(before.Spec, await change.apply(before))
+    const spec = dropUnusableSwapLimit(requested)
     const auth = getUpdateAuth(change.registryAuth, registryAuthSourceOf(before, imageOf(spec)))
     try {
       const result = await rawRequest(
@@ -59,7 +61,10 @@ export async function updateServiceSpec(
         },
         signal,
       )
-      return { before, warnings: updateResponse.safeParse(result).data?.Warnings ?? [] }
+      const warnings = updateResponse.safeParse(result).data?.Warnings ?? []
+      if (spec !== requested)
+        warnings.push('The swap limit was also removed, because it requires a memory limit.')
+      return { before, warnings }
     } catch (error) {
       if (!isOutOfSequence(error)) throw toSwarmError(error, `service ${before.Spec.Name}`)
       if (attempt === MAX_ATTEMPTS) {
@@ -72,6 +77,13 @@ export async function updateServiceSpec(
       await wait(20 * attempt * (1 + Math.random()), undefined, { signal })
     }
   }
+}
+
+/** Docker rejects a swap limit without a memory limit. */
+function dropUnusableSwapLimit(spec: RawSpec): RawSpec {
+  const { SwapBytes, ...Resources } = recordOf(spec.TaskTemplate['Resources'])
+  if (typeof SwapBytes !== 'number' || Number(recordOf(Resources['Limits'])['MemoryBytes']) > 0) return spec
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Resources } }
 }
 
 /**

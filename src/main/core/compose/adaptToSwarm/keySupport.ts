@@ -42,7 +42,7 @@ const refused = (reason: string, hint: string): UnsupportedKey => ({
   failsDeploy: true,
 })
 
-const basicLimitsReason = 'Swarm supports only basic CPU, memory and process limits.'
+const basicLimitsReason = 'Stack files support only basic CPU, memory and process limits.'
 const daemonSettingHint =
   'Set this option in the Docker daemon on the nodes that need it, and place the service on those nodes.'
 

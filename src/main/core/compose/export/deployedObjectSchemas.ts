@@ -139,7 +139,14 @@ export const liveService = z.looseObject({
     Labels: labelMap,
     TaskTemplate: z.looseObject({
       ContainerSpec: containerSpec.nullish(),
-      Resources: z.looseObject({ Limits: resources, Reservations: resources }).nullish(),
+      Resources: z
+        .looseObject({
+          Limits: resources,
+          Reservations: resources,
+          SwapBytes: z.number().nullish(),
+          MemorySwappiness: z.number().nullish(),
+        })
+        .nullish(),
       RestartPolicy: z
         .looseObject({
           Condition: text,

@@ -143,6 +143,7 @@ const exportLogging = ({ Spec }: LiveService): Tree | undefined =>
     : undefined
 
 function noteUnsupported({ notes }: ExportContext, service: LiveService, container: LiveContainer): void {
+  const { SwapBytes, MemorySwappiness } = service.Spec.TaskTemplate.Resources ?? {}
   const settings: readonly (readonly [unknown, string])[] = [
     [container.Privileges?.SELinuxContext, 'an SELinux context'],
     [container.Privileges?.Seccomp, 'a seccomp profile'],
@@ -151,6 +152,8 @@ function noteUnsupported({ notes }: ExportContext, service: LiveService, contain
     [container.Groups.length > 0, 'additional groups'],
     [(container.DNSConfig?.Options.length ?? 0) > 0, 'DNS options'],
     [container.OomScoreAdj !== 0, 'an OOM score'],
+    [typeof SwapBytes === 'number', 'a swap limit'],
+    [(MemorySwappiness ?? -1) >= 0, 'swappiness'],
     [container.Hosts.some((line) => line.split(/\s+/).length > 2), 'several host names for one address'],
   ]
   const unsupported = settings.flatMap(([isSet, label]) => (isSet ? [label] : []))

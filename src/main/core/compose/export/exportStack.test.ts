@@ -284,11 +284,15 @@ configs:
   })
 
   it('lists settings that a stack file cannot express', () => {
-    const unsupported = service('shop_web', {
-      Privileges: { NoNewPrivileges: true, Seccomp: { Mode: 'unconfined' } },
-      OomScoreAdj: 5,
-      Mounts: [{ Type: 'bind', Source: '/a', Target: '/b', BindOptions: { NonRecursive: true } }],
-    })
+    const unsupported = service(
+      'shop_web',
+      {
+        Privileges: { NoNewPrivileges: true, Seccomp: { Mode: 'unconfined' } },
+        OomScoreAdj: 5,
+        Mounts: [{ Type: 'bind', Source: '/a', Target: '/b', BindOptions: { NonRecursive: true } }],
+      },
+      { Resources: { Limits: { MemoryBytes: 2 ** 30 }, SwapBytes: 0, MemorySwappiness: 0 } },
+    )
     const job = service(
       'shop_job',
       {},
@@ -299,7 +303,7 @@ configs:
       exportStack(live({ services: [unsupported, job], pools: { ranges: [], size: 24 } })).notes,
     ).toEqual([
       'The job shop_job runs 2 of its 9 tasks at a time. When deployed from a file, the job will run all of its tasks at once.',
-      'Stack files do not support these settings of shop_web: a seccomp profile, no-new-privileges, an OOM score.',
+      'Stack files do not support these settings of shop_web: a seccomp profile, no-new-privileges, an OOM score, a swap limit, swappiness.',
       'shop_web mounts /b with options that stack files do not support: NonRecursive.',
     ])
   })
