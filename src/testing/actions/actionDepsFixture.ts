@@ -104,6 +104,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     nodeMetrics: () => [],
     unreachableNodes: () => new Set(),
     newestImage: unexpected('the newest version of an image'),
+    readHubDigest: async () => null,
     imageUses: { record: () => {}, list: () => [] },
     unlockKeys: {
       save: unexpected('a key to save'),

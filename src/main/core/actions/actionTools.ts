@@ -70,6 +70,11 @@ export interface ActionTools {
     options?: NewestImageOptions,
   ): Promise<string>
   /**
+   * Reads the digest of a Docker Hub tag without using up the pull limit. Returns null for any other
+   * reference, or if the request fails.
+   */
+  readHubDigest(image: string, signal: AbortSignal): Promise<string | null>
+  /**
    * Records temporary changes to replica counts, such as during a drain, so that the original counts can be
    * restored after a crash.
    */

@@ -23,6 +23,17 @@ it('explains where to save missing registry credentials', async () => {
   })
 })
 
+it('keeps the reason of a 404', async () => {
+  const message = 'no matching manifest for linux/amd64 in the manifest list entries'
+  fake = await fakeEngine(() => ({ status: 404, body: { message } }))
+  await expect(
+    pullImage(fake.engine, 'web:1', async () => null, new AbortController().signal),
+  ).rejects.toMatchObject({
+    message: `The image web:1 could not be pulled: ${message}`,
+    hint: expect.stringContaining('CPU architecture'),
+  })
+})
+
 it('succeeds if the stream reports no error', async () => {
   await pull({ status: 'Pulling from web' }, { status: 'Status: Downloaded newer image for web:1' })
 })

@@ -1,10 +1,11 @@
 import { AppError } from '../../../shared/errors.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Engine } from '../docker/engine.ts'
-import { engineRequest, parseJsonMessages } from '../docker/engineRequest.ts'
+import { getDockerMessage, parseJsonMessages, rawRequest } from '../docker/engineRequest.ts'
 import { getStreamError } from '../docker/streamError.ts'
 import { parseImage } from '../docker/imageReference.ts'
 import type { RegistryAuthProvider } from './credentials.ts'
+import { classifyPullFailure } from './pullFailure.ts'
+import { toAppError } from '../docker/toAppError.ts'
 
 /**
  * Sends POST /images/create. Reads the whole response, because Docker reports failures in the response body.
@@ -25,20 +26,27 @@ export async function pullImage(
     registryAuth: registryAuth ?? undefined,
     about: `image ${image}`,
   } as const
-  try {
-    const messages = parseJsonMessages(await engineRequest(engine, request, signal))
-    const failure = messages.map(getStreamError).find((each) => each !== null)
-    if (failure !== undefined) throw new Error(failure)
-  } catch (error) {
-    signal.throwIfAborted()
-    if (error instanceof AppError && error.code === 'link.lost') throw error
-    const reason = errorMessage(error)
-    const needsCredentials = registryAuth === null && /unauthorized|denied|no basic auth/i.test(reason)
-    throw new AppError('image.unresolved', `The image ${image} could not be pulled: ${reason}`, {
-      cause: error,
-      ...(needsCredentials
-        ? { hint: `Save credentials for ${parseImage(image).registry} in Settings ▸ Registries.` }
-        : {}),
+  const createError = (reason: string, cause?: unknown): AppError => {
+    const failure = classifyPullFailure(reason)
+    const hint =
+      failure?.kind === 'denied' && registryAuth === null
+        ? `Save credentials for ${parseImage(image).registry} in Settings ▸ Registries.`
+        : failure?.remedy
+    return new AppError('image.unresolved', `The image ${image} could not be pulled: ${reason}`, {
+      cause,
+      details: { engine: reason },
+      ...(hint !== undefined && { hint }),
     })
   }
+  // `engineRequest` would replace the message of a 404, which can also mean a missing platform or denied access.
+  const response = await rawRequest(engine, request, signal).catch((error: unknown) => {
+    signal.throwIfAborted()
+    const appError = toAppError(error, `Image ${image}`)
+    if (appError.code === 'link.lost') throw appError
+    throw createError(appError.code.startsWith('engine.') ? getDockerMessage(error) : appError.message, error)
+  })
+  const reason = parseJsonMessages(response)
+    .map(getStreamError)
+    .find((each) => each !== null)
+  if (reason !== undefined) throw createError(reason)
 }

@@ -6,6 +6,7 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
 import { toFamiliarImage, parseImage } from '../docker/imageReference.ts'
+import { classifyPullFailure } from './pullFailure.ts'
 
 export interface ResolvedImage {
   /** The image reference for the service spec: `name:tag@sha256:…`, or `name:tag` if the lookup failed. */
@@ -55,7 +56,8 @@ export async function resolveImage(
     return await lookUp(engine, image, registryAuth, signal)
   } catch (error) {
     signal.throwIfAborted()
-    const isRefused = AUTH_ERROR_PATTERN.test(errorMessage(error))
+    const kind = classifyPullFailure(errorMessage(error))?.kind
+    const isRefused = kind === 'denied'
     if (isRefused && registryAuth !== undefined) {
       const anonymous = await lookUp(engine, image, undefined, signal).catch(() => null)
       signal.throwIfAborted()
@@ -64,9 +66,7 @@ export async function resolveImage(
         ? { ...unresolvedImage(image, 'refused', `${reason}: ${errorMessage(error)}`), isLoginRefused: true }
         : { ...anonymous, isLoginRefused: true, warning: `${reason}, so ${image} was looked up anonymously.` }
     }
-    const isMissing =
-      (error instanceof AppError && error.code === 'engine.notFound') ||
-      NOT_FOUND_PATTERN.test(errorMessage(error))
+    const isMissing = (error instanceof AppError && error.code === 'engine.notFound') || kind === 'missing'
     if (isMissing || isRefused) {
       const missing = isMissing
         ? `${registry} has no image ${image}`
@@ -78,18 +78,6 @@ export async function resolveImage(
     return unresolvedImage(image, 'unreachable', errorMessage(error))
   }
 }
-
-/** Messages that registries and Docker return for wrong or missing credentials. */
-const AUTH_ERROR_PATTERN =
-  /unauthorized|authentication required|access denied|\bdenied:|no basic auth|incorrect username/i
-/**
- * Matches registry errors such as:
- * - `manifest unknown`
- * - `name unknown: repository name not known to registry`
- * - `docker.io/library/web:9: not found`
- */
-const NOT_FOUND_PATTERN =
-  /manifest unknown|name unknown|manifest for .* not found|no such manifest|not known to registry|:\S+: not found/i
 
 export const unresolvedImage = (
   image: string,

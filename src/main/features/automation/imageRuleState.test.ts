@@ -142,6 +142,27 @@ describe.each<Fields>([{ newest: 'build' }, {}])('a rule with %j', (fields) => {
     expect(current()).toBe(pinned('web:1.0', 'b'))
   })
 
+  test('uses up a Docker Hub pull only for an update', async () => {
+    let lookups = 0
+    duringLookup = () => void (lookups += 1)
+    const runWithBuild = (build: string) => {
+      registry['web:1.0'] = build
+      return runRule('converged', { readHubDigest: async () => digest(build) })
+    }
+    await runWithBuild('a')
+    expect(lookups).toBe(0)
+    await runWithBuild('b')
+    expect(current()).toBe(pinned('web:1.0', 'b'))
+    deploy(pinned('web:1.0', 'a'))
+    await runWithBuild('b')
+    expect([lookups, updates()]).toEqual([1, 1])
+  })
+
+  test('explains the pull limit', async () => {
+    registry['web:1.0'] = { status: 429, message: 'toomanyrequests: Too Many Requests' }
+    await expect(runRule()).rejects.toMatchObject({ hint: expect.stringContaining('pull limit') })
+  })
+
   test.each([
     [500, 'connection refused'],
     [404, 'manifest unknown'],

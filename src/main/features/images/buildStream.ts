@@ -13,6 +13,7 @@ import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import type { BuildProgress } from './buildProgress.ts'
 import type { BuildSession } from './buildSession.ts'
+import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
 const streamMessage = z.looseObject({
   stream: z.string().nullish(),
@@ -188,14 +189,19 @@ function buildError(reason: string, step: BuildProgress['failed'], node: string)
   const cause = (step.first ?? text).slice(0, 300).replace(/\.$/, '')
   const status = step.first === null ? undefined : /exit code: \d+/.exec(text)?.[0].replace(':', '')
   const failure = status === undefined ? 'failed' : `failed with ${status}`
+  const hint =
+    step.output.length === 0 ? findPullHint(text) : `Last output: ${step.output.join(' ⏎ ').slice(0, 400)}`
   return new AppError('build.failed', `${stepLabel} ${failure}: ${cause}.`, {
     details: { step: number, instruction, output: step.output },
-    ...(step.output.length === 0
-      ? /pull access denied|unauthorized|authorization failed|insufficient_scope/i.test(text)
-        ? { hint: 'Add credentials for the base image’s registry in Settings ▸ Registries.' }
-        : {}
-      : { hint: `Last output: ${step.output.join(' ⏎ ').slice(0, 400)}` }),
+    ...(hint !== undefined && { hint }),
   })
+}
+
+function findPullHint(text: string): string | undefined {
+  const kind = classifyPullFailure(text)?.kind
+  return kind === 'denied' || kind === 'rateLimit'
+    ? 'Add credentials for the base image’s registry in Settings ▸ Registries.'
+    : undefined
 }
 
 /** Returns an error if a base image's registry was unreachable, and null for any other failure. */
@@ -208,12 +214,15 @@ function registryFailure(text: string, node: string): AppError | null {
   const subject = node.replace(/^the /, 'The ')
   const unreachable = (message: string, hint: string): AppError =>
     new AppError('registry.unreachable', message, { hint, details: { said: text } })
-  if (/no such host|lookup .*(?:misbehaving|timeout|refused)|name resolution/.test(cause))
+  const failure = classifyPullFailure(cause)
+  if (failure?.kind === 'plainHttp')
+    return unreachable(`${subject} cannot pull from ${registry}: ${failure.cause}.`, failure.remedy)
+  if (failure?.kind === 'dns')
     return unreachable(
       `${subject} cannot resolve ${registry}.`,
       `The build needs a base image from this registry. Check DNS on ${node}: getent hosts ${registry.replace(/:\d+$/, '')}`,
     )
-  if (/x509|certificate|HTTP response to HTTPS/.test(cause))
+  if (failure?.kind === 'certificate')
     return unreachable(
       `${subject} does not trust ${registry}: ${cause.replace(/^.*(?:tls: |x509: )/s, '')}.`,
       `Save the registry’s CA certificate as /etc/docker/certs.d/${registry}/ca.crt on ${node}.`,

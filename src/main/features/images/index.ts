@@ -60,9 +60,16 @@ export function createImagesFeature(
       ...tools,
       context: (id) => contexts.get(id),
     })),
-    tools: () => ({
+    tools: (connection: ActionTools['connection']) => ({
       imageUses: uses,
       imageRegistry: () => (registry ??= createImageRegistry(join(deps.dataDir, 'images'))),
+      readHubDigest: async (image: string, signal: AbortSignal) => {
+        const { tag, digest, ...repository } = parseImage(image)
+        if (repository.registry !== 'docker.io' || digest !== null || clusters.connection(connection.id).demo)
+          return null
+        const credentials = decodeRegistryAuth(await getRegistryAuth(image))
+        return reader.digest(repository, tag ?? 'latest', credentials, signal).catch(() => null)
+      },
       newestImage: async (
         image: string,
         step: 'patch' | 'minor',

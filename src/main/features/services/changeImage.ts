@@ -20,6 +20,7 @@ import type { ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { checkAutoRollback } from './checkAutoRollback.ts'
+import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
 export type ImageAction = ActionOf<'service.image'>
 
@@ -93,7 +94,7 @@ function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): voi
     'image.unresolved',
     `${before.Name} was not updated, because ${image} could not be looked up: ${failure.reason}`,
     {
-      hint: `Try again when the image is available in the registry. If the nodes already have the image, run: docker service update --no-resolve-image --image ${image} ${before.Name}`,
+      hint: `${classifyPullFailure(failure.reason)?.remedy ?? 'Try again when the image is available in the registry.'} If the nodes already have the image, run: docker service update --no-resolve-image --image ${image} ${before.Name}`,
     },
   )
 }
@@ -241,6 +242,13 @@ async function runAsRule(
   const current = imageOf(spec)
   const observed = recordExternalImageChange(requested, service, tools.imageRule)
   const action = await withTargetImage(observed, spec, context)
+  // Docker Hub counts the engine's lookup as a pull, so first try to rule out an update without it.
+  const digest = await tools.readHubDigest(action.image, signal)
+  if (digest !== null) {
+    const candidate = { image: `${toFamiliarImage(action.image)}@${digest}` }
+    const reason = await findReasonToSkip(observed, service, candidate, context)
+    if (reason !== null) return unchangedResult(action, service, reason)
+  }
   const prepared = await prepareImage(engine, action, tools.logins, signal)
   const reason = await findReasonToSkip(observed, service, prepared.resolved, context)
   if (reason !== null) return unchangedResult(action, service, reason)

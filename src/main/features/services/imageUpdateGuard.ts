@@ -13,6 +13,7 @@ import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import type { ImageRule } from '../../core/actions/actionTools.ts'
 import { checkMajorVersion } from './databaseVersionGuard.ts'
 import { isLive } from './servicePreviewContext.ts'
+import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
 type ImageAction = ActionOf<'service.image'>
 
@@ -79,7 +80,7 @@ function wouldRevertRelease(
 export async function findReasonToSkip(
   action: ImageAction,
   service: RawService,
-  { image, failure }: ResolvedImage,
+  { image, failure }: Pick<ResolvedImage, 'image' | 'failure'>,
   context: ActionContext,
 ): Promise<string | null> {
   const { Name: name } = service.Spec
@@ -87,16 +88,17 @@ export async function findReasonToSkip(
   const normalized = normalizeService(service)
   const state = service.UpdateStatus?.State ?? ''
   const isExcluded = action.except?.some((entry) => matches(entry, image)) === true
-  if (failure !== undefined)
+  if (failure !== undefined) {
+    const hint =
+      failure.kind === 'refused'
+        ? 'Save credentials for the registry in Settings ▸ Registries. Swarmdeck cannot read the credentials that Docker stores for the service.'
+        : classifyPullFailure(failure.reason)?.remedy
     throw new AppError(
       'image.unresolved',
       `${name} was not updated, because ${withoutDigest(image)} could not be looked up: ${failure.reason}`,
-      failure.kind === 'refused'
-        ? {
-            hint: 'Save credentials for the registry in Settings ▸ Registries. Swarmdeck cannot read the credentials that Docker stores for the service.',
-          }
-        : {},
+      hint === undefined ? {} : { hint },
     )
+  }
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
     // A paused update is not always a failure: Docker also pauses when a one-off task exits normally. Fail
     // only for a long-running service, or for an image that was rejected earlier.

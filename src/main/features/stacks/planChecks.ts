@@ -16,6 +16,7 @@ import type { DesiredService } from './pendingPlans.ts'
 import { getPath, listOf, numberOf, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
 import { getCredentialSource } from './serviceRegistryCredentials.ts'
 import type { LiveRevisions } from './runningRevisions.ts'
+import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
 const createFinding = (
   severity: PlanFinding['severity'],
@@ -148,7 +149,8 @@ export function findImageProblems(
         warning,
         restarts
           ? 'The service’s tasks will restart, as they would with docker stack deploy. To keep the current image, choose “Resolve changed images”.'
-          : 'Check the image name, the registry and your credentials.',
+          : (classifyPullFailure(warning)?.remedy ??
+              'Check the image name, the registry and your credentials.'),
       ),
     ]
   })

@@ -47,7 +47,7 @@ describe('why a service is unhealthy', () => {
     ['No such image: registry.lab:5000/nope:9.9', 'The image cannot be pulled: web:1.0'],
     [
       'pull access denied for web, repository does not exist or may require docker login',
-      'The image cannot be pulled: web:1.0',
+      'The image web:1.0 cannot be pulled on alpha: the registry denied access',
     ],
     [
       'task: non-zero exit (137): dockerexec: unhealthy container',
@@ -127,4 +127,10 @@ describe('why a service is unhealthy', () => {
 
 it('explains an illegal instruction with missing processor features', () => {
   expect(remedyFor({ error: 'task: non-zero exit (132)', phase: 'failed', exitCode: 132 })).toContain('AVX')
+})
+
+it('advises waiting if the pull limit was reached', () => {
+  expect(remedyFor({ error: 'toomanyrequests: Too Many Requests', phase: 'failed', exitCode: null })).toMatch(
+    /^Wait/,
+  )
 })

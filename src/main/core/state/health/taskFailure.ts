@@ -4,6 +4,7 @@ import type { Task } from '../../../../shared/model/task.ts'
 import { parseMountFailure, mountRemedy } from './mountFailure.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
 import { isPoolOverlapError } from '../../../../shared/network/subnets.ts'
+import { classifyPullFailure, isPullFailure } from '../../images/pullFailure.ts'
 
 export interface FailureContext {
   /** The hostname of the task's node, if known. */
@@ -22,7 +23,13 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
   const error = task.error ?? ''
   const onNode = node === null ? '' : ` on ${node}`
   if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops the container'
-  if (isPullFailure(error)) return `The image cannot be pulled: ${withoutDigest(task.image)}`
+  if (isPullFailure(error)) {
+    const image = withoutDigest(task.image)
+    const cause = classifyPullFailure(error)?.cause
+    return cause === undefined
+      ? `The image cannot be pulled: ${image}`
+      : `The image ${image} cannot be pulled${onNode}: ${cause}`
+  }
   if (isPoolOverlapError(error)) return `The service’s network overlaps a local Docker network${onNode}`
 
   const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
@@ -133,7 +140,10 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
     return 'Run the health check in the container to see its output, or set a longer start period.'
   }
   if (isPullFailure(error)) {
-    return 'Check the image name and tag, and that the nodes can pull the image. A private registry needs credentials.'
+    return (
+      classifyPullFailure(error)?.remedy ??
+      'Check the image name and tag. A private registry needs credentials. To see the cause, pull the image on the Images page.'
+    )
   }
   if (/port is already allocated|address already in use|failed to bind host port/i.test(error)) {
     return 'Publish a different port, or stop the process that uses this port.'
@@ -154,8 +164,3 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
   if (/non-zero exit|^$/.test(error)) return 'Check the task’s last log lines to see why it exited.'
   return mountRemedy(error) ?? 'Correct this setting and update the service.'
 }
-
-const isPullFailure = (error: string): boolean =>
-  /no such image|pull access denied|manifest (?:for|unknown)|repository does not exist|failed to resolve reference|error pulling image|no matching manifest|(?:pull|image).*(?:unauthorized|not found)/i.test(
-    error,
-  )

@@ -35,6 +35,7 @@ import {
 } from './testScript.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { isPullFailure } from '../../../core/images/pullFailure.ts'
 
 export interface ShareTestDeps {
   readonly engine: Engine
@@ -184,7 +185,7 @@ export async function* testShare(
         portJob,
         limits.portMs,
         async (task) => {
-          if (task.state !== 'complete' && isImageError(task)) {
+          if (task.state !== 'complete' && isPullFailure(task.error)) {
             recordOutcome(task.nodeId, 'no-image', { engine: task.error })
             return
           }
@@ -277,7 +278,7 @@ export async function* testShare(
     const failure = parseMountFailure(task.error)
     if (failure !== null)
       recordOutcome(task.nodeId, failure.outcome, { cause: failure.cause, engine: task.error })
-    else if (isImageError(task)) recordOutcome(task.nodeId, 'no-image', { engine: task.error })
+    else if (isPullFailure(task.error)) recordOutcome(task.nodeId, 'no-image', { engine: task.error })
     else
       recordOutcome(task.nodeId, 'failed', {
         cause: 'the test container did not run',
@@ -302,11 +303,6 @@ export async function* testShare(
     ]
   }
 }
-
-const isImageError = ({ error }: JobTask): boolean =>
-  /no such image|pull access denied|manifest|repository does not exist|not found: manifest|pulling image/i.test(
-    error,
-  )
 
 function describeTaskState({ state, message }: JobTask): string {
   if (state === 'preparing') return 'Preparing the image and volume'

@@ -8,6 +8,7 @@ import { list, parseList, parseRecord, text } from '../../../../core/docker/fiel
 import { serveScript } from './overlayTestScript.ts'
 import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
 import { isPoolOverlapError } from '../../../../../shared/network/subnets.ts'
+import { classifyPullFailure, isPullFailure } from '../../../../core/images/pullFailure.ts'
 
 /** Label used to find services and networks left behind by an interrupted test. */
 export const verifyLabel = 'swarmdeck.verify'
@@ -137,7 +138,7 @@ export async function waitForTestTasks(
         throw createStartError(
           name,
           image,
-          isMissingImage(failed) ? await options.explainPullFailure(nodeId) : null,
+          isPullFailure(failed) ? await options.explainPullFailure(nodeId) : null,
           failed,
         )
     }
@@ -190,12 +191,12 @@ function findRepeatedFailure(tasks: readonly TaskRecord[]): string | null {
   return failed.at(-1)?.Status.Err ?? ''
 }
 
-const isMissingImage = (message: string): boolean =>
-  /no such image|pull access denied|manifest|not found|pulling/i.test(message)
-
 function createStartError(name: string, image: string, reason: string | null, message: string): AppError {
-  if (isMissingImage(message)) {
-    return new AppError('image.unresolved', `${name} cannot pull the image ${image}: ${reason ?? message}.`, {
+  if (isPullFailure(message)) {
+    const engine = reason ?? message
+    const cause = classifyPullFailure(engine)?.cause ?? engine.replace(/\.$/, '')
+    return new AppError('image.unresolved', `${name} cannot pull the image ${image}: ${cause}.`, {
+      details: { engine },
       hint: 'Fix the problem on the node and try again, or choose another image under “Advanced”. The image must include sh, nc and httpd.',
     })
   }
