@@ -137,9 +137,10 @@ export function diagnoseSite(
     proxy !== null &&
     address !== site.workingAddress &&
     !proxy.nodes.some((proxyNode) => hasAddress(proxyNode, address))
-  // If a Traefik node's public address is unknown, the domain may well point to that node.
+  // If a Traefik node's public address is unknown, a new domain may well point to that node.
   const mayBeNat =
     isOtherAddress &&
+    !site.workingAddress &&
     node === undefined &&
     !isPrivateAddress(address) &&
     proxy.nodes.some((proxyNode) => getPublicAddress(proxyNode) === undefined)
