@@ -26,7 +26,7 @@ test(
 
     const second = setup.server('node2')
     await expect(second.getByRole('checkbox', { name: /^Start Docker/ })).toBeChecked(longTimeout)
-    const port = second.getByRole('checkbox', { name: /^Open 4789\/udp on node2/ })
+    const port = second.getByRole('checkbox', { name: /^Open the swarm ports on node2/ })
     await expect(port).toBeChecked(longTimeout)
     const leave = setup.server('node1').getByRole('checkbox', { name: /^Leave that swarm/ })
     await expect(leave).not.toBeChecked()
@@ -46,7 +46,7 @@ test(
     await setup.expectReady()
     expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
     expect(await machines.exec('node2', 'iptables', '-S', 'INPUT')).toMatch(
-      /--dport 4789 -j ACCEPT[\s\S]*-j DROP/,
+      /--dport 4789 .*-j ACCEPT[\s\S]*-j DROP/,
     )
   },
 )

@@ -211,7 +211,7 @@ export const openPort = describeAction(
   z.object({
     kind: z.literal('node.openPort'),
     node: reference,
-    port: z.string().regex(/^\d{1,5}\/(tcp|udp)$/, 'Enter a port, such as 4789/udp.'),
+    port: z.string().regex(/^(\d{1,5}\/(tcp|udp)|esp)$/, 'Enter a port, such as 4789/udp, or esp.'),
     /** Keeps the port open after a reboot. */
     lasting: z.boolean().default(false),
   }),

@@ -142,7 +142,7 @@ export const machineCheck = z.object({
 })
 export type MachineCheck = z.infer<typeof machineCheck>
 
-export const reachPort = z.enum(['manage', 'gossipTcp', 'gossipUdp', 'data'])
+export const reachPort = z.enum(['manage', 'gossipTcp', 'gossipUdp', 'data', 'esp'])
 export type ReachPort = z.infer<typeof reachPort>
 
 /** Whether one server can reach another on one of the swarm ports. */
@@ -150,7 +150,7 @@ export const reachProbe = z.object({
   from: z.string(),
   to: z.string(),
   port: reachPort,
-  /** For example, `4789/udp`. */
+  /** For example, `4789/udp` or `esp`. */
   label: z.string(),
   state: z.enum(['waiting', 'probing', 'open', 'blocked', 'unknown']),
   sent: z.number().int(),

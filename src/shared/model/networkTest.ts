@@ -83,6 +83,9 @@ export const networkState = z.object({
 })
 export type NetworkState = z.infer<typeof networkState>
 
+/** Converts `4789/udp` to `UDP 4789`, and `esp` to `ESP`. */
+export const formatTraffic = (label: string): string => label.toUpperCase().split('/').toReversed().join(' ')
+
 const letters = { o: 'open', x: 'blocked', '?': 'unknown', '-': 'waiting' } as const
 export type RouteState = (typeof letters)[keyof typeof letters]
 

@@ -46,6 +46,7 @@ export const sampleFinding = (overrides: Partial<Finding> = {}): Finding => ({
 const labels: Readonly<Record<ReachPort, string>> = {
   manage: '2377/tcp',
   gossipTcp: '7946/tcp',
+  esp: 'esp',
   gossipUdp: '7946/udp',
   data: '4789/udp',
 }

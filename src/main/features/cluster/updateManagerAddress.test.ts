@@ -41,7 +41,7 @@ async function createRestoredSwarm(worker: boolean) {
   const host = fakeHost({ engine: on.engine, run: () => ({}) })
   const tools = toolsWith({
     clusterState: async () => on.tools.state(),
-    nodeHost: async () => host,
+    nodeHost: async (id) => (id === 'id-node2' ? host : fakeHost({ engine: on.engine })),
     connectedHost: async () => host,
   })
   return { on, host, accepted: runAction(renewal, { engine: on.engine, tools, signal: never }) }
@@ -83,9 +83,10 @@ it('temporarily promotes a worker, adds a redirect, then demotes and promotes th
   ])
   expect(roles(fixture.on)).toEqual(['manager', 'worker'])
   const scripts = fixture.host.ran.map(({ script }) => script)
-  expect(scripts).toHaveLength(3)
+  expect(scripts).toHaveLength(4)
   expect(scripts[1]).toContain('-I OUTPUT -p tcp -d 10.0.0.1 --dport 2377')
-  expect(scripts[2]).toContain('-D OUTPUT -p tcp -d 10.0.0.1 --dport 2377')
+  expect(scripts[2]).toContain('ufw status')
+  expect(scripts[3]).toContain('-D OUTPUT -p tcp -d 10.0.0.1 --dport 2377')
   expect(fixture.host.ran.every(({ asRoot }) => asRoot)).toBe(true)
 })
 

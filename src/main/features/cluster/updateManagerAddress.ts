@@ -21,7 +21,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import { hostOf } from '../../core/state/savedSwarmAddresses.ts'
-import { changeRoleWithRetry, describeRoleEffects } from '../nodes/index.ts'
+import { changeRoleWithRetry, preparePromotion, describeRoleEffects } from '../nodes/index.ts'
 import {
   removeRedirectScript,
   addRedirectScript,
@@ -152,7 +152,7 @@ const ROLE_TIMEOUT_MS = 120_000
 
 function createRenewSteps(
   { old, connected, helper, isTemporary }: RenewContext,
-  { nodeHost, connectedHost }: Pick<ActionTools, 'nodeHost' | 'connectedHost'>,
+  { nodeHost, connectedHost, clusterState }: Pick<ActionTools, 'nodeHost' | 'connectedHost' | 'clusterState'>,
 ): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
   const { name } = old
   const manager = { id: old.nodeId, hostname: name }
@@ -187,6 +187,8 @@ function createRenewSteps(
   const promoteHelper: Step = {
     title: `Promote ${helper.hostname}`,
     async *run(tools, signal) {
+      const engine = await toolsFor(manager.id, tools).engine(signal)
+      await preparePromotion(engine, { nodeId: helper.id, force: false }, { nodeHost, clusterState }, signal)
       progress.raised = true
       return yield* changeRole(toolsFor(manager.id, tools), helper, 'manager', signal)
     },

@@ -27,7 +27,7 @@ import { findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.
 import { mergeLabels, setAvailability, setLabels } from './updateNode.ts'
 import { assertNoFloatingDatabaseTags } from '../services/index.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
-import { hasRestrictedPorts } from './network/firewall/nodeRemovalSteps.ts'
+import { mayHaveFirewallRules } from './network/firewall/nodeRemovalSteps.ts'
 import { restrictPorts, unrestrictPorts } from './network/firewall/portRestrictionActions.ts'
 
 async function readNodeContext(
@@ -118,7 +118,7 @@ const role = defineAction<'node.role'>({
       checkPromotion(engine, action, tools, signal),
       checkDemotion(engine, action, tools, signal),
     ])
-    return changeRole(engine, action, signal)
+    return changeRole(engine, action, tools, signal)
   },
 })
 
@@ -143,9 +143,9 @@ const remove = defineAction<'node.remove'>({
       nodeContext.node.id === connectedNodeId
         ? null
         : await checkReachabilityForLeave(tools, nodeContext.node, signal)
-    const isRestricted = await hasRestrictedPorts(nodeContext.node, reachability, tools, signal)
+    const mayHaveRules = await mayHaveFirewallRules(nodeContext.node, reachability, tools, signal)
     return runInSlices(
-      nodeRemovalPreview(action, { ...nodeContext, connected: connectedNodeId }, reachability, isRestricted),
+      nodeRemovalPreview(action, { ...nodeContext, connected: connectedNodeId }, reachability, mayHaveRules),
     )
   },
   run: async (action, context) => {

@@ -6,6 +6,8 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { preparePromotion } from './network/firewall/preparePromotion.ts'
 import { staleValueError } from '../services/index.ts'
 import { getDockerMessage } from '../../core/docker/engineRequest.ts'
 import { getNodeCommands } from './nodeCommands.ts'
@@ -19,11 +21,13 @@ import { pause } from '../../../shared/util/pause.ts'
 /**
  * Throws AppError `engine.conflict` if the role no longer matches `from`.
  * Throws AppError `swarm.quorumAtRisk` if a demotion without `force` would break quorum, or if Docker refuses it.
+ * Throws the same error if the managers cannot reach a node that is promoted without `force`.
  * Throws AppError `swarm.lastManager` if the node is the last manager.
  */
 export async function changeRole(
   engine: Engine,
   action: RoleAction,
+  tools: Pick<ActionTools, 'nodeHost' | 'clusterState'>,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const { role, from, force } = action
@@ -50,10 +54,14 @@ export async function changeRole(
     await waitForManagers(engine, id, signal)
     await guardDemotion(engine, node, force, signal)
   }
+  const firewall =
+    role === 'manager' ? await preparePromotion(engine, { nodeId: id, force }, tools, signal) : null
   await writeRole(engine, node, role, node.role, signal)
   const connected = membership.nodeId === id
   return {
     ...common,
+    warnings: firewall?.warnings ?? [],
+    commands: [...(firewall?.commands ?? []), ...common.commands],
     follow: { kind: 'roleSettles', nodeId: id, role, connected },
     // Offer no undo if Swarmdeck is connected through the demoted node. As a worker, that node cannot handle
     // a promotion request.

@@ -35,7 +35,6 @@ export {
   formatLine,
   getKnownAddresses,
   readAllowList,
-  revokeServers,
   runFirewallScript,
   runOnNodes,
   type GetNodeHost,
@@ -43,7 +42,10 @@ export {
 export { applyPortRestriction } from './network/firewall/applyPortRestriction.ts'
 export { planPortRestriction } from './network/firewall/planPortRestriction.ts'
 export { findExposedSwarmPorts, type SwarmPortStatus } from './network/firewall/findExposedSwarmPorts.ts'
-export { removeRulesAfterLeave } from './network/firewall/nodeRemovalSteps.ts'
+export { removeRulesAfterLeave, revokeServers } from './network/firewall/revokeServers.ts'
+export { applySwarmRules, toSwarmMember } from './network/firewall/applySwarmRules.ts'
+export { getServerFixId } from './network/firewall/firewallFixes.ts'
+export { preparePromotion } from './network/firewall/preparePromotion.ts'
 export {
   allowListPath,
   formatScriptCommand,

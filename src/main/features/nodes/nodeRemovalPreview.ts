@@ -17,7 +17,7 @@ export function* nodeRemovalPreview(
   action: RemoveAction,
   context: DrainContext & RemoveContext,
   reachability: NodeReachability | null,
-  hasRestrictedPorts = false,
+  mayHaveFirewallRules = false,
 ): SliceableWork<PreviewBody> {
   const { node, nodes } = context
   const { hostname } = node
@@ -37,14 +37,8 @@ export function* nodeRemovalPreview(
         ? [...describeDrain(node, drainPlan, null), ...describeLastActiveNodes(context, context.together)]
         : []),
       ...describeLeave(hostname, plan, reachability),
-      ...(hasRestrictedPorts
-        ? [
-            consequence(
-              'ok',
-              `The other nodes’ firewalls will no longer allow ${hostname} to reach the swarm ports.`,
-              'If the node leaves the swarm, Swarmdeck will also remove the swarm port rules from the node’s firewall.',
-            ),
-          ]
+      ...(mayHaveFirewallRules
+        ? [consequence('ok', `Swarmdeck will delete any firewall rules that it added for ${hostname}.`)]
         : []),
       consequence(
         'ok',

@@ -139,7 +139,7 @@ test('warns when promoting a down node or adding an eighth manager', () => {
   expect(previewLines('manager', createContext(1, 'worker1', { nodes: down }))[1]).toMatch(
     /^worker1 is down\./,
   )
-  expect(previewLines('manager', createContext(7, 'worker1'))[2]).toMatch(/^More than 7 managers/)
+  expect(previewLines('manager', createContext(7, 'worker1')).at(-1)).toMatch(/^More than 7 managers/)
 })
 
 test('lists the effects on services with role constraints', () => {

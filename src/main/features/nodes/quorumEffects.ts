@@ -89,7 +89,11 @@ export function describeQuorumAfterPromotion(node: SwarmNode, nodes: Iterable<Sw
           consequence(
             'hold',
             `${node.hostname} will get a full copy of the swarm’s state.`,
-            'The state includes secrets and join tokens. The other managers must be able to reach the node on 2377/tcp.',
+            'The state includes secrets and join tokens.',
+          ),
+          consequence(
+            'hold',
+            'If a manager’s firewall blocks the swarm ports, Swarmdeck will open them to the other nodes.',
           ),
         ]
       : [

@@ -16,7 +16,7 @@ import { checkReachabilityForLeave } from './reachability.ts'
 import { removeCommands } from './nodeRemovalPreview.ts'
 import { planRemoval, type RemoveAction } from './nodeRemovalPlan.ts'
 import { waitUntilDownStep, demoteStep, drainStep, leaveStep, removeStep } from './nodeRemovalSteps.ts'
-import { hasRestrictedPorts, removeRulesStep, revokeNodeStep } from './network/firewall/nodeRemovalSteps.ts'
+import { mayHaveFirewallRules, removeRulesStep, revokeNodeStep } from './network/firewall/nodeRemovalSteps.ts'
 
 /**
  * Prepares the steps of the removal. Nothing changes until the caller runs them. Errors from `planRemoval`
@@ -39,7 +39,7 @@ export async function removeNode(
   const plan = planRemoval(action, { ...context, connected }, reachability)
   if (plan.demote)
     await checkDemotion(engine, { role: 'worker', node: id, force: action.force }, tools, signal)
-  const isRestricted = await hasRestrictedPorts(node, reachability, tools, signal)
+  const mayHaveRules = await mayHaveFirewallRules(node, reachability, tools, signal)
   const status: NodeOperationStatus = { summary: `${hostname} is still in the swarm` }
   const steps: Step[] = [
     ...(plan.demote ? [demoteStep(node, action.force, status)] : []),
@@ -52,12 +52,12 @@ export async function removeNode(
     ...(plan.leave === 'told'
       ? [
           leaveStep(node, tools, action.force, status),
-          ...(isRestricted ? [removeRulesStep(node, tools)] : []),
+          ...(mayHaveRules ? [removeRulesStep(node, tools)] : []),
           waitUntilDownStep(node, status),
         ]
       : []),
     removeStep(node, action.force, plan, status),
-    ...(isRestricted ? [revokeNodeStep(node, tools)] : []),
+    ...(mayHaveRules ? [revokeNodeStep(node, tools, status)] : []),
   ].map((step) => tolerateRemovedNode(step, hostname, status))
   const summaries = { done: () => status.summary, describeState: () => describeStatus(status) }
   return {

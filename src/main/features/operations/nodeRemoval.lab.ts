@@ -116,7 +116,7 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     await lab.runToEnd({ kind: 'node.role', node: 'node2', role: 'manager' })
     const done = await lab.runToEnd({ kind: 'node.remove', node: 'node2' })
     expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
-    expect(done.steps.map(({ state }) => state)).toEqual(Array(6).fill('done'))
+    expect(done.steps.map(({ state }) => state)).toEqual(Array(8).fill('done'))
     expect(done.commands[0]).toBe('docker node demote node2')
     expect(names()).toEqual(['node1', 'node3'])
     expect(swarmOn(2)).toBe('inactive')

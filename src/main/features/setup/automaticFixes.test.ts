@@ -1,4 +1,4 @@
-import { beforeEach, expect, it } from 'vitest'
+import { beforeEach, expect, it, vi } from 'vitest'
 import { errorResponse } from '../../../testing/engine/fakeEngine.ts'
 import type { Finding, Remedy } from '../../../shared/model/setup.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
@@ -28,7 +28,11 @@ const found: Finding[] = [
     text: 'Docker is missing',
     remedies: [remedy('install', { keep: ['keep it'] }), remedy('another')],
   }),
-  finding({ about: 'clock', severity: 'warning', remedies: [remedy('wipe', { destructive: true })] }),
+  finding({
+    about: 'clock',
+    severity: 'warning',
+    remedies: [remedy('wipe', { destructive: true, commands: ['usermod -aG docker ana'] })],
+  }),
 ]
 
 let env: SetupTestEnv
@@ -72,7 +76,7 @@ it('blocks the run if a required fix is deselected', async () => {
   expect(notReady?.message).toBe('m2: Docker is missing.')
 })
 
-it('applies fixes first, logs their output and does not repeat them on resume', async () => {
+it('applies fixes first, logs their output and neither reports their problems nor repeats them afterward', async () => {
   env.machines.machine('m2').fault = {
     path: /^POST \/swarm\/join/,
     response: errorResponse(500, 'disk on fire'),
@@ -81,8 +85,19 @@ it('applies fixes first, logs their output and does not repeat them on resume', 
   expect(first.operation.steps[0]).toMatchObject({ title: 'Do install on m2', state: 'done' })
   expect(first.operation.log.map(({ text }) => text)).toContain('Unpacking docker.io')
   expect(scripts).toEqual(['set -e\nsudo install\ntrue'])
+  expect(first.setup.checks[1]?.findings.map(({ about }) => about)).toEqual(['clock', 'reachability'])
   const next = await runSetup(app, id)
   expect([next.setup.state, next.operation.steps[0]?.title]).toEqual(['done', 'Check all servers'])
+})
+
+it.each([
+  ['no fix', false, []],
+  ['a fix', true, ['m2']],
+])('logs in again only as needed if %s changes the user’s groups', async (_, isSelected, logins) => {
+  await app.setups.change(id, { repairs: { 'm2/wipe': isSelected } })
+  const openHost = vi.spyOn(env.machines, 'host')
+  await runSetup(app, id)
+  expect(openHost.mock.calls.map(([name]) => name).filter((name) => name === 'm2')).toEqual(logins)
 })
 
 it('makes no swarm changes if a fix fails', async () => {

@@ -10,7 +10,7 @@ import {
 
 /**
  * Offers only the first fix that Swarmdeck can run, because the fixes for a problem are usually alternatives.
- * Connectivity problems are the exception: all of their fixes are needed to open the blocked ports.
+ * Connectivity problems are the exception: they need the fix of each server that blocks a port.
  */
 const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
   if (severity === 'fine') return []
@@ -25,6 +25,15 @@ export function isRepaired(finding: Finding, repairs: readonly Repair[]): boolea
   const ids = offeredRemedies(finding).map(idOf)
   return ids.length > 0 && ids.every((each) => repairs.some(({ id, chosen }) => id === each && chosen))
 }
+
+/** Omits the problems whose fixes have all been applied since the check. */
+export const withoutFixedFindings = (check: MachineCheck, appliedIds: ReadonlySet<string>): MachineCheck => ({
+  ...check,
+  findings: check.findings.filter((finding) => {
+    const ids = offeredRemedies(finding).map(idOf)
+    return ids.length === 0 || !ids.every((id) => appliedIds.has(id))
+  }),
+})
 
 /** Lists each fix once, even if the checks of several servers suggest it. */
 export function repairsOf(

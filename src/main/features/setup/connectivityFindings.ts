@@ -9,6 +9,7 @@ const blockedPortReasons: Readonly<Record<ReachPort, string>> = {
   gossipUdp:
     'Nodes use this port to discover each other. Without it, overlay networks and service discovery fail.',
   data: 'Overlay networks would silently drop packets between these servers.',
+  esp: 'Encrypted overlay networks would drop packets between these servers.',
 }
 /** Sorted by the harm of blocking the port, most serious first. */
 const portsBySeverity: readonly ReachPort[] = ['manage', 'data', 'gossipTcp', 'gossipUdp']

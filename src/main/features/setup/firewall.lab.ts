@@ -1,4 +1,4 @@
-// Restricts the swarm ports of real hosts. node3 starts outside the swarm, joins it and is removed again.
+// Restricts the swarm ports of real servers without ufw. node3 starts outside the swarm, joins it and is removed again.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -54,8 +54,9 @@ describe.skipIf(!canStartLab)('restricting the swarm ports', { timeout: TIMEOUT_
   }
 
   beforeAll(async () => {
-    lab = await freshLab({ hosts: 3 })
-    for (const node of nodes) await run(node, `ip addr add fd00:5d::${node.slice(4)}/64 dev eth0 nodad`)
+    lab = await freshLab({ hosts: 3, system: 'server' })
+    for (const node of nodes)
+      await run(node, `ufw disable; ip addr add fd00:5d::${node.slice(4)}/64 dev eth0 nodad`)
     wizard = await startSetupInstance(folder)
   })
   afterAll(async () => {
@@ -117,11 +118,15 @@ describe.skipIf(!canStartLab)('restricting the swarm ports', { timeout: TIMEOUT_
     await expect(run('node2', formatScriptCommand(['keep', 'crashed']))).rejects.toThrow('expired')
   })
 
-  it('removes the rules', async () => {
+  it('removes the rules, including a saved copy', async () => {
+    await run('node1', 'mkdir -p /etc/iptables; iptables-save >/etc/iptables/rules.v4')
     const removal = await app.runToEnd({ kind: 'cluster.unrestrictPorts' })
     expect(removal.detail).toBe('Removed the rules from 2 nodes')
     expect(await listReachablePorts()).toEqual(allPorts)
-    expect(await run('node1', 'ls /etc; cat /etc/default/docker')).not.toContain('swarmdeck-firewall')
+    expect(await run('node1', 'ls /etc /etc/systemd/system')).not.toContain('swarmdeck-firewall')
+    expect(
+      await run('node1', 'cd /etc/iptables; iptables-restore --test rules.v4 && cat rules.v4'),
+    ).not.toContain('SWARMDECK')
   })
 
   it('reverts the rules if they break the network or if the network test is stopped', async () => {

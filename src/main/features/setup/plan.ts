@@ -16,7 +16,16 @@ import { DEFAULT_POOL } from './addressPools.ts'
 export interface PlannedStep extends SetupStep {
   readonly id: string
   readonly kind:
-    'prepare' | 'preflight' | 'init' | 'leaveOut' | 'join' | 'verify' | 'allow' | 'restrict' | 'lock'
+    | 'prepare'
+    | 'preflight'
+    | 'init'
+    | 'leaveOut'
+    | 'join'
+    | 'verify'
+    | 'firewall'
+    | 'allow'
+    | 'restrict'
+    | 'lock'
   /** IDs of the steps that must finish first. */
   readonly needs: readonly string[]
 }
@@ -59,6 +68,17 @@ export function planSteps(
     commands: ['docker info', ...(spec.kind === 'join' ? ['docker node ls'] : [])],
     needs: [...lastPrepareStepIds.values()],
   })
+  const firewallId =
+    spec.firewall?.swarmRules === undefined || (spec.kind === 'new' && rest.length === 0)
+      ? preflightId
+      : add({
+          id: 'firewall',
+          kind: 'firewall',
+          machineId: null,
+          title: 'Add missing firewall rules between the nodes',
+          commands: ['# only if blocked: allow the swarm ports and ESP from the address of each other node'],
+          needs: [preflightId],
+        })
   const serversReadyId =
     spec.firewall?.hasRules === true
       ? add({
@@ -67,9 +87,9 @@ export function planSteps(
           machineId: null,
           title: 'Open the swarm ports to the new servers',
           commands: [allowCommand],
-          needs: [preflightId],
+          needs: [firewallId],
         })
-      : preflightId
+      : firewallId
   const initStepId =
     first === null
       ? serversReadyId

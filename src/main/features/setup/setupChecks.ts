@@ -5,6 +5,7 @@ import { MachineChecker } from './check/machineChecker.ts'
 import { readExistingSwarm, type ExistingSwarm } from './check/existingSwarm.ts'
 import type { CheckContext } from './check/multiServerChecker.ts'
 import { machinesWithoutSecret } from './draftSecrets.ts'
+import { getFirewallRepairId } from './firewallPlan.ts'
 import { MachineHosts } from './serverConnections.ts'
 import type { ReadinessInput } from './readiness.ts'
 import { repairsOf } from './automaticFixes.ts'
@@ -66,6 +67,12 @@ export class SetupChecks {
       startedIds: new Set([...begun, ...skippedIds]),
       repairs: repairsOf(checks, choices, kind === 'new'),
     }
+  }
+
+  /** Allows the firewall fixes to run again, after their rules were deleted or the peers may have changed. */
+  forgetFirewallFixes(): void {
+    for (const id of this.repaired)
+      if (id === getFirewallRepairId(id.slice(0, id.indexOf('/')))) this.repaired.delete(id)
   }
 
   /** True if the server asks for new input at every login, such as a one-time code. */

@@ -41,9 +41,16 @@ export const runSpec = z.object({
   doors: z.array(z.string()).default([]),
   /**
    * `hasRules` is true if the swarm already has firewall rules that the new servers must be added to.
-   * `machineIds` lists the servers whose swarm ports will be restricted.
+   * `machineIds` lists the servers whose swarm ports will be restricted. `swarmRules` is set if a server has
+   * its own firewall. `except` lists the servers whose firewall fix the user deselected.
    */
-  firewall: z.object({ hasRules: z.boolean(), machineIds: z.array(z.string()) }).optional(),
+  firewall: z
+    .object({
+      hasRules: z.boolean(),
+      machineIds: z.array(z.string()),
+      swarmRules: z.object({ except: z.array(z.string()) }).optional(),
+    })
+    .optional(),
   /** Node IDs by server ID, for servers that have joined. */
   nodeIds: z.record(z.string(), z.string()),
   /**

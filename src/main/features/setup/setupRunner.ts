@@ -199,6 +199,7 @@ export class SetupRunner implements MachineSetup {
         isUndoing: false,
         ...(isUndone ? { scene: null, begun: [], connectionId: kind === 'new' ? null : connectionId } : {}),
       })
+      if (isUndone) this.#checks.forgetFirewallFixes()
       if (isUndone) this.#deps.secrets.forgetAll(owners.setupSwarm(this.#state.id))
       if (isUndone && kind === 'new' && spec !== null)
         this.#disconnecting = releaseConnection(this.#deps, spec)
@@ -266,9 +267,11 @@ export class SetupRunner implements MachineSetup {
       electionMs,
       gossipMs,
       host: (machineId) => this.#checks.hosts.host(machineId),
-      markRepaired: ({ id, machineId }) => {
+      markRepaired: ({ id, machineId, commands }) => {
         this.#checks.repaired.add(id)
-        this.#checks.hosts.drop((each) => each === machineId)
+        // Avoid needless logins, because a firewall may limit the rate of SSH connections.
+        if (commands.some((command) => /\b(usermod|addgroup) /.test(command)))
+          this.#checks.hosts.drop((each) => each === machineId)
       },
       connectedEngine: (signal) => clusters.engine(connectionId(), signal),
       memberHost: (nodeId, signal) => nodeConnections.host(connectionId(), nodeId, signal),

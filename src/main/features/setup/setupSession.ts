@@ -20,6 +20,7 @@ import {
 } from './buildSwarmConfig.ts'
 import type { MachineSpec, SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
+import { withoutFixedFindings } from './automaticFixes.ts'
 import { SetupChecks } from './setupChecks.ts'
 import { SetupRunner } from './setupRunner.ts'
 import { SetupState, withoutMachines } from './setupState.ts'
@@ -53,7 +54,7 @@ export class SetupSession {
       operationId: operation?.id ?? null,
       choices,
       secretsMissing: [...input.secretsMissing],
-      checks: [...input.checks],
+      checks: input.checks.map((check) => withoutFixedFindings(check, this.#checks.repaired)),
       reach: [...input.reach],
       recommendation: recommendationOf(input),
       places: getNamesAndAddresses(input),
@@ -120,6 +121,7 @@ export class SetupSession {
   check(machineIds: readonly string[] | undefined): void {
     this.state.assertNotRunning()
     this.#checks.checker.check(machineIds)
+    this.#checks.forgetFirewallFixes()
     for (const id of this.#checks.repaired)
       if (machineIds?.some((machineId) => id.startsWith(`${machineId}/`)) !== false)
         this.#checks.repaired.delete(id)

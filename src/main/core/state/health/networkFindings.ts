@@ -1,7 +1,7 @@
 // Reports packet loss between nodes. Broken paths to or from the same node are grouped, so that one blocked
 // port is reported once instead of once per peer.
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
-import type { BrokenRoute } from '../../../../shared/model/networkTest.ts'
+import { formatTraffic, type BrokenRoute } from '../../../../shared/model/networkTest.ts'
 import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
 import type { ClusterState } from '../clusterState.ts'
 
@@ -38,8 +38,7 @@ export function networkFindings({
     const id = isSender ? first.from : first.to
     const others = group.map((route) => nameOf(isSender ? route.to : route.from))
     const peerNames = others.length > MAX_NAMES ? `${others.length} other nodes` : others.join(' and ')
-    const [port = '', proto = ''] = first.label.split('/')
-    const portLabel = `${proto.toUpperCase()} ${port}`
+    const portLabel = formatTraffic(first.label)
     const affected = [
       ...new Set(
         findUnreachableServices(group, services.values(), tasks.values()).flatMap(({ from, to }) => [

@@ -5,7 +5,8 @@ import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkT
 import type { Host } from '../../../core/hosts/host.ts'
 import { explainLosses } from './explainPacketLoss.ts'
 import { parseRules } from './firewall/readRules.ts'
-import { swarmPorts, type NetworkTestOptions } from './runNetworkTest.ts'
+import { swarmPorts } from './firewall/swarmRules.ts'
+import type { NetworkTestOptions } from './runNetworkTest.ts'
 
 const blockedRoutesSchema = z.array(z.object({ from: z.string(), to: z.string() }))
 
@@ -40,20 +41,24 @@ export async function runDemoNetworkTest(
       isRefused: false,
       reverseWorks: true,
     } as const
-    return explainLosses([lost], new Map([[to.id, { before, after }]])).map((cause) => ({
-      ...route,
-      port: 'data',
-      label: `${dataPathPort}/udp`,
-      state: 'blocked',
-      sent: 50,
-      arrived: 0,
-      latencyMs: null,
-      holder: '',
-      ...cause,
-      remedies: [...cause.remedies],
-      tests: 4,
-      since: new Date(now - 32 * 60_000).toISOString(),
-    }))
+    return explainLosses([lost], new Map([[to.id, { before, after }]])).map(
+      ({ reason, place, remedies }) => ({
+        ...route,
+        port: 'data',
+        label: `${dataPathPort}/udp`,
+        state: 'blocked',
+        sent: 50,
+        arrived: 0,
+        latencyMs: null,
+        holder: '',
+        reason,
+        rule,
+        place,
+        remedies: [...remedies],
+        tests: 4,
+        since: new Date(now - 32 * 60_000).toISOString(),
+      }),
+    )
   })
   return {
     at: new Date(now).toISOString(),

@@ -30,6 +30,7 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
     readonly endpoints: readonly RouteEndpoint[]
     readonly packetCount: (route: R) => number
     readonly isBroken: (results: ProbeResult) => boolean
+    readonly maxFirewalls?: number
   },
   signal: AbortSignal,
 ): Promise<RouteDiagnosis<R>> {
@@ -43,7 +44,7 @@ export async function diagnoseRoutes<R extends NetworkRoute>(
   const endpoints = new Map(options.endpoints.map((endpoint) => [endpoint.id, endpoint]))
   const suspectNodeIds = [
     ...new Set([...brokenRoutes.map(({ to }) => to), ...brokenRoutes.map(({ from }) => from)]),
-  ].slice(0, MAX_FIREWALLS_READ)
+  ].slice(0, options.maxFirewalls ?? MAX_FIREWALLS_READ)
   const readAllRules = () =>
     Promise.all(
       suspectNodeIds.map(async (id) => {

@@ -20,7 +20,7 @@ const rulesWith = (packets: number) =>
 const [before, after] = [rulesWith(0), rulesWith(99)]
 const snapshots = before && after ? { before, after } : null
 
-it('offers to open one port or all blocked ports to the subnet of the other nodes', () => {
+it('offers to open the port to each blocked node, never to their subnet', () => {
   const routes = [1, 2, 3, 4, 5].flatMap((from) => [lost(7946, 'tcp', from), lost(4789, 'udp', from)])
   const [cause] = explainLosses(routes, new Map([['n9', snapshots]]))
   expect(cause).toMatchObject({
@@ -31,9 +31,10 @@ it('offers to open one port or all blocked ports to the subnet of the other node
     remedies: [
       {
         label: 'Open 7946/tcp on node9',
-        commands: ['iptables -I INPUT 1 -p tcp --dport 7946 -s 10.0.0.0/24 -j ACCEPT'],
+        commands: [1, 2, 3, 4, 5].map((from): unknown =>
+          expect.stringContaining(`--dport 7946 -s 10.0.0.${from} `),
+        ),
       },
-      { id: 'open:n9:in:all', label: 'Open 7946/tcp, 4789/udp on node9' },
     ],
   })
 })

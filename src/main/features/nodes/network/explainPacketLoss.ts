@@ -1,8 +1,10 @@
 // Explains why packets are lost on a route: which rule drops them and how to fix it, or what else to check.
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
+import { formatTraffic } from '../../../../shared/model/networkTest.ts'
 import { buildFirewallFixes, type BlockedRoute } from './firewall/firewallFixes.ts'
 import type { RuleLocation, FirewallRules } from './firewall/readRules.ts'
 import { findDropRule } from './firewall/findDropRule.ts'
+import { toTrafficLabel, type Traffic } from './firewall/swarmRules.ts'
 
 export interface RouteEndpoint {
   readonly id: string
@@ -10,11 +12,9 @@ export interface RouteEndpoint {
   readonly address: string
 }
 
-export interface FailedRoute {
+export interface FailedRoute extends Traffic {
   readonly from: RouteEndpoint
   readonly to: RouteEndpoint
-  readonly proto: 'tcp' | 'udp'
-  readonly port: number
   /** The number of packets or connection attempts sent while the firewall's counters were being watched. */
   readonly sent: number
   /** The connection was actively refused, as opposed to timing out. */
@@ -28,11 +28,9 @@ export interface PacketLossCause {
   readonly rule: string
   /** Where the rule is defined, for example `node3, table inet filter, chain input`. */
   readonly place: string
-  /**
-   * Suggested fixes. The first fix opens this port. If the node blocks several ports, a second fix opens all
-   * of them.
-   */
   readonly remedies: readonly Remedy[]
+  /** Null if no rule was found. Not part of a stored test result. */
+  readonly blocked: BlockedRoute | null
 }
 
 /**
@@ -50,14 +48,30 @@ export function explainLosses(lost: readonly FailedRoute[], rules: RuleSnapshots
   const remedies = buildFirewallFixes(blocked.filter((each) => each !== null))
   return lost.map((route, index) => {
     const found = blocked[index] ?? null
-    return {
-      reason: describePacketLoss(route, found, rules),
-      rule: found?.drop.rule ?? '',
-      place: found === null ? '' : formatRuleLocation(found.at.name, found.drop.place),
-      remedies: found === null ? [] : (remedies.get(found) ?? []),
-    }
+    return toCause(describePacketLoss(route, found, rules), found, remedies)
   })
 }
+
+/** Explains routes that are known to be blocked from the firewall rules alone. */
+export function explainBlockedRoutes<R>(blocked: ReadonlyMap<R, BlockedRoute>): [R, PacketLossCause][] {
+  const remedies = buildFirewallFixes([...blocked.values()])
+  return [...blocked].map(([route, found]) => [route, toCause(describeDrop(found), found, remedies)])
+}
+
+const toCause = (
+  reason: string,
+  blocked: BlockedRoute | null,
+  remedies: ReadonlyMap<BlockedRoute, Remedy>,
+): PacketLossCause => ({
+  reason,
+  rule: blocked?.drop.rule ?? '',
+  place: blocked === null ? '' : formatRuleLocation(blocked.at.name, blocked.drop.place),
+  remedies: blocked === null ? [] : [remedies.get(blocked) ?? []].flat(),
+  blocked,
+})
+
+const describeDrop = (route: BlockedRoute): string =>
+  `A firewall rule (${toolNames[route.drop.place.tool]}) on ${route.at.name} drops ${formatTraffic(toTrafficLabel(route))}${route.proto === 'esp' ? ', which encrypted networks need' : ''}.`
 
 /**
  * Checks the receiver's inbound rules first, because they are more likely to be the cause than the sender's
@@ -96,10 +110,10 @@ const formatRuleLocation = (name: string, location: RuleLocation): string => {
 
 /** The text starts with the cause, because the cluster's health summary shows only the first sentence. */
 function describePacketLoss(route: FailedRoute, found: BlockedRoute | null, rules: RuleSnapshots): string {
-  const { from, to, proto, port, sent, isRefused, reverseWorks } = route
-  const label = `${proto.toUpperCase()} ${port}`
+  const { from, to, proto, sent, isRefused, reverseWorks } = route
+  const label = formatTraffic(toTrafficLabel(route))
   const symptom =
-    proto === 'udp'
+    proto !== 'tcp'
       ? `${sent} packets were sent from ${from.name}, but none arrived.`
       : isRefused
         ? `${to.name} refused the connection from ${from.name}.`
@@ -117,7 +131,7 @@ function describeCause(
   if (found !== null) {
     const { at, drop } = found
     const tool = toolNames[drop.place.tool]
-    if (drop.isConfirmed) return `A firewall rule (${tool}) on ${at.name} drops ${label}.`
+    if (drop.isConfirmed) return describeDrop(found)
     return drop.rule === ''
       ? `${tool} on ${at.name} probably drops ${label}, but its rules have no packet counters to confirm this.`
       : `A firewall rule (${tool}) on ${at.name} probably drops ${label}.`
@@ -127,5 +141,5 @@ function describeCause(
     return `Swarmdeck needs root access to read the firewall rules on ${unreadable.join(' and ')}.`
   return isRefused
     ? `Neither node has a firewall rule that blocks ${label}. Check that Docker on ${to.name} is listening on that port.`
-    : `Neither node has a firewall rule that blocks ${label}. A firewall between the nodes, such as a cloud security group, may be blocking the port.`
+    : `Neither node has a firewall rule that blocks ${label}. A firewall between the nodes, such as a cloud security group, may be blocking the traffic.`
 }

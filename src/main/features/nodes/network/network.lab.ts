@@ -40,7 +40,7 @@ describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', ()
     const opened = await lab.runToEnd({ kind: 'node.openPort', node: 'node3', port: '4789/udp' })
     expect(opened.state, opened.detail).toBe('converged')
     expect(opened.commands).toEqual([
-      `iptables -I INPUT 1 -p udp --dport 4789 -s ${addressOfNode(2)} -j ACCEPT`,
+      `iptables -I INPUT 1 -p udp --dport 4789 -s ${addressOfNode(2)} -m comment --comment swarmdeck-node -j ACCEPT`,
     ])
     const overlayTest = await lab.runToEnd({
       kind: 'cluster.testOverlay',

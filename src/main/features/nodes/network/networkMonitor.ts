@@ -207,6 +207,7 @@ export class NetworkMonitor {
       nodes,
       host: (nodeId, signal) => nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
       dataPathPort: state?.info?.dataPathPort || 4789,
+      hasEncryptedNetwork: [...(state?.networks.values() ?? [])].some(({ encrypted }) => encrypted),
       isFull,
       previous: store.get(connectionId).latest,
       round,

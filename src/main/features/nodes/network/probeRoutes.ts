@@ -2,16 +2,15 @@
 // counter in the receiver's kernel. Only one node sends to each receiver at a time, so the test knows whose
 // packets were counted. Unrelated traffic also increases the counter, so unclear results are retested with
 // more packets.
+import type { Traffic } from './firewall/swarmRules.ts'
 import type { Prober } from './prober.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
-export interface NetworkRoute {
+export interface NetworkRoute extends Traffic {
   /** `from` and `to` are node IDs. */
   readonly from: string
   readonly to: string
   readonly address: string
-  readonly port: number
-  readonly proto: 'tcp' | 'udp'
 }
 
 export interface ProbeResult {
@@ -53,8 +52,8 @@ export async function probeRoutes<R extends NetworkRoute>(
     routes.filter(({ proto }) => proto === 'tcp'),
     isRetry,
   )
-  const udpRoutes = routes.filter(({ proto }) => proto === 'udp')
-  if (udpRoutes.length === 0) return results
+  const packetRoutes = routes.filter(({ proto }) => proto !== 'tcp')
+  if (packetRoutes.length === 0) return results
   const counts = async (ids: Iterable<string>): Promise<Map<string, CounterSample>> =>
     new Map(
       await Promise.all(
@@ -67,7 +66,7 @@ export async function probeRoutes<R extends NetworkRoute>(
         }),
       ),
     )
-  const receivers = udpRoutes.map(({ to }) => to)
+  const receivers = packetRoutes.map(({ to }) => to)
   const first = await counts(receivers)
   await pause(NOISE_SAMPLE_MS, signal)
   const second = await counts(receivers)
@@ -78,7 +77,7 @@ export async function probeRoutes<R extends NetworkRoute>(
       return [id, (now - before.packets) / (at - before.at)]
     }),
   )
-  let inconclusiveRoutes = udpRoutes
+  let inconclusiveRoutes = packetRoutes
   for (const round of ['first', 'again'] as const) {
     const getPacketCount = (route: R): number => {
       const noisePackets = (noise.get(route.to) ?? 0) * (NOISE_SAMPLE_MS + DELIVERY_DELAY_MS)

@@ -1,6 +1,6 @@
 // Tests connectivity between servers before they form or join a swarm. No listener is started; the receiver's
 // kernel counters show whether a packet or connection arrived.
-import type { ReachPort, ReachProbe } from '../../../../shared/model/machineCheck.ts'
+import type { ReachPort, ReachProbe, Remedy } from '../../../../shared/model/machineCheck.ts'
 import type { MachineFacts } from '../../../../shared/model/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { PacketLossCause } from './explainPacketLoss.ts'
@@ -8,7 +8,8 @@ import { diagnoseRoutes } from './diagnoseRoutes.ts'
 import { restrictionChain } from './firewall/portRestrictionScript.ts'
 import { startProbers } from './startProbers.ts'
 import { readPortOwners } from './findProcessesOnPorts.ts'
-import { swarmPorts } from './runNetworkTest.ts'
+import { buildServerFix } from './firewall/firewallFixes.ts'
+import { swarmPorts } from './firewall/swarmRules.ts'
 import type { ProbeResult, NetworkRoute } from './probeRoutes.ts'
 
 export interface ProbeServer {
@@ -88,13 +89,25 @@ export async function probeServers(
       routes,
       {
         endpoints: servers,
+        maxFirewalls: servers.length,
         packetCount: packetCountOf,
         isBroken: ({ state }) => state === 'lost' || state === 'refused',
       },
       stopSignal,
     )
+    const blocked = Map.groupBy(
+      [...causes].flatMap(([route, cause]) => (isAllowedBySetup(route, cause) ? [] : (cause.blocked ?? []))),
+      ({ at }) => at.id,
+    )
+    const swarm = { members: servers, dataPathPort: options.dataPathPort }
+    const fixes = servers.flatMap(
+      (server) => buildServerFix(server, blocked.get(server.id) ?? [], swarm) ?? [],
+    )
     for (const route of routes)
-      onProbe({ ...emptyProbe(route), ...toProbeOutcome(route, results.get(route), causes.get(route)) })
+      onProbe({
+        ...emptyProbe(route),
+        ...toProbeOutcome(route, results.get(route), causes.get(route), fixes),
+      })
   } finally {
     controller.abort(new Error('The test has ended.'))
   }
@@ -145,17 +158,19 @@ const toPortConflict = ({ target, port, proto }: ServerRoute, holder: string): P
   reason: `${holder} on ${target.name} is already using ${port}/${proto}, which Swarm needs. Stop that process or move it to another port.`,
 })
 
+/** Whether only Swarmdeck's port restriction blocks the route. Setup allows the sender before it joins. */
+const isAllowedBySetup = ({ target }: ServerRoute, cause: PacketLossCause | undefined): boolean =>
+  target.facts.hasPortRules === true && cause?.place.includes(restrictionChain) === true
+
 function toProbeOutcome(
-  { source, target }: ServerRoute,
+  route: ServerRoute,
   result: ProbeResult | undefined,
   cause: PacketLossCause | undefined,
+  fixes: readonly Remedy[],
 ): Partial<ReachProbe> {
+  const { source, target } = route
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = result ?? {}
-  // Treat the route as open if only Swarmdeck's own firewall rules block it. Setup will add the sending
-  // server to the allow list before that server joins.
-  const isAllowedBySetup =
-    target.facts.hasPortRules === true && cause?.place.includes(restrictionChain) === true
-  if (state === 'open' || state === 'closed' || isAllowedBySetup)
+  if (state === 'open' || state === 'closed' || isAllowedBySetup(route, cause))
     return { state: 'open', sent, arrived: Math.max(1, arrived), latencyMs }
   if (state === 'unable') return { reason: `${source.name} needs bash or Python 3 to send test packets.` }
   if (state === 'unclear')
@@ -168,6 +183,6 @@ function toProbeOutcome(
     sent,
     reason: cause?.reason ?? '',
     rule: cause?.rule ?? '',
-    remedies: [...(cause?.remedies ?? [])],
+    remedies: fixes.filter(({ machineId }) => machineId === cause?.blocked?.at.id),
   }
 }

@@ -1,13 +1,16 @@
 // Runs a small shell script on a node for network tests. On request, the script counts incoming UDP packets,
 // sends packets or opens TCP connections. It needs neither root nor a container, but sending requires bash or
-// Python 3.
+// Python 3. Sending ESP packets instead of UDP packets requires both root and Python 3.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 
 /** The script prints this line after it has finished each command. */
 const END_MARKER = 'done'
 
-/** Reads one command per line: `count`, `send ADDRESS PORT TIMES` or `connect PORT ADDRESS…`. */
+/**
+ * Reads one command per line: `count`, `send ADDRESS PORT TIMES`, `sendEsp ADDRESS PORT TIMES` or
+ * `connect PORT ADDRESS…`.
+ */
 const script = String.raw`
 if command -v bash >/dev/null; then with=bash
 elif command -v python3 >/dev/null; then with=python3
@@ -32,7 +35,14 @@ print(r, sys.argv[2], int((time.monotonic() - a) * 1e6))' "$1" "$2" 2>/dev/null 
 while read -r what rest; do
   set -- $rest
   case $what in
-    count) grep -hE '^(Udp|Tcp)' /proc/net/snmp /proc/net/snmp6 2>/dev/null;;
+    count) grep -hE '^(Udp|Tcp|Ip:|Ip6InUnknownProtos|XfrmInNoStates)' /proc/net/snmp /proc/net/snmp6 /proc/net/xfrm_stat 2>/dev/null;;
+    sendEsp) python3 -Ic 'import socket, sys
+host, _, times = sys.argv[1:]
+s = socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET, socket.SOCK_RAW, 50)
+for i in range(int(times)):
+  try: s.sendto(b"swarmdeck test  " * 3, (host, 0))
+  except PermissionError: pass
+print("sent")' "$@" 2>/dev/null </dev/null;;
     send)
       case $with in
         bash) bash -c 'exec 3>"/dev/udp/$0/$1" && for ((i = 0; i < $2; i++)); do echo >&3; done' "$@" 2>/dev/null </dev/null; echo sent;;
@@ -55,7 +65,7 @@ done
 `.trimStart()
 
 export interface KernelCounters {
-  /** Received UDP packets, whether or not a process was listening. */
+  /** Received packets, whether or not a process was listening. NaN if the kernel does not count them. */
   readonly packets: number
   /** Connections that the kernel refused because nothing was listening. Excludes firewall rejections. */
   readonly refusals: number
@@ -88,6 +98,7 @@ export async function startProber(
   host: Host,
   connectSignal: AbortSignal,
   signal: AbortSignal,
+  proto: 'udp' | 'esp',
 ): Promise<Prober> {
   const shell = await host.shell(connectSignal)
   const commands = new CommandQueue()
@@ -97,6 +108,7 @@ export async function startProber(
   const exited = shell
     .run(script, {
       signal,
+      asRoot: proto === 'esp',
       input: commands,
       onOutput: (text, from) => {
         if (from !== 'stdout') return
@@ -135,9 +147,10 @@ export async function startProber(
   // Fail early if the script cannot run on this node.
   await Promise.race([sendCommand('count'), exited])
   return {
-    count: async () => parseCounters(await sendCommand('count')),
+    count: async () => parseCounters(await sendCommand('count'), proto),
     send: async (address, port, times) =>
-      (await sendCommand(`send ${address} ${port} ${times}`))[0] === 'sent',
+      (await sendCommand(`${proto === 'esp' ? 'sendEsp' : 'send'} ${address} ${port} ${times}`))[0] ===
+      'sent',
     connect: async (port, addresses) => {
       const lines = await sendCommand(`connect ${port} ${addresses.join(' ')}`)
       if (lines[0] === 'unable') return null
@@ -153,22 +166,26 @@ export async function startProber(
 }
 
 /**
- * Parses /proc/net/snmp and /proc/net/snmp6. The first file alternates between a line of names and a line of
- * values. The second has one name and value per line.
+ * Parses /proc/net/snmp, snmp6 and xfrm_stat. The first file alternates between a line of names and a line of
+ * values. The others have one name and value per line.
  */
-export function parseCounters(lines: readonly string[]): KernelCounters {
+export function parseCounters(lines: readonly string[], proto: 'udp' | 'esp' = 'udp'): KernelCounters {
   const counters = new Map<string, number>()
   for (const [index, line] of lines.entries()) {
     const [kind = '', ...fields] = line.trim().split(/\s+/)
     const names = lines[index - 1]?.split(/\s+/) ?? []
-    if (/^Udp6\w+$/.test(kind)) counters.set(kind, Number(fields[0]))
+    if (/^\w+$/.test(kind)) counters.set(kind, Number(fields[0]))
     else if (names[0] === kind && /^-?\d/.test(fields[0] ?? ''))
       for (const [column, value] of fields.entries())
         counters.set(`${kind}${names[column + 1]}`, Number(value))
   }
   const sum = (...names: string[]): number => names.reduce((all, name) => all + (counters.get(name) ?? 0), 0)
+  // A test packet matches no encryption key. Until Docker loads the ESP module, even its protocol is unknown.
+  const espPackets =
+    (counters.get('XfrmInNoStates') ?? Number.NaN) + sum('Ip:InUnknownProtos', 'Ip6InUnknownProtos')
   return {
-    packets: sum('Udp:InDatagrams', 'Udp:NoPorts', 'Udp6InDatagrams', 'Udp6NoPorts'),
+    packets:
+      proto === 'esp' ? espPackets : sum('Udp:InDatagrams', 'Udp:NoPorts', 'Udp6InDatagrams', 'Udp6NoPorts'),
     refusals: sum('Tcp:OutRsts'),
   }
 }

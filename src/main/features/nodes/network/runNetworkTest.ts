@@ -1,9 +1,16 @@
 // Runs one network test: chooses the routes, probes them and explains the failures.
 import { reachPort, type ReachPort } from '../../../../shared/model/machineCheck.ts'
-import type { BrokenRoute, NetworkNode, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import {
+  getRouteState,
+  type BrokenRoute,
+  type NetworkNode,
+  type NetworkTest,
+} from '../../../../shared/model/networkTest.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { PacketLossCause } from './explainPacketLoss.ts'
 import { diagnoseRoutes } from './diagnoseRoutes.ts'
+import { diagnoseEsp } from './diagnoseEsp.ts'
+import { espTraffic, swarmPorts, toTrafficLabel } from './firewall/swarmRules.ts'
 import { startProbers } from './startProbers.ts'
 import type { Prober } from './prober.ts'
 import type { ProbeResult, NetworkRoute } from './probeRoutes.ts'
@@ -12,6 +19,8 @@ export interface NetworkTestOptions {
   readonly nodes: readonly Pick<NetworkNode, 'id' | 'name' | 'address' | 'manager'>[]
   readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
   readonly dataPathPort: number
+  /** If true, ESP is tested along with the data path port. */
+  readonly hasEncryptedNetwork?: boolean
   /**
    * If true, all ports are tested between all node pairs. If false, only the data path port is tested, and
    * large swarms use a sample of the pairs.
@@ -26,14 +35,8 @@ export interface NetworkTestOptions {
 const MAX_PEERS_PER_NODE = 8
 /** Only a few test packets go to the gossip port, because Docker logs each one as invalid. */
 const GOSSIP_PACKET_COUNT = 6
-
-export const swarmPorts = (dataPathPort: number) =>
-  [
-    { name: 'manage', port: 2377, proto: 'tcp' },
-    { name: 'gossipTcp', port: 7946, proto: 'tcp' },
-    { name: 'gossipUdp', port: 7946, proto: 'udp' },
-    { name: 'data', port: dataPathPort, proto: 'udp' },
-  ] as const satisfies readonly { name: ReachPort; port: number; proto: 'tcp' | 'udp' }[]
+/** If ESP could not be tested, it is rarely tried again, because sudo logs every refusal as an alert. */
+const ESP_RETRY_ROUNDS = 36
 
 type NamedRoute = NetworkRoute & { readonly name: ReachPort }
 
@@ -51,9 +54,10 @@ export async function runNetworkTest(options: NetworkTestOptions, signal: AbortS
     )
     const { probers, failed: untested } = started
     const isLarge = probers.size > MAX_PEERS_PER_NODE + 1
-    const { results, causes } = await diagnoseRoutes(
+    const routes = planRoutes(options, probers)
+    const ports = await diagnoseRoutes(
       started,
-      planRoutes(options, probers),
+      routes.filter(({ proto }) => proto !== 'esp'),
       {
         endpoints: nodes,
         packetCount: ({ name }) => (name === 'gossipUdp' ? GOSSIP_PACKET_COUNT : isLarge ? 20 : 50),
@@ -62,6 +66,16 @@ export async function runNetworkTest(options: NetworkTestOptions, signal: AbortS
       },
       stopSignal,
     )
+    // Free the SSH sessions before the ESP test opens its own.
+    controller.abort(new Error('The port test has ended.'))
+    const esp = await diagnoseEsp(
+      routes.filter(({ proto }) => proto === 'esp'),
+      nodes,
+      options.host,
+      signal,
+    )
+    const results = new Map([...ports.results, ...esp.results])
+    const causes = new Map([...ports.causes, ...esp.causes])
     return {
       at: new Date().toISOString(),
       tookMs: Math.round(performance.now() - startedAt),
@@ -86,11 +100,17 @@ export async function runNetworkTest(options: NetworkTestOptions, signal: AbortS
  * so all nodes can send and receive in parallel.
  */
 function planRoutes(
-  { nodes, dataPathPort, isFull, previous, round }: NetworkTestOptions,
+  { nodes, dataPathPort, hasEncryptedNetwork = false, isFull, previous, round }: NetworkTestOptions,
   probers: ReadonlyMap<string, Prober>,
 ) {
   const all = nodes.filter(({ id }) => probers.has(id))
-  const ports = swarmPorts(dataPathPort)
+  const ports = [...swarmPorts(dataPathPort), ...(hasEncryptedNetwork ? [espTraffic] : [])]
+  const previousIndexes = new Map(previous?.nodes.map(({ id }, index) => [id, index]))
+  const isEspPostponed = (...ids: string[]): boolean => {
+    const [row, column] = ids.map((id) => previousIndexes.get(id))
+    if (isFull || previous === null || row === undefined || column === undefined) return false
+    return round % ESP_RETRY_ROUNDS !== 1 && getRouteState(previous, 'esp', row, column) === 'unknown'
+  }
   const distances = Array.from({ length: Math.max(0, all.length - 1) }, (_, index) => index + 1)
   const start = round * MAX_PEERS_PER_NODE
   const sampledDistances =
@@ -104,6 +124,7 @@ function planRoutes(
     { name, port, proto }: (typeof ports)[number],
   ) => {
     if (name === 'manage' && !to.manager) return
+    if (name === 'esp' && isEspPostponed(from.id, to.id)) return
     routes.set(keyOf(from.id, to.id, name), {
       from: from.id,
       to: to.id,
@@ -114,7 +135,7 @@ function planRoutes(
     })
   }
   for (const each of ports) {
-    if (!isFull && each.name !== 'data') continue
+    if (!isFull && each.name !== 'data' && each.name !== 'esp') continue
     for (const distance of sampledDistances)
       for (const [index, from] of all.entries()) {
         const to = all[(index + distance) % all.length]
@@ -133,7 +154,7 @@ const keyOf = (from: string, to: string, port: ReachPort): string => `${from} ${
 
 /** Builds the node-by-node result tables. A route that was not tested this time keeps its previous result. */
 function buildMatrices(
-  { nodes, isFull }: NetworkTestOptions,
+  { nodes, isFull, hasEncryptedNetwork = false }: NetworkTestOptions,
   results: ReadonlyMap<NamedRoute, ProbeResult>,
   previous: NetworkTest | null,
 ): Pick<NetworkTest, 'ways' | 'latencies'> {
@@ -152,7 +173,7 @@ function buildMatrices(
   const routes = new Map<ReachPort, string[]>()
   for (const port of reachPort.options) {
     const letters = previous?.ways[port]
-    if (letters !== undefined)
+    if (letters !== undefined && (port !== 'esp' || hasEncryptedNetwork))
       routes.set(
         port,
         carryOver((cell) => letters.charAt(cell), '-'),
@@ -184,22 +205,24 @@ function listBrokenRoutes(
   const previouslyBroken = new Map(
     previous?.broken.map((each) => [keyOf(each.from, each.to, each.port), each]),
   )
-  const currentlyBroken = [...causes].flatMap(([route, cause]): BrokenRoute[] => {
-    const { from, to, name: port, proto } = route
+  const currentlyBroken = [...causes].flatMap(([route, { reason, rule, place, remedies }]): BrokenRoute[] => {
+    const { from, to, name: port } = route
     const existing = previouslyBroken.get(keyOf(from, to, port))
     return [
       {
         from,
         to,
         port,
-        label: `${route.port}/${proto}`,
+        label: toTrafficLabel(route),
         state: 'blocked',
         sent: results.get(route)?.sent ?? 0,
         arrived: 0,
         latencyMs: null,
         holder: '',
-        ...cause,
-        remedies: cause.remedies.slice(0, 1),
+        reason,
+        rule,
+        place,
+        remedies: [...remedies],
         tests: (existing?.tests ?? 0) + 1,
         since: existing?.since ?? new Date().toISOString(),
       },

@@ -19,6 +19,7 @@ export async function startProbers(
   ids: readonly string[],
   hostOf: (id: string, signal: AbortSignal) => Promise<Host>,
   signal: AbortSignal,
+  proto: 'udp' | 'esp' = 'udp',
 ): Promise<StartedProbers> {
   const hosts = new Map<string, Host>()
   const failed = new Map<string, string>()
@@ -30,7 +31,7 @@ export async function startProbers(
       const connectSignal = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
       try {
         const host = await hostOf(id, connectSignal)
-        probers.set(id, await startProber(host, connectSignal, signal))
+        probers.set(id, await startProber(host, connectSignal, signal, proto))
         hosts.set(id, host)
       } catch (error) {
         signal.throwIfAborted()

@@ -4,6 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { ReachProbe, Remedy } from '../../../../shared/model/setup.ts'
 import { LabProbes } from '../../../../testing/lab/labProbes.ts'
+import { revokeServers } from '../../nodes/index.ts'
 
 const nodes = ['node1', 'node2', 'node3', 'node4', 'node5']
 const notOpen = (all: readonly ReachProbe[]): ReachProbe[] => all.filter(({ state }) => state !== 'open')
@@ -14,7 +15,7 @@ describe.skipIf(!canStartLab)('connectivity probes, on the lab', () => {
   let lab: FreshLab
   let probes: LabProbes
   beforeAll(async () => {
-    lab = await freshLab({ hosts: 4, more: { node5: 'bare' } })
+    lab = await freshLab({ hosts: 5 })
   })
   afterAll(() => lab.down())
   afterEach(() => probes.close())
@@ -27,6 +28,13 @@ describe.skipIf(!canStartLab)('connectivity probes, on the lab', () => {
   const runAll = async (remedies: readonly Remedy[]): Promise<void> => {
     const unique = new Map(remedies.map((remedy) => [remedy.id, remedy]))
     for (const remedy of unique.values()) await probes.run(remedy)
+  }
+  const revoke = async (node: string, peer: string): Promise<void> => {
+    const remaining = [
+      { id: node, hostname: node, state: 'ready', address: lab.address(node), manager: null } as const,
+    ]
+    const result = await revokeServers([lab.address(peer)], remaining, async () => probes.host(node))
+    expect(result).toEqual({ failures: [], warning: '' })
   }
   const listening = (node: string): Promise<string> =>
     lab.exec(node, 'sh', '-c', 'ss -Hlntu | grep -E ":(2377|7946|4789) " || true')
@@ -75,9 +83,15 @@ describe.skipIf(!canStartLab)('connectivity probes, on the lab', () => {
     const outbound = notOpen(all).find(({ label }) => label === '7946/udp')
     expect(outbound?.remedies[0]).toMatchObject({ machineId: 'node4' })
 
-    await runAll(notOpen(all).flatMap(({ remedies }) => remedies.slice(0, 1)))
+    await runAll(notOpen(all).flatMap(({ remedies }) => remedies))
     await probes.close()
     expect(describeBlocked(await probeAll(machines()))).toEqual([])
+    await lab.exec('node2', 'sh', '-c', 'mkdir -p /etc/iptables; iptables-save >/etc/iptables/rules.v4')
+    await revoke('node2', 'node3')
+    for (const command of ['iptables-save', 'cat /etc/iptables/rules.v4']) {
+      const rules = await lab.exec('node2', 'sh', '-c', command)
+      expect(nodes.filter((node) => rules.includes(lab.address(node)))).toEqual(['node1', 'node4', 'node5'])
+    }
     for (const node of ['node2', 'node4', 'node5'])
       for (const chain of ['INPUT', 'OUTPUT']) await lab.exec(node, 'iptables', '-F', chain)
   })
@@ -96,11 +110,12 @@ describe.skipIf(!canStartLab)('connectivity probes, on the lab', () => {
     expect(notOpen(all).every(({ to, state }) => to === 'node5' && state === 'blocked')).toBe(true)
     expect(notOpen(all)).toHaveLength(4 * 3)
     expect(notOpen(all)[0]?.rule).toContain('policy drop')
-    const together = notOpen(all)[0]?.remedies.find(({ id }) => id.endsWith(':all'))
-    expect(together?.label).toContain('7946/tcp, 7946/udp, 4789/udp')
-    await probes.run(together)
+    await probes.run(notOpen(all)[0]?.remedies[0])
     await probes.close()
     expect(describeBlocked(await probeAll(machines()))).toEqual([])
+    await revoke('node5', 'node3')
+    const rest = await lab.exec('node5', 'nft', 'list', 'table', 'inet', 'guard')
+    expect(nodes.filter((node) => rest.includes(lab.address(node)))).toEqual(['node1', 'node2', 'node4'])
     await lab.exec('node5', 'nft', 'delete', 'table', 'inet', 'guard')
   })
 
@@ -152,7 +167,7 @@ describe.skipIf(!canStartLab)('connectivity probes, on the lab', () => {
     expect(describeBlocked(all)).toEqual(['node5 node1 4789/udp blocked'])
     expect(notOpen(all)[0]?.remedies[0]).toMatchObject({
       machineId: 'node1',
-      label: expect.stringContaining('4789/udp'),
+      label: 'Open the swarm ports on node1',
     })
     await lab.exec('node1', 'iptables', '-F', 'INPUT')
     await lab.exec('node1', 'docker', 'swarm', 'leave', '--force')

@@ -2,9 +2,11 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
+import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import {
   applyPortRestriction,
+  applySwarmRules,
   describeFailures,
   formatLine,
   getKnownAddresses,
@@ -14,12 +16,17 @@ import {
   revokeServers,
   runFirewallScript,
   runOnNodes,
+  toSwarmMember,
   type GetNodeHost,
 } from '../../nodes/index.ts'
+import { memberId } from '../check/existingSwarm.ts'
+import type { MachineSpec } from '../setupDocument.ts'
 import { selectManager } from './selectManager.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
 
 const STEP_TIMEOUT_MS = 15 * 60_000
+/** ufw adds rules slowly, and a large swarm needs hundreds. */
+const RULES_TIMEOUT_MS = 5 * 60_000
 
 /** Returns a function that connects to a host, given either its node ID or its server ID in this setup. */
 const createSetupHostGetter =
@@ -32,10 +39,55 @@ const createSetupHostGetter =
 const listServers = ({ spec, skippedIds }: RunContext) =>
   spec.machines
     .filter(({ id }) => !skippedIds.has(id))
-    .map(({ id, name, address }) => ({ id, hostname: name, address }))
+    .map(({ id, name, address, role }) => ({ id, hostname: name, address, manager: role === 'manager' }))
 
 const listMembers = async (context: RunContext) =>
   context.spec.kind === 'new' ? [] : listNodes(await selectManager(context), context.signal)
+
+/**
+ * The firewall fixes cover only the blocked routes that the check found. This step covers the rest, such as
+ * ESP on a server whose ports were already open, and the nodes of a large swarm that were not tested.
+ */
+export const addSwarmRules: StepHandler = {
+  timeoutMs: STEP_TIMEOUT_MS,
+  cancelable: true,
+  run: async (context) => {
+    const { spec, report } = context
+    const joinedIds = Object.values(spec.nodeIds)
+    const members = [
+      ...listServers(context).map((server) => ({ ...server, state: 'ready' })),
+      ...(await listMembers(context))
+        .filter(({ id }) => !joinedIds.includes(id))
+        .map((node) => ({ ...node, ...toSwarmMember(node) })),
+    ]
+    const { dataPathPort } =
+      spec.kind === 'new' ? spec.options : await readClusterInfo(await selectManager(context), context.signal)
+    const swarm = { members, dataPathPort: dataPathPort || 4789 }
+    const except = spec.firewall?.swarmRules?.except ?? []
+    let count = 0
+    // A failure does not stop the setup, because the later steps test whether the nodes reach each other.
+    const failures = await runOnNodes(
+      members.filter(
+        ({ id, state }) => state === 'ready' && !except.includes(id) && !except.includes(memberId(id)),
+      ),
+      createSetupHostGetter(context),
+      async (host, signal, node) => {
+        const added = await applySwarmRules(host, node, swarm, { isSetup: true, signal })
+        if (added === null) throw new Error('Swarmdeck needs root access to read the firewall rules.')
+        if (added.commands.length === 0) return
+        count += 1
+        report(`Added rules on ${node.hostname}`, [
+          ...added.commands.map((command) => `${node.hostname}: ${command}`),
+          ...added.warnings,
+        ])
+      },
+      context.signal,
+      RULES_TIMEOUT_MS,
+    )
+    const summary = count === 0 ? 'No rules were added' : `Added rules on ${pluralize(count, 'server')}`
+    return failures.length === 0 ? summary : `${summary}; not updated: ${describeFailures(failures)}`
+  },
+}
 
 /**
  * This step only adds addresses to the existing firewall rules, so it cannot interrupt traffic between
@@ -122,21 +174,43 @@ export const restrictPorts: StepHandler = {
 export const removePortRules: StepHandler = {
   timeoutMs: STEP_TIMEOUT_MS,
   cancelable: false,
-  run: async (context) => {
-    const getHost = createSetupHostGetter(context)
-    const servers = listServers(context)
-    const failures = [
-      ...(await runOnNodes(
-        servers,
-        getHost,
-        async (host, signal) => void (await removeRulesAfterLeave(host, signal)),
-      )),
-      ...(await revokeServers(
-        servers.map(({ address }) => address),
-        await listMembers(context),
-        getHost,
-      )),
-    ]
-    return failures.length === 0 ? 'Done' : `Firewall rules may remain on ${describeFailures(failures)}`
-  },
+  run: async (context) =>
+    (await revokeAccess(context, listServers(context), await listMembers(context))) || 'Done',
+}
+
+/** Returns a warning if rules may remain, and otherwise an empty string. */
+export async function revokeSkippedServer(
+  context: RunContext,
+  { id, name, address }: MachineSpec,
+): Promise<string> {
+  if (context.spec.firewall?.swarmRules === undefined) return ''
+  const joinedIds = Object.values(context.spec.nodeIds)
+  return revokeAccess(
+    context,
+    [{ id, hostname: name, address }],
+    [
+      ...listServers(context).map((server) => ({ ...server, state: 'ready' as const, manager: null })),
+      ...(await listMembers(context)).filter((node) => !joinedIds.includes(node.id)),
+    ],
+  )
+}
+
+async function revokeAccess(
+  context: RunContext,
+  servers: readonly { readonly id: string; readonly hostname: string; readonly address: string }[],
+  remaining: Parameters<typeof revokeServers>[1],
+): Promise<string> {
+  const getHost = createSetupHostGetter(context)
+  const [uncleaned, { failures, warning }] = await Promise.all([
+    runOnNodes(servers, getHost, async (host, signal) => void (await removeRulesAfterLeave(host, signal))),
+    revokeServers(
+      servers.map(({ address }) => address),
+      remaining,
+      getHost,
+    ),
+  ])
+  const all = [...uncleaned, ...failures]
+  return [all.length === 0 ? '' : `Firewall rules may remain on ${describeFailures(all)}`, warning]
+    .filter((text) => text !== '')
+    .join('. ')
 }

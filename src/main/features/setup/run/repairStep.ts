@@ -1,6 +1,7 @@
 // The setup step that applies a selected fix to one server, for example by installing Docker.
 import { AppError } from '../../../../shared/errors.ts'
 import type { MachineFacts, Repair } from '../../../../shared/model/setup.ts'
+import { memberNodeId } from '../check/existingSwarm.ts'
 import type { StepHandler } from './stepHandler.ts'
 
 /** Installing Docker on a slow server can take a long time. */
@@ -12,7 +13,9 @@ export const createRepairStep = (repair: Repair, root: MachineFacts['root']): St
   cancelable: true,
   run: async ({ tools, signal, report }) => {
     const { machineId, label, commands } = repair
-    const shell = await tools.host(machineId).shell(signal)
+    const nodeId = memberNodeId(machineId)
+    const host = nodeId === null ? tools.host(machineId) : await tools.memberHost(nodeId, signal)
+    const shell = await host.shell(signal)
     let partialLine = ''
     let lastLine = ''
     try {

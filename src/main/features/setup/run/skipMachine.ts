@@ -5,6 +5,7 @@ import { isLeaderless } from '../../../core/state/leaderElection.ts'
 import { readMembership } from '../../../core/docker/swarmMembership.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { recoverPartialJoin, findNodeEntries } from './recoverPartialJoin.ts'
+import { revokeSkippedServer } from './firewall.ts'
 import { leave } from './leave.ts'
 import { selectManager } from './selectManager.ts'
 import { removeNode } from './nodeOperations.ts'
@@ -31,8 +32,9 @@ export const skipMachine: StepHandler = {
     const { [machine.id]: _, ...nodeIds } = context.spec.nodeIds
     context.updateSpec({ nodeIds, managers: context.spec.managers.filter((id) => id !== nodeId) })
     await removeFromSwarm(context, machine, nodeId)
+    const warning = await revokeSkippedServer(context, machine)
     context.drop(machine.id)
-    return `Continuing without ${machine.name}${hintSuffix}`
+    return `Continuing without ${machine.name}${warning === '' ? '' : `. ${warning}`}${hintSuffix}`
   },
 }
 

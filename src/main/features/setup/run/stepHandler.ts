@@ -23,8 +23,8 @@ export interface RunTools {
   /** Returns the connection to a server. It stays open between steps. */
   host(machineId: string): Host
   /**
-   * Records that a fix was applied to a server. Also reconnects, because changes to the SSH user's groups
-   * take effect only at the next login.
+   * Records that a fix was applied to a server. Reconnects if the fix changed the SSH user's groups, which
+   * takes effect only at the next login.
    */
   markRepaired(repair: Repair): void
   /**
@@ -125,11 +125,13 @@ export function toStep(
           return { state: 'done', detail: await runWithRetry(context, handler) }
         } catch (error) {
           if (stop.aborted && (handler.cancelable || error === stop.reason)) return { state: 'stopped' }
+          // A fix can also run on an existing node, which is not one of the setup's servers.
+          const name = run.spec.machines.find((each) => each.id === machineId)?.name
           const failure = timeout.aborted
             ? new AppError('timeout', `${title}: timed out after ${handler.timeoutMs / 1000} s.`, {
                 cause: error,
               })
-            : toAppError(machineId === null ? error : withMachineName(machineOf(context).name, error), title)
+            : toAppError(name === undefined ? error : withMachineName(name, error), title)
           if (onFailure === 'wait') throw failure
           return { state: 'failed', detail: failure.message, error: failure }
         }

@@ -5,7 +5,7 @@ import type { Step } from '../../../core/actions/steps.ts'
 import { planSteps, type PlannedStep } from '../plan.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { lock } from './autolock.ts'
-import { allowServers, removePortRules, restrictPorts } from './firewall.ts'
+import { addSwarmRules, allowServers, removePortRules, restrictPorts } from './firewall.ts'
 import { init } from './initSwarm.ts'
 import { join } from './join.ts'
 import { skipMachine } from './skipMachine.ts'
@@ -40,6 +40,8 @@ export function buildAddSteps(
         return join
       case 'verify':
         return verify
+      case 'firewall':
+        return addSwarmRules
       case 'allow':
         return allowServers
       case 'restrict':

@@ -20,6 +20,7 @@ export function AffectedServices({
   readonly names: ReadonlyMap<string, string>
 }) {
   const { connection, services, tasksByService } = useCluster()
+  if (!broken.some(({ port }) => port === 'data')) return null
   const affected = findUnreachableServices(broken, services, allTasks(tasksByService))
   const count = new Set(affected.flatMap(({ from, to }) => [from, ...to])).size
   return (

@@ -3,7 +3,7 @@
 import { Button, Checkbox } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
-import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import { formatTraffic, type BrokenRoute, type NetworkTest } from '../../../../shared/model/networkTest.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/clusterHooks.ts'
@@ -39,7 +39,7 @@ export interface NodePairDetailsProps {
 export function NodePairDetails({ cell, test, names }: NodePairDetailsProps) {
   const broken = test.broken.filter((route) => pairOf(route) === pairOf(cell))
   const [first] = broken
-  const port = broken.length === 1 && first !== undefined ? `, ${formatPort(first.label)}` : ''
+  const port = broken.length === 1 && first !== undefined ? `, ${formatTraffic(first.label)}` : ''
   return (
     <Panel
       title={
@@ -57,12 +57,6 @@ export function NodePairDetails({ cell, test, names }: NodePairDetailsProps) {
       </div>
     </Panel>
   )
-}
-
-/** Converts `4789/udp` to `UDP 4789`. */
-const formatPort = (label: string): string => {
-  const [port = '', proto = ''] = label.split('/')
-  return `${proto.toUpperCase()} ${port}`
 }
 
 function Ports({ cell, test }: Omit<NodePairDetailsProps, 'names'>) {
@@ -100,7 +94,7 @@ function BrokenRouteDetails({
   readonly names: ReadonlyMap<string, string>
 }) {
   return (
-    <section className={classes.broken} aria-label={formatPort(route.label)}>
+    <section className={classes.broken} aria-label={formatTraffic(route.label)}>
       <p>{route.reason}</p>
       <p className={typography.note}>
         Broken for <RelativeTime at={route.since} />

@@ -20,6 +20,7 @@ export const ports: readonly {
   { port: 'gossipTcp', label: '7946 tcp', purpose: 'node discovery' },
   { port: 'gossipUdp', label: '7946 udp', purpose: 'node discovery' },
   { port: 'data', label: '4789 udp', purpose: 'overlay' },
+  { port: 'esp', label: 'esp', purpose: 'encrypted overlay' },
 ]
 
 export const pairOf = ({ from, to }: Pick<BrokenRoute, 'from' | 'to'>): string => `${from}>${to}`
@@ -81,7 +82,8 @@ function stateOf(tested: readonly PortState[], isBroken: boolean, isUntested: bo
   if (isBroken) return 'blocked'
   if (isUntested) return 'unknown'
   if (tested.length === 0) return 'waiting'
-  return tested.some(({ state }) => state === 'unknown') ? 'unknown' : 'open'
+  // Only the ESP test needs root access, so it must not hide the results for the ports.
+  return tested.some(({ port, state }) => state === 'unknown' && port !== 'esp') ? 'unknown' : 'open'
 }
 
 function textOf(state: CellState, blocked: readonly BrokenRoute[], latency: number | null): string {

@@ -71,10 +71,11 @@ export async function runOnNodes<N extends Pick<SwarmNode, 'id' | 'hostname'>>(
   getHost: GetNodeHost,
   work: (host: Host, signal: AbortSignal, node: N) => Promise<void>,
   signal = new AbortController().signal,
+  timeoutMs = NODE_TIMEOUT_MS,
 ): Promise<NodeFailure[]> {
   const failures: NodeFailure[] = []
   await forEachConcurrent(nodes, MAX_CONCURRENT_NODES, async (node) => {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
     try {
       await work(await getHost(node.id, deadline), deadline, node)
     } catch (error) {
@@ -83,26 +84,6 @@ export async function runOnNodes<N extends Pick<SwarmNode, 'id' | 'hostname'>>(
   })
   signal.throwIfAborted()
   return failures
-}
-
-/**
- * Removes servers from the firewall allow list of each ready node. A server stays allowed if it has rejoined
- * the swarm as a new node.
- */
-export function revokeServers(
-  addresses: readonly string[],
-  remaining: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state' | 'address' | 'manager'>[],
-  getHost: GetNodeHost,
-): Promise<NodeFailure[]> {
-  const inUse = remaining.flatMap(getKnownAddresses)
-  const ready = remaining.filter(({ state }) => state === 'ready')
-  return runOnNodes(ready, getHost, async (host, signal) => {
-    const lines = (await readAllowList(host, signal)) ?? []
-    const stale = lines.filter(
-      (line) => containsAnyAddress(line, addresses) && !containsAnyAddress(line, inUse),
-    )
-    if (stale.length > 0) await runFirewallScript(host, ['revoke', ...stale], signal)
-  })
 }
 
 /** Lists the hostnames of the failed nodes, followed by the first node's error message in parentheses. */

@@ -1,12 +1,14 @@
-// Decides whether a firewall accepts a new connection from an unknown address. If a rule has a condition that
+// Decides whether a firewall accepts a new connection. If a rule has a condition that
 // this module cannot evaluate, both outcomes are tried: the rule matches, and it does not match. A port
 // counts as closed only if the packet is dropped in every case.
+import { isWithin } from '../../../../../shared/network/subnets.ts'
+import type { Traffic } from './swarmRules.ts'
 
-export interface Packet {
+export interface Packet extends Traffic {
   readonly family: 4 | 6
-  readonly proto: 'tcp' | 'udp'
-  readonly port: number
-  /** The interface of the default route. Empty if unknown. */
+  /** If omitted, the packet comes from an address that no rule names. */
+  readonly source?: string
+  /** The interface that receives the packet. Empty if unknown. */
   readonly device: string
 }
 
@@ -25,7 +27,7 @@ interface Chain {
 }
 type Table = Map<string, Chain>
 
-function mayAcceptPacket(table: Table): boolean {
+function listBlockingChains(table: Table): string[] {
   const cache = new Map<string, Set<string>>()
   const getOutcomes = (name: string): Set<string> => {
     const cached = cache.get(name)
@@ -43,11 +45,12 @@ function mayAcceptPacket(table: Table): boolean {
     }
     return outcomes.add('return')
   }
-  return [...table].every(
-    ([name, { policy }]) =>
-      policy === undefined ||
-      getOutcomes(name).has('accept') ||
-      (policy === 'accept' && getOutcomes(name).has('return')),
+  return [...table].flatMap(([name, { policy }]) =>
+    policy === undefined ||
+    getOutcomes(name).has('accept') ||
+    (policy === 'accept' && getOutcomes(name).has('return'))
+      ? []
+      : [name],
   )
 }
 
@@ -56,10 +59,16 @@ function matchCondition(key: string, isNegated: boolean, list: string, packet: P
   const values = list.split(/[\s,{}"]+/).filter((each) => each !== '')
   const some = (test: (value: string) => boolean): boolean => values.some(test) !== isNegated
   if (/^(-m|--comment)$/.test(key)) return true
+  const { source } = packet
+  if (source !== undefined && /^(-s|--src-range|saddr|--match-set)$/.test(key))
+    return values.every((each) => /^[\da-f.:]+(\/\d+)?$/.test(each))
+      ? some((each) => (each.includes('/') ? isWithin(source, each) : each === source))
+      : null
   if (/^(-s|--src-range|saddr)$/.test(key)) return some((each) => each.endsWith('/0'))
   if (key === '--match-set') return values[1] === 'src' ? isNegated : null
   if (list.startsWith('@')) return null
-  if (/^(-p|l4proto|protocol|nexthdr)$/.test(key)) return some((each) => each === packet.proto)
+  if (/^(-p|l4proto|protocol|nexthdr)$/.test(key))
+    return some((each) => (each === '50' ? 'esp' : each) === packet.proto)
   if (/^(--ctstate|--state|state|status)$/.test(key)) return some((each) => /^new$/i.test(each))
   if (/^(--ctdir|direction|--dst-type|--pol)$/.test(key))
     return some((each) => /^(original|local|none)$/i.test(each))
@@ -79,8 +88,11 @@ function matchCondition(key: string, isNegated: boolean, list: string, packet: P
 /**
  * @param saved the output of `iptables-save` for an IPv4 packet, or of `ip6tables-save` for an IPv6 packet
  */
-export function passesIptables(saved: string, packet: Packet): boolean {
-  return saved.split(/^\*/m).every((text) => {
+export function listBlockingIptablesChains(
+  saved: string,
+  packet: Packet,
+): { table: string; chain: string }[] {
+  return saved.split(/^\*/m).flatMap((text) => {
     const table: Table = new Map()
     for (const [, name = '', policy = ''] of text.matchAll(/^:(\S+) (\S+)/gm))
       table.set(name, {
@@ -96,7 +108,7 @@ export function passesIptables(saved: string, packet: Packet): boolean {
       const verdict = isFinal ? target.toLowerCase() : flag === 'g' ? 'goto' : 'jump'
       table.get(name)?.rules.push({ conditions, verdict, target })
     }
-    return mayAcceptPacket(table)
+    return listBlockingChains(table).map((chain) => ({ table: text.split('\n', 1)[0] ?? '', chain }))
   })
 }
 
@@ -132,10 +144,14 @@ function parseNftRules(line: string, packet: Packet): Rule[] {
 }
 
 /** @param ruleset the output of `nft list ruleset` */
-export function passesNftables(ruleset: string, packet: Packet): boolean {
+export function listBlockingNftChains(
+  ruleset: string,
+  packet: Packet,
+): { family: string; table: string; chain: string }[] {
   const decorations = / # handle \d+| comment ".*"|counter packets \d+ bytes \d+ ?|\blog (prefix ".*?" ?)?/g
-  return ruleset.split(/^table /m).every((text) => {
-    if (!text.startsWith('inet ') && !text.startsWith(packet.family === 4 ? 'ip ' : 'ip6 ')) return true
+  return ruleset.split(/^table /m).flatMap((text) => {
+    const [family = '', name = ''] = text.split(' ', 2)
+    if (family !== 'inet' && family !== (packet.family === 4 ? 'ip' : 'ip6')) return []
     const table: Table = new Map()
     for (const block of text
       .replaceAll(decorations, '')
@@ -146,6 +162,6 @@ export function passesNftables(ruleset: string, packet: Packet): boolean {
       const rules = lines.flatMap((line) => parseNftRules(line, packet))
       table.set(header.split(' ')[0] ?? '', { rules, ...(policy === undefined ? {} : { policy }) })
     }
-    return mayAcceptPacket(table)
+    return listBlockingChains(table).map((chain) => ({ family, table: name, chain }))
   })
 }

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { subnetOf } from './firewallFixes.ts'
 import { getOpenPortCommands } from './openPort.ts'
 import { parseRules, type FirewallRules } from './readRules.ts'
 import { findDropRule, type DroppedPackets } from './findDropRule.ts'
@@ -66,24 +65,24 @@ describe('findDropRule', () => {
     })
     expect(findRule(ufw)?.place).toEqual({ tool: 'ufw' })
     const firewalld = {
-      firewalld: 'public\nrule family="ipv4" source address="10.0.0.9" reject',
+      firewalld: 'public\n1.3.3',
       nft: 'table inet firewalld {\n chain filter_INPUT {\n reject with icmpx admin-prohibited\n }\n}',
     }
     expect(findRule(() => firewalld)).toEqual({
       rule: '',
-      place: { tool: 'firewalld', zone: 'public', hasDenyRules: true },
+      place: { tool: 'firewalld', zone: 'public', hasPriorities: true },
       isConfirmed: false,
     })
   })
 })
 
 describe('opening a port to the other nodes', () => {
-  const opening = { proto: 'udp', port: 4789, peers: ['10.0.0.15'], direction: 'in' } as const
+  const opening = { proto: 'udp', port: 4789, peer: '10.0.0.15', direction: 'in' } as const
   it.each([
     [{ tool: 'ufw' } as const, 'ufw prepend allow proto udp from 10.0.0.15 to any port 4789'],
     [
-      { tool: 'firewalld', zone: 'public', hasDenyRules: true } as const,
-      `firewall-cmd --zone=public --add-rich-rule='rule priority="-100" family="ipv4" source address="10.0.0.15" port port="4789" protocol="udp" accept' && `,
+      { tool: 'firewalld', zone: 'public', hasPriorities: true } as const,
+      `firewall-cmd --zone=public --add-rich-rule='rule priority="-2377" family="ipv4" source address="10.0.0.15" port port="4789" protocol="udp" accept' && `,
     ],
     [
       { tool: 'nft', family: 'inet', table: 'filter', chain: 'input' } as const,
@@ -91,12 +90,9 @@ describe('opening a port to the other nodes', () => {
     ],
     [
       { tool: 'iptables', table: 'raw', chain: 'PREROUTING' } as const,
-      'iptables -t raw -I PREROUTING 1 -p udp --dport 4789 -s 10.0.0.15 -j ACCEPT',
+      'iptables -t raw -I PREROUTING 1 -p udp --dport 4789 -s 10.0.0.15 -m comment --comment swarmdeck-node -j ACCEPT',
     ],
   ])('builds the command for $tool', (place, command) => {
-    expect(getOpenPortCommands(place, opening).commands[0]).toContain(command)
-  })
-  it('computes the subnet from an address and a prefix length', () => {
-    expect(subnetOf('192.168.77.201', 20)).toBe('192.168.64.0/20')
+    expect(getOpenPortCommands([{ ...opening, place }]).commands[0]).toContain(command)
   })
 })

@@ -1,11 +1,11 @@
 // Finds the swarm ports that a server's firewall leaves open to every address. A cloud provider's firewall
 // cannot be detected from the server.
 import type { Host } from '../../../../core/hosts/host.ts'
-import { swarmPorts } from '../runNetworkTest.ts'
 import { parseAllowList, parseLine, readAllowList } from './allowList.ts'
-import { passesIptables, passesNftables, type Packet } from './evaluateRules.ts'
+import { listBlockingIptablesChains, listBlockingNftChains, type Packet } from './evaluateRules.ts'
 import { buildRulesScript, splitSections } from './readRules.ts'
 import { allowListPath } from './portRestrictionScript.ts'
+import { swarmPorts, toTrafficLabel } from './swarmRules.ts'
 
 export interface SwarmPortStatus {
   /** For example, `4789/udp`. */
@@ -32,7 +32,7 @@ export async function findExposedSwarmPorts(
   try {
     if (host.simulated !== undefined) {
       const allowed = (await readAllowList(host, signal))?.flatMap(parseLine) ?? null
-      return { open: allowed === null ? swarmPorts(dataPathPort).map(formatPort) : [], allowed }
+      return { open: allowed === null ? swarmPorts(dataPathPort).map(toTrafficLabel) : [], allowed }
     }
     const shell = await host.shell(signal)
     return parseSwarmPorts((await shell.run(script, { signal, asRoot: true })).stdout, dataPathPort)
@@ -41,8 +41,6 @@ export async function findExposedSwarmPorts(
     return null
   }
 }
-
-const formatPort = ({ port, proto }: Pick<Packet, 'port' | 'proto'>): string => `${port}/${proto}`
 
 /** Returns null if the script's output is incomplete. */
 export function parseSwarmPorts(output: string, dataPathPort: number): SwarmPortStatus | null {
@@ -53,13 +51,14 @@ export function parseSwarmPorts(output: string, dataPathPort: number): SwarmPort
     const packet = { ...port, family, device: / dev (\S+)/.exec(get(`route${family}`))?.[1] ?? '' }
     const tool = family === 4 ? 'iptables' : 'ip6tables'
     return (
-      passesIptables(`${get(tool)}\n${get(`${tool}-legacy`)}`, packet) && passesNftables(get('nft'), packet)
+      listBlockingIptablesChains(`${get(tool)}\n${get(`${tool}-legacy`)}`, packet).length === 0 &&
+      listBlockingNftChains(get('nft'), packet).length === 0
     )
   }
   return {
     open: swarmPorts(dataPathPort)
       .filter((port) => isOpen(port, 4) || (get('ipv6') !== '' && isOpen(port, 6)))
-      .map(formatPort),
+      .map(toTrafficLabel),
     allowed: parseAllowList(get('allowed'))?.flatMap(parseLine) ?? null,
   }
 }

@@ -1,108 +1,80 @@
-// Builds firewall fixes for blocked routes. There is one fix for each combination of node, direction and
-// port. Each fix covers all blocked peers.
+// Builds firewall fixes for blocked routes.
 import type { Remedy } from '../../../../../shared/model/machineCheck.ts'
 import { getPersistCommands } from './persistRules.ts'
-import { getOpenPortCommands } from './openPort.ts'
+import { getOpenPortCommands, type PortOpening } from './openPort.ts'
 import type { FirewallRules } from './readRules.ts'
 import type { DropRuleMatch } from './findDropRule.ts'
+import {
+  deriveSwarmRules,
+  toTrafficLabel,
+  type PeerTraffic,
+  type SwarmLayout,
+  type SwarmMember,
+} from './swarmRules.ts'
 
-export interface BlockedRoute {
+export interface BlockedRoute extends PeerTraffic {
   /** The node that has the blocking rule. */
   readonly at: { readonly id: string; readonly name: string; readonly address: string }
-  /** The address of the other node. */
-  readonly peer: string
   readonly direction: 'in' | 'out'
-  readonly proto: 'tcp' | 'udp'
-  readonly port: number
   readonly drop: DropRuleMatch
-  readonly rules: Pick<FirewallRules, 'os' | 'prefixLength'>
+  readonly rules: Pick<FirewallRules, 'os' | 'hasUfw'>
 }
 
-/**
- * The maximum number of peers that a fix lists individually. If more peers are blocked and all are in the
- * node's subnet, the fix opens the port to the whole subnet.
- */
-const MAX_LISTED_PEERS = 4
-
-/**
- * Builds the firewall fixes for each blocked route. One fix opens the route's port. If the node blocks
- * several ports, a second fix opens all of them at once.
- */
-export function buildFirewallFixes(blocked: readonly BlockedRoute[]): Map<BlockedRoute, Remedy[]> {
-  const fixes = new Map<BlockedRoute, Remedy[]>()
-  for (const routes of Map.groupBy(
-    blocked,
-    ({ at: node, direction }) => `${direction} ${node.id}`,
-  ).values()) {
-    const ports = [...Map.groupBy(routes, ({ port, proto }) => `${port}/${proto}`)]
-    const remedies = ports.flatMap(([label, portRoutes]) =>
-      portRoutes[0] === undefined ? [] : [buildFix(portRoutes[0], label, [portRoutes])],
-    )
-    const labels = ports.map(([label]) => label)
+/** Builds one fix for each combination of node, direction and port. Each fix covers all blocked peers. */
+export function buildFirewallFixes(blocked: readonly BlockedRoute[]): Map<BlockedRoute, Remedy> {
+  const fixes = new Map<BlockedRoute, Remedy>()
+  const getId = (route: BlockedRoute): string =>
+    `open:${route.at.id}:${route.direction}:${toTrafficLabel(route)}`
+  for (const [id, routes] of Map.groupBy(blocked, getId)) {
     const [first] = routes
-    const combined =
-      first === undefined || ports.length < 2
-        ? []
-        : [
-            {
-              ...buildFix(
-                first,
-                labels.join(', '),
-                ports.map(([, portRoutes]) => portRoutes),
-              ),
-              id: getFixId(first, 'all'),
-            },
-          ]
-    for (const [index, [, portRoutes]] of ports.entries())
-      for (const each of portRoutes) fixes.set(each, [...remedies.slice(index, index + 1), ...combined])
+    if (first === undefined) continue
+    const [verb, traffic] = first.proto === 'esp' ? ['Allow', 'ESP'] : ['Open', toTrafficLabel(first)]
+    const label = `${first.direction === 'in' ? verb : 'Allow outgoing'} ${traffic} on ${first.at.name}`
+    const openings = routes.map((route) => ({ ...route, place: route.drop.place }))
+    const fix = buildFix(first, { id, label }, openings, (undo) => `Undo: ${undo.join('; ')}`)
+    for (const route of routes) fixes.set(route, fix)
   }
   return fixes
 }
 
-const getFixId = ({ at: node, direction }: BlockedRoute, label: string): string =>
-  `open:${node.id}:${direction}:${label}`
+export const getServerFixId = (serverId: string): string => `open:${serverId}:in:all`
 
-/** @param groups the blocked routes, grouped by port */
+/**
+ * Builds a server's only firewall fix for a setup. The fix adds all swarm rules for each blocked peer.
+ * @param blocked the routes that this server's firewall blocks
+ */
+export function buildServerFix(
+  server: SwarmMember,
+  blocked: readonly BlockedRoute[],
+  swarm: SwarmLayout,
+): Remedy | null {
+  const [first] = blocked
+  if (first === undefined) return null
+  const rules = Map.groupBy(deriveSwarmRules(server, swarm), ({ peer }) => peer)
+  return buildFix(
+    first,
+    { id: getServerFixId(first.at.id), label: `Open the swarm ports on ${first.at.name}` },
+    blocked.flatMap(({ peer, direction, drop: { place } }) =>
+      (rules.get(peer) ?? []).map((rule) => ({ ...rule, direction, place })),
+    ),
+    () => 'Swarmdeck deletes the rules for a node when you remove that node.',
+  )
+}
+
 function buildFix(
-  blocked: BlockedRoute,
-  label: string,
-  groups: readonly (readonly BlockedRoute[])[],
+  { at, rules }: BlockedRoute,
+  names: Pick<Remedy, 'id' | 'label'>,
+  openings: readonly PortOpening[],
+  describeUndo: (commands: readonly string[]) => string,
 ): Remedy {
-  const { at: node, direction, rules } = blocked
-  const opened = groups.flatMap((portRoutes) => {
-    const [first] = portRoutes
-    if (first === undefined) return []
-    const { proto, port, drop } = first
-    const peers = getPeersToAllow(portRoutes, first)
-    return [{ ...getOpenPortCommands(drop.place, { proto, port, peers, direction }), peers }]
-  })
-  const commands = opened.flatMap((each) => each.commands)
-  const peers = [...new Set(opened.flatMap((each) => each.peers))]
-  const persistCommands = getPersistCommands(commands, rules.os)
+  const { commands, undo } = getOpenPortCommands(openings)
+  const keep = getPersistCommands(commands, rules)
   return {
-    id: getFixId(blocked, label),
-    machineId: node.id,
-    label: direction === 'in' ? `Open ${label} on ${node.name}` : `Allow outgoing ${label} on ${node.name}`,
-    commands,
-    note: `${direction === 'in' ? 'Opens the port to' : 'Allows outgoing traffic to'} ${peers.join(', ')} only. Undo: ${opened.flatMap((each) => each.undo).join('; ')}`,
+    ...names,
+    machineId: at.id,
+    commands: [...commands],
+    note: `Applies only to ${[...new Set(openings.map(({ peer }) => peer))].join(', ')}. ${describeUndo(undo)}`,
     runnable: true,
-    ...(persistCommands === null ? {} : { keep: persistCommands }),
+    ...(keep === null ? {} : { keep }),
   }
-}
-
-function getPeersToAllow(
-  routes: readonly BlockedRoute[],
-  { at: node, rules: { prefixLength } }: BlockedRoute,
-): readonly string[] {
-  const peers = [...new Set(routes.map(({ peer }) => peer))]
-  if (peers.length <= MAX_LISTED_PEERS || prefixLength === null || node.address.includes(':')) return peers
-  const network = subnetOf(node.address, prefixLength)
-  return peers.every((peer) => subnetOf(peer, prefixLength) === network) ? [network] : peers
-}
-
-/** `10.0.0.5`, 24 → `10.0.0.0/24` */
-export function subnetOf(address: string, bits: number): string {
-  const value = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
-  const start = value - (value % 2 ** (32 - bits))
-  return `${[24, 16, 8, 0].map((shift) => Math.floor(start / 2 ** shift) % 256).join('.')}/${bits}`
 }

@@ -3,27 +3,21 @@ import { AppError } from '../../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../../shared/model/node.ts'
 import { retryRequest, type Step } from '../../../../core/actions/steps.ts'
 import type { ActionTools } from '../../../../core/actions/actionTools.ts'
-import { readMembership } from '../../../../core/docker/swarmMembership.ts'
-import type { Host } from '../../../../core/hosts/host.ts'
 import { listNodes } from '../../../../core/state/read/nodes.ts'
 import type { NodeReachability } from '../../reachability.ts'
-import {
-  describeFailures,
-  getKnownAddresses,
-  readAllowList,
-  revokeServers,
-  runFirewallScript,
-  runOnNodes,
-} from './allowList.ts'
+import type { NodeOperationStatus } from '../../drainNode.ts'
+import { describeFailures, getKnownAddresses, readAllowList, runOnNodes } from './allowList.ts'
+import { removeRulesAfterLeave, revokeServers } from './revokeServers.ts'
+import { RULE_TAG } from './taggedRules.ts'
 
 type NodeHosts = Pick<ActionTools, 'nodeHost'>
 const CHECK_TIMEOUT_MS = 5000
 
 /**
- * Whether Swarmdeck's firewall rules are installed. Checks only the connected manager and the node being
- * removed, to avoid connecting to every node.
+ * Whether Swarmdeck could have added firewall rules, which requires a shell. Finding the rules takes root access
+ * to every node, so that is left to the steps.
  */
-export async function hasRestrictedPorts(
+export async function mayHaveFirewallRules(
   node: SwarmNode,
   reachability: NodeReachability | null,
   tools: Pick<ActionTools, 'nodeHost' | 'connectedHost'>,
@@ -34,20 +28,12 @@ export async function hasRestrictedPorts(
   if (node.state === 'ready' && reachability?.kind === 'reached')
     getters.push(() => tools.nodeHost(node.id, deadline))
   const results = await Promise.allSettled(
-    getters.map(async (getHost) => readAllowList(await getHost(), deadline)),
+    getters.map(async (getHost) => {
+      const host = await getHost()
+      return host.simulated === undefined ? host.shell(deadline) : readAllowList(host, deadline)
+    }),
   )
-  return results.some((result) => result.status === 'fulfilled' && result.value !== null)
-}
-
-/**
- * Removes Swarmdeck's firewall rules if the server is no longer in a swarm. Returns true if rules were
- * removed.
- */
-export async function removeRulesAfterLeave(host: Host, signal: AbortSignal): Promise<boolean> {
-  if ((await readAllowList(host, signal)) === null) return false
-  if ((await readMembership(await host.engine(signal), signal)).state !== 'inactive') return false
-  await runFirewallScript(host, ['remove'], signal)
-  return true
+  return deadline.aborted || results.some((result) => result.status === 'fulfilled' && result.value !== null)
 }
 
 /**
@@ -70,22 +56,22 @@ export const removeRulesStep = (node: SwarmNode, tools: NodeHosts): Step => ({
   },
 })
 
-export const revokeNodeStep = (node: SwarmNode, tools: NodeHosts): Step => ({
+export const revokeNodeStep = (node: SwarmNode, tools: NodeHosts, status: NodeOperationStatus): Step => ({
   title: `Revoke ${node.hostname}’s access to the swarm ports`,
   async *run(stepTools, stop) {
     const nodes = yield* retryRequest(stepTools, stop, listNodes)
     if (nodes === null) return { state: 'stopped' }
     const remaining = nodes.value.filter(({ id }) => id !== node.id)
-    const failures = await revokeServers(getKnownAddresses(node), remaining, (id, signal) =>
+    const { failures, warning } = await revokeServers(getKnownAddresses(node), remaining, (id, signal) =>
       tools.nodeHost(id, signal),
     )
-    if (failures.length === 0)
-      return { state: 'done', detail: 'Updated the firewall rules on all ready nodes' }
+    if (warning !== '') status.summary = `${status.summary}. ${warning}`
+    if (failures.length === 0) return { state: 'done', detail: warning === '' ? 'Done' : warning }
     throw new AppError(
       'engine.failed',
       `The swarm port rules could not be updated on ${describeFailures(failures)}.`,
       {
-        hint: 'Update the firewall rules with Cluster ▸ Restrict swarm ports.',
+        hint: `Delete the rules for ${getKnownAddresses(node).join(' and ')} that have the comment ${RULE_TAG}. If the ports are restricted, run Cluster ▸ Restrict swarm ports again.`,
       },
     )
   },

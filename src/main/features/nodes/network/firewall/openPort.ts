@@ -3,13 +3,12 @@
 import type { RuleLocation } from './readRules.ts'
 import { formatExtraLine } from './allowList.ts'
 import { formatScriptCommand, restrictionChain } from './portRestrictionScript.ts'
+import type { PeerTraffic } from './swarmRules.ts'
+import { FIREWALLD_TAG, getRichRuleCommand, RULE_TAG } from './taggedRules.ts'
 
-/** A port to open in a node's firewall. `direction` is relative to that node. */
-export interface PortOpening {
-  readonly proto: 'tcp' | 'udp'
-  readonly port: number
-  /** Addresses or subnets of the other nodes. */
-  readonly peers: readonly string[]
+/** Traffic to allow in a node's firewall. `direction` is relative to that node. */
+export interface PortOpening extends PeerTraffic {
+  readonly place: RuleLocation
   readonly direction: 'in' | 'out'
 }
 
@@ -19,60 +18,60 @@ export interface FirewallCommands {
   readonly undo: readonly string[]
 }
 
-const isIpv6 = (address: string): boolean => address.includes(':')
-
-export function getOpenPortCommands(
-  location: RuleLocation,
-  { proto, port, peers, direction }: PortOpening,
-): FirewallCommands {
-  const forEachPeer = (
-    build: (peer: string) => readonly [command: string, undo: string],
-  ): FirewallCommands => {
-    const all = peers.map(build)
-    return { commands: all.map(([command]) => command), undo: all.map(([, undo]) => undo) }
+export function getOpenPortCommands(openings: readonly PortOpening[]): FirewallCommands {
+  // Each ufw command is slow, so one rule covers all ports of a protocol.
+  const groups = Map.groupBy(openings, ({ place, direction, peer, proto, port }) =>
+    JSON.stringify([place, direction, peer, proto, place.tool === 'ufw' ? 0 : port]),
+  )
+  const all = [...groups.values()].flatMap((group) =>
+    group[0] === undefined
+      ? []
+      : [buildCommands(group[0], [...new Set(group.map(({ port }) => port))].join())],
+  )
+  return {
+    commands: [...new Set(all.map(([command]) => command))],
+    undo: [...new Set(all.flatMap(([, ...undo]) => undo))],
   }
-  if ('chain' in location && location.chain === restrictionChain)
-    return forEachPeer((peer) => [
+}
+
+function buildCommands(
+  { place, direction, peer, proto }: PortOpening,
+  ports: string,
+): readonly [command: string, ...undo: string[]] {
+  if ('chain' in place && place.chain === restrictionChain)
+    return [
       formatScriptCommand(['allow', formatExtraLine(peer)]),
       formatScriptCommand(['revoke', formatExtraLine(peer)]),
-    ])
+    ]
   const isInbound = direction === 'in'
-  switch (location.tool) {
-    case 'ufw':
-      return forEachPeer((peer) => {
-        const rule = isInbound
-          ? `allow proto ${proto} from ${peer} to any port ${port}`
-          : `allow out proto ${proto} to ${peer} port ${port}`
-        return [`ufw prepend ${rule}`, `ufw delete ${rule}`]
-      })
+  const isIpv6 = peer.includes(':')
+  const isEsp = proto === 'esp'
+  switch (place.tool) {
+    case 'ufw': {
+      const route = isInbound ? `proto ${proto} from ${peer} to any` : `out proto ${proto} to ${peer}`
+      const rule = `allow ${route}${isEsp ? '' : ` port ${ports}`} comment ${RULE_TAG}`
+      // If the user has the same rule, `prepend` skips it. A plain `ufw allow` would tag the user's rule.
+      return [`ufw prepend ${rule}`, `ufw delete ${rule}`]
+    }
     case 'firewalld': {
-      const priority = location.hasDenyRules ? ' priority="-100"' : ''
-      const change = (verb: string, peer: string): string => {
-        const family = isIpv6(peer) ? 'ipv6' : 'ipv4'
-        const rule = `'rule${priority} family="${family}" source address="${peer}" port port="${port}" protocol="${proto}" accept'`
-        const args = `--zone=${location.zone} --${verb}-rich-rule=${rule}`
-        return `firewall-cmd ${args} && firewall-cmd --permanent ${args}`
-      }
-      return forEachPeer((peer) => [change('add', peer), change('remove', peer)])
+      const match = isEsp ? 'protocol value="esp"' : `port port="${ports}" protocol="${proto}"`
+      const rule = `rule${place.hasPriorities ? ` ${FIREWALLD_TAG}` : ''} family="${isIpv6 ? 'ipv6' : 'ipv4'}" source address="${peer}" ${match} accept`
+      return [getRichRuleCommand('add', place.zone, rule), getRichRuleCommand('remove', place.zone, rule)]
     }
     case 'nft': {
-      const { family, table, chain } = location
-      const { commands } = forEachPeer((peer) => {
-        const addressMatch = `${isIpv6(peer) ? 'ip6' : 'ip'} ${isInbound ? 'saddr' : 'daddr'}`
-        return [
-          `nft insert rule ${family} ${table} ${chain} ${addressMatch} ${peer} ${proto} dport ${port} accept`,
-          '',
-        ]
-      })
-      const list = `nft -a list chain ${family} ${table} ${chain}`
-      return { commands, undo: [list, `nft delete rule ${family} ${table} ${chain} handle N`] }
+      const chain = `${place.family} ${place.table} ${place.chain}`
+      const address = `${isIpv6 ? 'ip6' : 'ip'} ${isInbound ? 'saddr' : 'daddr'} ${peer}`
+      const match = isEsp ? 'meta l4proto esp' : `${proto} dport ${ports}`
+      return [
+        `nft insert rule ${chain} ${address} ${match} accept comment "${RULE_TAG}"`,
+        `nft -a list chain ${chain}`,
+        `nft delete rule ${chain} handle N`,
+      ]
     }
     default: {
-      const tool = location.table === 'filter' ? location.tool : `${location.tool} -t ${location.table}`
-      return forEachPeer((peer) => {
-        const rule = `-p ${proto} --dport ${port} ${isInbound ? '-s' : '-d'} ${peer} -j ACCEPT`
-        return [`${tool} -I ${location.chain} 1 ${rule}`, `${tool} -D ${location.chain} ${rule}`]
-      })
+      const tool = place.table === 'filter' ? place.tool : `${place.tool} -t ${place.table}`
+      const rule = `-p ${proto}${isEsp ? '' : ` --dport ${ports}`} ${isInbound ? '-s' : '-d'} ${peer} -m comment --comment ${RULE_TAG} -j ACCEPT`
+      return [`${tool} -I ${place.chain} 1 ${rule}`, `${tool} -D ${place.chain} ${rule}`]
     }
   }
 }

@@ -1,7 +1,22 @@
 // Builds the commands that make a firewall change persist across reboots. The commands depend on the Linux
 // distribution.
-import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
 import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
+import type { FirewallRules } from './readRules.ts'
+
+const savedRuleFiles = [
+  '/etc/iptables/rules.v[46] /etc/iptables/rules*-save /etc/iptables/ip*tables.rules /etc/sysconfig/ip*tables',
+  '/etc/nftables.conf /etc/nftables.nft /etc/sysconfig/nftables.conf',
+].join(' ')
+
+/**
+ * Deletes matching lines from the rules that are loaded at boot.
+ * @param pattern an extended regular expression without `'` or `#`
+ */
+export const getDeleteSavedRulesCommand = (pattern: string): string =>
+  String.raw`for file in $(grep -lsE '${pattern}' ${savedRuleFiles}); do sed -Ei '\#${pattern}#d' "$(readlink -f $file)"; done`
+
+/** The port restriction loads its own chains. A saved copy would return after the restriction is removed. */
+const omitRestriction = (files: string): string => `sed -i /SWARMDECK-/d ${files}`
 
 /**
  * For each distribution, the command that saves the iptables or ip6tables rules so that they are restored at
@@ -10,17 +25,19 @@ import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
  */
 const saveCommands: Partial<Record<OsFamily, (tool: string) => string>> = {
   debian: () =>
-    'DEBIAN_FRONTEND=noninteractive apt-get install -y iptables-persistent && netfilter-persistent save',
+    `DEBIAN_FRONTEND=noninteractive apt-get install -y --no-remove iptables-persistent && netfilter-persistent save && ${omitRestriction('/etc/iptables/rules.v[46]')}`,
   fedora: sysconfigSaveCommand,
   rhel: sysconfigSaveCommand,
   amazon: sysconfigSaveCommand,
-  alpine: (tool) => `rc-service ${tool} save && rc-update add ${tool}`,
-  arch: (tool) => `${tool}-save -f /etc/iptables/${tool}.rules && systemctl enable ${tool}`,
+  alpine: (tool) =>
+    `rc-service ${tool} save && ${omitRestriction('/etc/iptables/rules*-save')} && rc-update add ${tool}`,
+  arch: (tool) =>
+    `${tool}-save -f /etc/iptables/${tool}.rules && ${omitRestriction(`/etc/iptables/${tool}.rules`)} && systemctl enable ${tool}`,
 }
 
 /** This also works on RHEL 9 and later, where `iptables-services` is an alias for another package. */
 function sysconfigSaveCommand(tool: string): string {
-  return `yum install -y iptables-services && ${tool}-save >/etc/sysconfig/${tool} && systemctl enable ${tool}`
+  return `yum install -y iptables-services && ${tool}-save >/etc/sysconfig/${tool} && ${omitRestriction(`/etc/sysconfig/${tool}`)} && systemctl enable ${tool}`
 }
 
 /** The file that nftables loads at boot, and the command that enables loading it. */
@@ -38,13 +55,18 @@ const nftFiles: Partial<Record<OsFamily, readonly [file: string, enable: string]
  * Returns an empty array if the system is unsupported.
  * @param commands the commands that opened the port
  */
-export function getPersistCommands(commands: readonly string[], os: MachineFacts['os']): string[] | null {
+export function getPersistCommands(
+  commands: readonly string[],
+  { os, hasUfw }: Pick<FirewallRules, 'os' | 'hasUfw'>,
+): string[] | null {
   const tools = [...new Set(commands.map((command) => command.split(' ')[0] ?? ''))]
   const volatileTools = tools.filter((tool) => tool === 'nft' || /^ip6?tables/.test(tool))
   if (volatileTools.length === 0) return null
   const family = getOsFamily(os)
   const commandsPerTool = volatileTools.map((tool): readonly string[] => {
     if (tool === 'nft') return getNftPersistCommands(commands, family)
+    // Installing iptables-persistent would remove ufw.
+    if (family === 'debian' && hasUfw) return []
     // Rules in iptables-legacy cannot be saved, because the save commands read only the default iptables
     // backend.
     const save = tool.endsWith('-legacy') ? undefined : saveCommands[family]

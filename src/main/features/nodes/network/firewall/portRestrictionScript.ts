@@ -2,6 +2,7 @@
 // that it works without Swarmdeck. It loads the rules at boot, and it reverts new rules that Swarmdeck does
 // not confirm in time, for example because Swarmdeck crashed.
 import { shellLine } from '../../../../../shared/text/shellQuote.ts'
+import { getDeleteSavedRulesCommand } from './persistRules.ts'
 
 const folder = '/etc/swarmdeck-firewall'
 const scriptPath = `${folder}/firewall.sh`
@@ -130,12 +131,17 @@ const installCommands = [
 
 /**
  * Returns the shell lines that run a command of the firewall script. For `try`, they install the script
- * first. For `undo` and `remove`, they do nothing if the script is not installed.
+ * first. For `undo` and `remove`, they skip the script if it is not installed.
  */
 export function getShellLines(command: ScriptCommand): string[] {
   const line = formatScriptCommand(command)
   if (command[0] === 'try') return [...installCommands, line]
-  return command[0] === 'undo' || command[0] === 'remove' ? [`[ ! -e ${scriptPath} ] || ${line}`] : [line]
+  if (command[0] !== 'undo' && command[0] !== 'remove') return [line]
+  return [
+    // A copy that was saved with the other iptables rules would restore the restriction at the next boot.
+    ...(command[0] === 'remove' ? [getDeleteSavedRulesCommand('(^:|-A .*)SWARMDECK-')] : []),
+    `[ ! -e ${scriptPath} ] || ${line}`,
+  ]
 }
 
 /**

@@ -2,19 +2,18 @@
 // test shows which rule dropped the test packets. Swarmdeck therefore does not have to simulate the
 // firewall's logic.
 import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
+import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 
 /** The tool that manages a rule, and the chain or zone that contains it. */
 export type RuleLocation =
   | { readonly tool: 'ufw' }
-  /**
-   * In firewalld, deny rules win by default. If the zone has any, a new accept rule needs a higher priority.
-   */
-  | { readonly tool: 'firewalld'; readonly zone: string; readonly hasDenyRules: boolean }
+  /** Rules have priorities since firewalld 0.7. */
+  | { readonly tool: 'firewalld'; readonly zone: string; readonly hasPriorities: boolean }
   | { readonly tool: 'nft'; readonly family: string; readonly table: string; readonly chain: string }
   | { readonly tool: IptablesTool; readonly table: string; readonly chain: string }
 export type IptablesTool = (typeof iptablesTools)[number]
-const iptablesTools = ['iptables', 'ip6tables', 'iptables-legacy', 'ip6tables-legacy'] as const
+export const iptablesTools = ['iptables', 'ip6tables', 'iptables-legacy', 'ip6tables-legacy'] as const
 
 export interface DropRule {
   /** The text of the rule in the firewall's own syntax, with the packet counters removed. */
@@ -26,8 +25,12 @@ export interface DropRule {
 
 export interface FirewallRules {
   readonly os: MachineFacts['os']
-  /** CIDR prefix length of the node's address, such as 24 for 10.0.0.5/24. Null if unknown. */
-  readonly prefixLength: number | null
+  /** The interface that has the node's address. Empty if unknown. */
+  readonly device: string
+  /** True if ufw is installed, even if it is inactive. */
+  readonly hasUfw: boolean
+  /** The output of each firewall tool. */
+  readonly sections: ReadonlyMap<string, string>
   /** The tool that manages the rules, if one is active. */
   readonly frontend: Extract<RuleLocation, { tool: 'ufw' | 'firewalld' }> | null
   readonly drops: readonly DropRule[]
@@ -44,6 +47,8 @@ has() { command -v "$1" >/dev/null; }
 part() { printf '\n=== %s\n' "$1"; }
 ${extraSections}
 for tool in ${iptablesTools.join(' ')}; do
+  # If iptables uses the legacy backend, both tools list the same rules.
+  case $tool in *-legacy) if iptables -V | grep -q legacy; then continue; fi;; esac
   part $tool; if has $tool-save; then $tool-save -c; fi
 done
 part nft; if has nft; then nft -a list ruleset; fi
@@ -53,14 +58,16 @@ part end
 const script = (address: string): string =>
   buildRulesScript(String.raw`
 part os; (. /etc/os-release; printf '%s|%s|%s|%s\n' "$ID" "$VERSION_ID" "$PRETTY_NAME" "$ID_LIKE")
-own=$(ip -o addr show to ${address} | head -n 1)
+own=$(${shellLine(['ip', '-o', 'addr', 'show', 'to', address])} | head -n 1)
 part own; echo "$own"
 part ufw; if has ufw; then ufw status | head -n 1; fi
+part ufwRules; if has ufw; then ufw show added; fi
 part firewalld
 if has firewall-cmd && [ "$(firewall-cmd --state)" = running ]; then
   zone=$(firewall-cmd --get-zone-of-interface="$(echo "$own" | cut -d' ' -f2)") || zone=$(firewall-cmd --get-default-zone)
   echo "$zone"
-  firewall-cmd --zone="$zone" --list-rich-rules
+  firewall-cmd --version
+  part firewalldZones; firewall-cmd --list-all-zones
 fi`)
 
 /**
@@ -95,34 +102,32 @@ export function parseRules(output: string): FirewallRules | null {
   if (!sections.has('end')) return null
   const getSection = (name: string): string => sections.get(name) ?? ''
   const [id = '', version = '', name = '', like = ''] = getSection('os').split('|')
-  const [, bits] = / inet6? \S+\/(\d+)/.exec(getSection('own')) ?? []
-  const [zone = '', ...rich] = getSection('firewalld').split('\n')
-  const coveredFamilies = new Set(
-    iptablesTools.flatMap((tool) => (getSection(tool) === '' ? [] : [tool.slice(0, -6)])),
-  )
+  const [zone = '', firewalldVersion = ''] = getSection('firewalld').split('\n')
   return {
     os: { id, version, name, like: like.split(' ').filter((each) => each !== '') },
-    prefixLength: bits === undefined ? null : Number(bits),
+    device: getSection('own').split(/[\s@]+/)[1] ?? '',
+    hasUfw: getSection('ufw') !== '',
+    sections,
     frontend: getSection('ufw').startsWith('Status: active')
       ? { tool: 'ufw' }
       : zone === ''
         ? null
-        : { tool: 'firewalld', zone, hasDenyRules: rich.some((rule) => /\b(drop|reject)\b/.test(rule)) },
+        : { tool: 'firewalld', zone, hasPriorities: !/^0\.[0-6]\./.test(firewalldVersion) },
     drops: [
       ...iptablesTools.flatMap((tool) => parseIptablesDrops(getSection(tool), tool)),
-      // nft also prints the tables that iptables manages. Skip them, so that their rules are not listed
-      // twice.
       ...parseNftDrops(getSection('nft')).filter(
-        ({ place }) =>
-          !(
-            place.tool === 'nft' &&
-            coveredFamilies.has(place.family) &&
-            /^(filter|nat|mangle|raw|security)$/.test(place.table)
-          ),
+        ({ place }) => !(place.tool === 'nft' && isIptablesTable(place, sections)),
       ),
     ],
   }
 }
+
+/** nft also prints the tables that iptables manages. Those tables must be read and changed through iptables. */
+export const isIptablesTable = (
+  { family, table }: { readonly family: string; readonly table: string },
+  sections: FirewallRules['sections'],
+): boolean =>
+  (sections.get(`${family}tables`) ?? '') !== '' && /^(filter|nat|mangle|raw|security)$/.test(table)
 
 function parseIptablesDrops(saved: string, tool: IptablesTool): DropRule[] {
   let table = ''

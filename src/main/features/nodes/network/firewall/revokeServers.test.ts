@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { revokeServers } from './allowList.ts'
+import { revokeServers } from './revokeServers.ts'
 import { fakeHost } from '../../../../../testing/docker/fakeHost.ts'
 
 test('revokes a removed server, unless it has rejoined with another of its addresses', async () => {
@@ -17,6 +17,11 @@ test('revokes a removed server, unless it has rejoined with another of its addre
     address: '192.0.2.1',
     manager: null,
   } as const
-  expect(await revokeServers(['10.0.0.1', '10.0.0.2'], [rejoined], async () => host)).toEqual([])
-  expect(scripts).toEqual([expect.stringMatching(/ revoke 10.0.0.2,192.0.2.2$/)])
+  expect(await revokeServers(['10.0.0.1', '10.0.0.2'], [rejoined], async () => host)).toEqual({
+    failures: [],
+    warning: '',
+  })
+  expect(scripts.filter((script) => script.includes(' revoke '))).toEqual([
+    expect.stringMatching(/ revoke 10.0.0.2,192.0.2.2$/),
+  ])
 })
