@@ -49,7 +49,7 @@ export const nodeImage = z.object({
   endedContainers: z.array(z.string()),
   /** When a task was last seen using the image on any node. Null if never. */
   lastUsedAt: z.string().nullable(),
-  /** False if the image was built or loaded locally. Such an image cannot be pulled again. */
+  /** False if no registry is known to have the image, for example because it was built or loaded locally. */
   pulled: z.boolean(),
 })
 export type NodeImage = z.infer<typeof nodeImage>

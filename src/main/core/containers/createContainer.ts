@@ -38,6 +38,8 @@ export async function createContainer(
     return await create()
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    // Docker would look for an image ID on Docker Hub, as a tag of the repository `sha256`.
+    if (body.Image.startsWith('sha256:')) throw error
     await pullImage(engine, body.Image, logins, signal)
     return create()
   }

@@ -11,6 +11,10 @@ import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
 
+/** Must be the same on every node, because it is part of the image name. */
+export const TUNNEL_PORT = 47_271
+export const TUNNEL_ADDRESS = `127.0.0.1:${TUNNEL_PORT}`
+
 export interface ImageRegistry {
   /** Every push and pull requires these credentials, because any user on a node can reach the SSH tunnel. */
   readonly login: { readonly username: string; readonly password: string }

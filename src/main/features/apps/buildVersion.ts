@@ -1,7 +1,10 @@
 // Builds a commit's image on one node, then pushes it to a registry or copies it to the other nodes.
+import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import type { Step } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { buildDockerfile } from '../images/index.ts'
 import { streamOutput } from '../../core/actions/streamOutput.ts'
 import { versionLabelKey } from './appSpec.ts'
@@ -93,6 +96,7 @@ export async function buildVersion(
     async *run(_, stopSignal) {
       const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
       if (registry !== '') await checkRegistry(builderEngine, tag, registryAuth, stopSignal)
+      await keepEarlierBuild(builderEngine, tag, stopSignal)
       yield* streamOutput((log) => {
         const baseOptions = {
           context,
@@ -139,6 +143,25 @@ export async function buildVersion(
     },
   }
   return { steps: [build, registry === '' ? distributeStep : push], built }
+}
+
+const imageRecord = z.object({ Id: z.string() })
+
+/**
+ * Gives an earlier build of the same commit its own tag, which `pruneVersions` removes later. The containerd
+ * store drops an image when a build takes its only tag, even if a service refers to the image by digest.
+ */
+async function keepEarlierBuild(engine: Engine, tag: string, signal: AbortSignal): Promise<void> {
+  const about = `image ${tag}`
+  try {
+    const { Id: id } = imageRecord.parse(
+      await engineRequest(engine, { method: 'GET', path: `/images/${tag}/json`, about }, signal),
+    )
+    const query = { repo: `${tag}-${id.replace('sha256:', '').slice(0, 12)}` }
+    await engineRequest(engine, { method: 'POST', path: `/images/${id}/tag`, query, about }, signal)
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+  }
 }
 
 /**

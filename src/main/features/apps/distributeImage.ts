@@ -16,12 +16,10 @@ import { streamOutput } from '../../core/actions/streamOutput.ts'
 import { changeNode } from '../nodes/index.ts'
 import { checkCredentials, decodeRegistryAuth, encodeRegistryAuth } from '../registries/index.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
-import type { ImageRegistry } from '../../core/store/imageRegistry.ts'
+import { TUNNEL_ADDRESS, TUNNEL_PORT, type ImageRegistry } from '../../core/store/imageRegistry.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
-/** Must be the same on every node, because it is part of the image name. */
-const TUNNEL_PORT = 47_271
-export const localImageName = (app: string): string => `127.0.0.1:${TUNNEL_PORT}/${app}`
+export const localImageName = (app: string): string => `${TUNNEL_ADDRESS}/${app}`
 /** @param registry a prefix such as `registry.example.com/shop`, or empty for no registry */
 export const imageName = (app: string, registry: string): string =>
   registry === '' ? localImageName(app) : `${registry}/${app}`
@@ -87,14 +85,14 @@ export async function* distributeOverSsh(
 interface CopyOptions {
   /** The image reference, pinned by digest. */
   readonly image: string
-  /** A node that has the image, or null if none does. */
-  readonly from: SwarmNode | null
+  /** The nodes that have the image, in the order to try them. */
+  readonly from: readonly SwarmNode[]
   /** The nodes that are missing the image. */
   readonly nodes: readonly SwarmNode[]
   readonly label: string
 }
 
-/** Copies a previously distributed image to more nodes. Throws AppError `ssh.*` or a push error. */
+/** Copies a previously distributed image to more nodes. */
 export async function copyImage(
   { image, from, nodes, label }: CopyOptions,
   tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,
@@ -103,11 +101,10 @@ export async function copyImage(
 ): Promise<Pick<DistributionResult, 'missing'>> {
   const registry = await tools.imageRegistry()
   const discardLog = (): void => {}
-  if (from !== null) {
-    // First push the image from a node that has it, because the embedded registry may be missing layers.
-    const host = await tools.nodeHost(from.id, signal)
-    const [repo = '', digest = ''] = image.split('@')
-    const tag = digest.slice('sha256:'.length).slice(0, 12)
+  const [repo = '', digest = ''] = image.split('@')
+  const tag = digest.slice('sha256:'.length).slice(0, 12)
+  const pushFrom = async ({ id }: SwarmNode): Promise<string> => {
+    const host = await tools.nodeHost(id, signal)
     const engine = await host.engine(signal)
     const tagRequest = {
       method: 'POST',
@@ -116,7 +113,7 @@ export async function copyImage(
       about: image,
     } as const
     await engineRequest(engine, tagRequest, signal)
-    await withRegistryTunnel(registry, host, discardLog, signal, () =>
+    return withRegistryTunnel(registry, host, discardLog, signal, () =>
       pushImage(
         engine,
         `${repo}:${tag}`,
@@ -126,7 +123,21 @@ export async function copyImage(
       ),
     )
   }
-  return pullOnNodes(nodes, { image, label }, { registry, tools, manager }, discardLog, signal)
+  const pull = (sourceProblem?: string) =>
+    pullOnNodes(nodes, { image, label, sourceProblem }, { registry, tools, manager }, discardLog, signal)
+  // Push first, because the embedded registry may be missing layers. Not every node can supply the image: the
+  // classic image store writes a new manifest, and the containerd store may have a layer only in unpacked form.
+  const problems: string[] = []
+  for (const source of from) {
+    const problem = await pushFrom(source).then(
+      (pushed) => (pushed === digest ? null : 'its image store changes the digest'),
+      summarizeError,
+    )
+    signal.throwIfAborted()
+    if (problem === null) return pull()
+    problems.push(`${source.hostname}: ${problem}`)
+  }
+  return pull(['no node could send the image', ...problems].join('; '))
 }
 
 interface TransferDeps {
@@ -135,10 +146,17 @@ interface TransferDeps {
   readonly manager: (signal: AbortSignal) => Promise<Engine>
 }
 
-/** Pulls the image from the embedded registry on each node, skipping nodes that fail. */
+/**
+ * Pulls the image from the embedded registry on each node, skipping nodes that fail. `sourceProblem` explains
+ * why the registry may lack the image.
+ */
 async function pullOnNodes(
   nodes: readonly SwarmNode[],
-  { image, label }: Pick<CopyOptions, 'image' | 'label'>,
+  {
+    image,
+    label,
+    sourceProblem,
+  }: Pick<CopyOptions, 'image' | 'label'> & { readonly sourceProblem?: string | undefined },
   { registry, tools, manager }: TransferDeps,
   log: (line: string) => void,
   signal: AbortSignal,
@@ -162,7 +180,7 @@ async function pullOnNodes(
       log(`${node.hostname} has the image`)
     } catch (error) {
       signal.throwIfAborted()
-      const reason = summarizeError(error)
+      const reason = summarizeError(error, sourceProblem)
       missing.push(`${node.hostname} (${reason})`)
       log(`Skipped ${node.hostname}: ${reason}`)
       // An earlier build of the same commit may have labeled this node as having the image. Remove that
@@ -195,7 +213,7 @@ const setImageLabel = async (
     signal,
   )
 
-function summarizeError(error: unknown): string {
+function summarizeError(error: unknown, sourceProblem?: string): string {
   // A dropped SSH connection throws a plain Error instead of an AppError.
   if (!(error instanceof AppError))
     return /not connected|socket|connection/i.test(String(error)) ? 'it cannot be reached' : String(error)
@@ -203,6 +221,7 @@ function summarizeError(error: unknown): string {
   if (error.code.startsWith('ssh.hostKey')) return 'its host key is not trusted yet'
   if (/^ssh\.(?:auth|secret|passphrase)/.test(error.code)) return 'its credentials are missing'
   if (/^(?:ssh|link|nodeLink)\./.test(error.code)) return 'it cannot be reached'
+  if (error.code === 'image.unresolved' && sourceProblem !== undefined) return sourceProblem
   return error.message.replace(/^The image \S+ could not be pulled: /, '').replace(/\.$/, '')
 }
 
@@ -239,7 +258,7 @@ export const pushToRegistry = (
 
 const getTunnelCredentials = ({ login }: ImageRegistry) => ({
   ...login,
-  serveraddress: `127.0.0.1:${TUNNEL_PORT}`,
+  serveraddress: TUNNEL_ADDRESS,
 })
 
 /** Opens a reverse tunnel from the node to the embedded registry while `work` runs. */

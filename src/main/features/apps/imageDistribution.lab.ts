@@ -1,6 +1,6 @@
 // Tests how an app's image is delivered to the lab nodes, including the errors when delivery fails. Also
 // tests the app's volumes and secrets.
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import { findLab } from '../../../../e2e/fixtures/lab.ts'
 import { dockerOn as dockerIn } from '../../../../e2e/fixtures/docker.ts'
@@ -87,6 +87,25 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     })
   })
 
+  it(
+    'keeps the previous image on the build node when a commit is built again',
+    { tags: ['data'] },
+    async () => {
+      const modes = labRepository('modes', () => lab)
+      onTestFinished(modes.remove)
+      modes.commit('modes', {
+        Dockerfile:
+          'FROM registry.lab:5000/web:1.0\nARG MODE\nRUN echo $MODE >/mode\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
+      })
+      for (const MODE of ['old', 'new']) await modes.deploy({ buildOn: 'node1', replicas: 1, env: { MODE } })
+      const format = '{{.PreviousSpec.TaskTemplate.ContainerSpec.Image}}'
+      const previous = dockerOn(1, 'service', 'inspect', '-f', format, 'modes')
+      expect(dockerOn(1, 'run', '--rm', '--pull=never', previous, 'cat', '/mode')).toBe('old')
+      await lab.runToEnd({ kind: 'app.remove', app: 'modes' })
+      expect(dockerOn(1, 'images', '--digests')).not.toContain('/modes')
+    },
+  )
+
   it('queues concurrent deploys', async () => {
     const others = ['one', 'two'].map((app) => labRepository(app, () => lab))
     for (const each of others) each.write('x')
@@ -162,8 +181,12 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
       Dockerfile:
         'FROM registry.lab:5000/web:1.0\nRUN dd if=/dev/urandom of=/www/big bs=1M count=20\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
     })
-    const tmpFolder = '/var/lib/docker/tmp'
-    labScript('exec', 'node2', 'mount', '-t', 'tmpfs', '-o', 'size=8m', 'small', tmpFolder)
+    // Leave 8 MB free in the folder that containerd downloads layers to.
+    const content = '/var/lib/docker/containerd/daemon/io.containerd.content.v1.content'
+    const shrink = `cp -a ${content} /tmp/content
+      mount -t tmpfs -o size=$(($(du -sm ${content} | cut -f1) + 8))m small ${content}
+      cp -a /tmp/content/. ${content}`
+    labScript('exec', 'node2', 'sh', '-ec', shrink)
     const options = { registry: '', volumes: [], replicas: 4, buildOn: 'node1', healthCheck: 'port' }
     const started = await lab.run(await repository.deployAction(options))
     await lab.until(started, ({ detail }) => detail.startsWith('Sending missing layers'), 200_000)
@@ -173,7 +196,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
       expect(done.state, formatOperation(done)).toBe('converged')
       expect(formatOperation(done)).toMatch(/1 of 3.*node2.*disk.*node3/)
     } finally {
-      labScript('exec', 'node2', 'umount', tmpFolder)
+      labScript('exec', 'node2', 'mount', '-o', 'remount,size=1g', content)
       labScript('start', 'node3')
     }
     const taskNodes = dockerOn(

@@ -6,6 +6,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { repositoryOf } from '../../core/images/repoDigests.ts'
 import { changeNode } from '../nodes/index.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { imageOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -46,11 +47,10 @@ export function getRetainedVersions(app: string, services: readonly RawService[]
 
 /** Strips tags and digests, leaving names such as `registry.example.com/shop/web`. */
 export const imageRepositoriesOf = (app: string, references: readonly string[]): ReadonlySet<string> =>
-  new Set([localImageName(app), ...references.map(repositoryOf)])
+  new Set([localImageName(app), ...references.map(toFamiliarRepository)])
 /** Docker lists Docker Hub images without the registry prefix. */
 const toFamiliarName = (reference: string): string => reference.replace(/^docker\.io\/(?:library\/)?/, '')
-const repositoryOf = (reference: string): string =>
-  toFamiliarName(reference).replace(/(?::[^/@]+)?(?:@.*)?$/, '')
+const toFamiliarRepository = (reference: string): string => repositoryOf(toFamiliarName(reference))
 
 const images = z.array(
   z.looseObject({ RepoTags: z.array(z.string()).nullish(), RepoDigests: z.array(z.string()).nullish() }),
@@ -102,7 +102,7 @@ async function removeImages(engine: Engine, retained: RetainedVersions, signal: 
     await engineRequest(engine, request, signal),
   )) {
     const references = [...(tags ?? []), ...(digests ?? [])].filter((name) =>
-      retained.names.has(repositoryOf(name)),
+      retained.names.has(toFamiliarRepository(name)),
     )
     if (references.some((name) => retainedDigests.has(name.split('@')[1] ?? '') || retained.images.has(name)))
       continue

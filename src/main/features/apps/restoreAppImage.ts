@@ -67,9 +67,20 @@ export async function* restoreAppImage(
       ...record,
       versions: [{ ...version, image }],
     })
+  let isLoaded = false
   if (loadArchive !== null) {
     yield { detail: `Loading the image on ${builder.hostname}` }
-    await loadArchive(builder, tag)
+    try {
+      await loadArchive(builder, tag)
+      isLoaded = true
+    } catch (error) {
+      if (!(error instanceof AppError) || !['backup.damaged', 'backup.notFound'].includes(error.code))
+        throw error
+      const detail = `The saved image of ${app} is damaged or missing, so its commit will be built again.`
+      yield { detail, log: [error.message, detail] }
+    }
+  }
+  if (isLoaded) {
     const others = eligibleNodes(nodes.values(), [
       `node.id!=${builder.id}`,
       `node.platform.arch==${builder.architecture}`,

@@ -9,6 +9,8 @@ import { formatList } from '../../core/actions/previewText.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { list } from '../../core/docker/fieldSchemas.ts'
+import { listRepoDigests } from '../../core/images/repoDigests.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { versionLabelKey } from './appSpec.ts'
 import { copyImage, localImageName } from './distributeImage.ts'
@@ -67,7 +69,7 @@ export async function syncImages(
     if (nodesWithoutImage.length === 0) continue
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(COPY_TIMEOUT_MS)])
     const { missing } = await copyImage(
-      { image, from: from ?? null, nodes: nodesWithoutImage, label },
+      { image, from: nodesWithImage, nodes: nodesWithoutImage, label },
       tools,
       engine,
       deadline,
@@ -81,17 +83,23 @@ export async function syncImages(
   }
 }
 
-const images = z.array(z.looseObject({ RepoDigests: z.array(z.string()).nullish() }))
+const images = z.array(
+  z.object({ Id: z.string(), RepoTags: list(z.string()), RepoDigests: list(z.string()) }),
+)
 
 async function listDigests(
-  { id }: SwarmNode,
+  node: SwarmNode,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)])
   const request = { method: 'GET', path: '/images/json', about: 'the images' } as const
   const found = images.parse(
-    await engineRequest(await (await nodeHost(id, deadline)).engine(deadline), request, deadline),
+    await engineRequest(await (await nodeHost(node.id, deadline)).engine(deadline), request, deadline),
   )
-  return new Set(found.flatMap(({ RepoDigests: digests }) => digests ?? []))
+  return new Set(
+    found.flatMap(({ Id: id, RepoTags: tags, RepoDigests: digests }) =>
+      listRepoDigests({ id, tags, digests }),
+    ),
+  )
 }

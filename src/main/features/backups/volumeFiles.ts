@@ -6,7 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { requestJson, requestStream } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { list, parseList, parseRecord, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { parseList, parseRecord, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'
@@ -250,30 +250,39 @@ export async function createHelperContainer(
     VolumeOptions: { NoCopy: true },
   }
   const body = {
-    Image: await pickHelperImage(engine, signal),
     Entrypoint: ['none'],
     Labels: scratchLabels(paused),
     HostConfig: { NetworkMode: 'none', Mounts: volume === null ? [] : [mount] },
   }
-  return createContainer(
-    engine,
-    body,
-    { about: `volume ${volume ?? ''}`, logins, name: createScratchName() },
-    signal,
-  )
+  const create = (image: string): Promise<string> =>
+    createContainer(
+      engine,
+      { ...body, Image: image },
+      { about: `volume ${volume ?? ''}`, logins, name: createScratchName() },
+      signal,
+    )
+  for (const id of await listImagesBySize(engine, signal)) {
+    try {
+      return await create(id)
+    } catch (error) {
+      // The containerd store also lists images that have no layers for the node's platform.
+      if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    }
+  }
+  return create('busybox:stable')
 }
 
-const imageRecord = z.object({ Id: z.string(), RepoTags: list(z.string()), Size: numberOrZero })
+const imageRecord = z.object({ Id: z.string(), Size: numberOrZero })
 
-/** Returns the node's smallest image, or BusyBox if the node has no images. */
-async function pickHelperImage(engine: Engine, signal: AbortSignal): Promise<string> {
+/** Returns the IDs of the node's images, smallest first. */
+async function listImagesBySize(engine: Engine, signal: AbortSignal): Promise<string[]> {
   const subject = 'the images'
   const images = parseList(
     await requestJson(engine, { path: '/images/json', about: subject }, signal),
     subject,
   )
-  const smallest = images
+  return images
     .map((raw) => parseRecord(imageRecord, raw, 'an image'))
-    .sort((a, b) => a.Size - b.Size)[0]
-  return smallest?.Id ?? 'busybox:stable'
+    .sort((a, b) => a.Size - b.Size)
+    .map(({ Id }) => Id)
 }

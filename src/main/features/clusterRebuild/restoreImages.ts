@@ -70,10 +70,16 @@ async function loadImage(
   } finally {
     body.destroy()
   }
-  // Docker reports a failed load in the body of a successful response.
+  // Docker reports a failed load in the body of a successful response. The containerd store reports a layer
+  // that it cannot unpack as ordinary output.
   const reason = output
     .split('\n')
-    .map((line) => textOf(getPath(tryParseJson(line), 'error')))
+    .map((line) => tryParseJson(line))
+    .map(
+      (message) =>
+        textOf(getPath(message, 'error')) ||
+        /^Error unpacking image \S+: (.+)/.exec(textOf(getPath(message, 'stream')))?.[1],
+    )
     .find(Boolean)
   if (reason !== undefined)
     throw new AppError('engine.failed', `${node.hostname} could not load ${tag}: ${reason}.`)

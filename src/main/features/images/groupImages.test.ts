@@ -34,6 +34,7 @@ const node = (name: string, overrides: Partial<NodeContents>) => ({
   node: { id: name, hostname: name },
   answer: {
     images: [],
+    registryImageIds: new Set([digest('a')]),
     imageBytes: 0,
     containers: [],
     buildCache: { idle: { entries: 0, sizeBytes: 0 }, recent: { entries: 0, sizeBytes: 0 } },
@@ -77,6 +78,15 @@ describe('image rows', () => {
     const last = groupImages(nodes, context({ services })).images[0]?.on.at(-1)
     expect(last?.needs).toHaveLength(10)
     expect(last?.needs[0]).toEqual({ kind: 'present', name: 's999' })
+  })
+
+  it('do not treat a digest reference in the containerd store as the tag `latest`', () => {
+    const reference = `shop/web@${digest('1')}`
+    const { images } = groupImages(
+      [node('n1', { images: [image('1', ['shop/web:1', reference], [reference])] })],
+      context({ services: [service('shop/web:latest')] }),
+    )
+    expect(images).toMatchObject([{ name: 'shop/web:1', otherNames: [], on: [{ needs: [] }] }])
   })
 
   it('merge an image that has different IDs, and use the service’s tag', () => {

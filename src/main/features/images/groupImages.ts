@@ -2,7 +2,7 @@
 import type { Image, NodeImageUse, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
-import { ImageIndex } from './imageIndex.ts'
+import { hasTag, ImageIndex } from './imageIndex.ts'
 import { toFamiliarImage } from '../../core/docker/imageReference.ts'
 import type { ImageUse } from '../../core/store/imageUsageStore.ts'
 import type { EngineContainer } from '../storage/index.ts'
@@ -96,14 +96,14 @@ export function groupImages(
         nodeId: node.id,
         hostname: node.hostname,
         id: image.id,
-        references: [...image.tags, ...image.digests],
+        references: [...new Set([...image.tags, ...image.digests])],
         sizeBytes: image.sizeBytes,
         ownBytes: image.ownBytes,
         createdAt: image.createdAt,
         needs: [...new Map(needs.map((need) => [`${need.kind} ${need.name}`, need])).values()],
         endedContainers: containersUsingImage.filter(({ ended }) => ended).map(({ id }) => id),
         lastUsedAt: latest(seenAt === null ? exitTimes : [seenAt, ...exitTimes]),
-        pulled: image.digests.length > 0,
+        pulled: contents.registryImageIds.has(image.id),
       }
       return { image, onNode }
     })
@@ -180,7 +180,9 @@ function rowOf(group: readonly ImageOnNode[], tagOf: ReadonlyMap<string, string>
     ...new Set([
       ...digests.flatMap((each) => tagOf.get(digestOf(each)) ?? []),
       // The containerd store reports `nginx:1.27@sha256:…` for an image that was pulled for a service.
-      ...group.flatMap(({ image }) => image.tags.map((tag) => toFamiliarImage(tag.replace(/@.*/, '')))),
+      ...group.flatMap(({ image }) =>
+        image.tags.filter(hasTag).map((tag) => toFamiliarImage(tag.replace(/@.*/, ''))),
+      ),
     ]),
   ]
   const [first] = group

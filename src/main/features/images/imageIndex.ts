@@ -1,13 +1,9 @@
 // An index that matches image references (IDs, tags and digests) to the images on a node.
 import { parseImage } from '../../core/docker/imageReference.ts'
+import type { ImageIdentity } from '../../core/images/repoDigests.ts'
 
-export interface ImageIdentity {
-  readonly id: string
-  /** For example, `nginx:1.27`. */
-  readonly tags: readonly string[]
-  /** For example, `nginx@sha256:…`. */
-  readonly digests: readonly string[]
-}
+/** False for `NAME@DIGEST`, which the containerd store lists among an image's tags. */
+export const hasTag = (reference: string): boolean => parseImage(reference).tag !== null
 
 const tagKey = (reference: string): string => {
   const { registry, path, tag } = parseImage(reference)
@@ -33,13 +29,13 @@ export class ImageIndex<T> {
     if (digest === null) append(this.#exact, tagKey(reference), value)
     else {
       append(this.#exact, digest, value)
-      if (parseImage(reference).tag !== null) append(this.#byPinnedTag, tagKey(reference), value)
+      if (hasTag(reference)) append(this.#byPinnedTag, tagKey(reference), value)
     }
   }
 
   /** Returns the matching values without duplicates. */
   find({ id, tags, digests }: ImageIdentity): T[] {
-    const exact = [id, ...digests.flatMap((each) => digestIn(each) ?? []), ...tags.map(tagKey)]
+    const exact = [id, ...digests.flatMap((each) => digestIn(each) ?? []), ...tags.filter(hasTag).map(tagKey)]
     return [
       ...new Set([
         ...exact.flatMap((key) => this.#exact.get(key) ?? []),

@@ -1,6 +1,6 @@
 // Image pruning on a real swarm. Images that services or rollbacks need are kept, and one failing node does
 // not block the others.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { ImageInventory } from '../../../shared/model/image.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -14,6 +14,24 @@ const imagesOn = (node: number): string[] =>
     .filter(Boolean)
 const digestOf = (name: string): string =>
   /sha256:[0-9a-f]+/.exec(dockerOn(1, 'pull', `${registry}/${name}`))?.[0] ?? 'none'
+
+it.skipIf(!hasLab)('Free space keeps an image that no registry has', { tags: ['data'] }, async () => {
+  const lab = await labApp()
+  onTestFinished(async () => void (await lab.close()))
+  // The registry has both tags, but the local build replaces one of them on the node.
+  const [built, pulled] = [`${registry}/sick:1.0`, `${registry}/crash:1.0`]
+  const task = '--label com.docker.swarm.service.name=removed --network none'
+  const setup = `docker run --name removed ${task} ${pulled} echo
+    docker export removed | docker import - ${built}; docker run ${task} ${built} /bin/echo`
+  labScript('exec', 'node2', 'sh', '-ec', setup)
+  const prune = async (uncertain: boolean): Promise<boolean[]> => {
+    const operation = await lab.runToEnd({ kind: 'image.prune', nodes: ['node2'], keepHours: 0, uncertain })
+    expect(operation.state).toBe('converged')
+    return [built, pulled].map((image) => imagesOn(2).join().includes(image))
+  }
+  expect(await prune(false)).toEqual([true, false])
+  expect(await prune(true)).toEqual([false, false])
+})
 
 describe.skipIf(!hasLab)('images, on the lab', () => {
   let lab: LabApp

@@ -18,7 +18,9 @@ import {
 } from '../../core/docker/fieldSchemas.ts'
 import { normalizeTask, type TaskNames } from '../../core/state/records/taskRecord.ts'
 import { listNodeContainers, type EngineContainer } from '../storage/index.ts'
-import type { ImageIdentity } from './imageIndex.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import type { ImageIdentity } from '../../core/images/repoDigests.ts'
+import { findRegistryImages } from './findRegistryImages.ts'
 
 export interface EngineImage extends ImageIdentity {
   readonly sizeBytes: number
@@ -28,6 +30,7 @@ export interface EngineImage extends ImageIdentity {
 
 export interface NodeContents {
   readonly images: readonly EngineImage[]
+  readonly registryImageIds: ReadonlySet<string>
   readonly imageBytes: number
   readonly containers: readonly EngineContainer[]
   readonly buildCache: NodeSpace['buildCache']
@@ -70,12 +73,12 @@ const volumeRecord = z.object({
 })
 
 /**
- * Reads tasks from the manager, and everything else from the node itself.
+ * Reads tasks and registries through the manager, and everything else from the node itself.
  * @param measureVolumes Also reads volume sizes, which is slow because Docker scans every file.
  */
 export async function readNodeContents(
   node: { readonly engine: Engine; readonly id: string },
-  manager: { readonly engine: Engine; readonly names: TaskNames },
+  manager: { readonly engine: Engine; readonly names: TaskNames; readonly logins: RegistryAuthProvider },
   measureVolumes: boolean,
   signal: AbortSignal,
 ): Promise<NodeContents> {
@@ -103,10 +106,15 @@ export async function readNodeContents(
       return [Name, UsageData?.Size ?? -1]
     }),
   )
-  const endedAt = await readExitTimes(engine, containers, signal)
+  const images = usage.images.map(readImage)
+  const [endedAt, registryImageIds] = await Promise.all([
+    readExitTimes(engine, containers, signal),
+    findRegistryImages(images, manager.engine, manager.logins, signal),
+  ])
   return {
     endedAt,
-    images: usage.images.map(readImage),
+    images,
+    registryImageIds,
     imageBytes: usage.imageBytes,
     containers,
     buildCache: summarizeBuildCache(usage.buildCache, Date.now()),

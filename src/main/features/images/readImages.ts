@@ -18,7 +18,7 @@ export interface ReadImagesDeps {
   /** The Docker client of a manager node. */
   readonly engine: Engine
   readonly state: ClusterState
-  readonly tools: Pick<ActionTools, 'nodeHost' | 'imageUses'>
+  readonly tools: Pick<ActionTools, 'nodeHost' | 'imageUses' | 'logins'>
 }
 
 /**
@@ -53,7 +53,7 @@ export async function* readImages(
     subject: 'the images',
     timeoutMs: sized ? VOLUME_SCAN_TIMEOUT_MS : TIMEOUT_MS,
     query: (nodeEngine: Engine, { id }: { readonly id: string }, deadline: AbortSignal) =>
-      readNodeContents({ engine: nodeEngine, id }, { engine, names }, sized, deadline),
+      readNodeContents({ engine: nodeEngine, id }, { engine, names, logins: tools.logins }, sized, deadline),
   }
   const recorded = new Set<NodeContents>()
   const recordUses = ({ found }: NodeQueryResults<NodeContents>): void => {

@@ -26,5 +26,6 @@ export const seriesFolder = ({ swarmId, stack, ruleId = 'manual' }: Series): str
 export const contentPath = (manifestPath: string): string =>
   manifestPath.replace(/manifest\.json$/, 'definition.json.zst.age')
 
+/** A file without `-verified` is from a release that did not check the layers, so new backups do not reuse it. */
 export const imagePath = (series: Series, imageId: string): string =>
-  `${seriesFolder(series)}/${toSegment(imageId)}.image.tar.zst.age`
+  `${seriesFolder(series)}/${toSegment(imageId)}-verified.image.tar.zst.age`

@@ -37,6 +37,7 @@ import {
   type Series,
 } from './definitionPaths.ts'
 import { countMissing } from './missingDataWarnings.ts'
+import { verifyImageArchive } from './verifyImageArchive.ts'
 import { chunksToStream } from '../chunksToStream.ts'
 
 interface Deps {
@@ -186,19 +187,21 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       return data
     },
 
-    /** Yields a tar archive for `docker load`. */
+    /** Yields a tar archive for `docker load`. Throws AppError `backup.damaged` if the image is incomplete. */
     readImage: async function* (
       destination: string,
       path: string,
       signal: AbortSignal,
     ): AsyncGenerator<Uint8Array> {
       if (!isImagePath(path)) throw new AppError('backup.notFound', `${path} is not a saved image.`)
-      yield* decrypt((await open(destination, signal)).read(path, signal), passphraseOf(destination), signal)
+      const stored = (await open(destination, signal)).read(path, signal)
+      yield* verifyImageArchive(decrypt(stored, passphraseOf(destination), signal))
     },
 
     /**
      * Stores an image archive, or reuses the file if an earlier backup already contains this image. If a
      * backup test found that earlier backup damaged, the file is written again.
+     * @throws AppError `backup.damaged` if the image is incomplete
      */
     addImage: async (
       destination: string,
@@ -216,7 +219,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       const written = new StreamMonitor()
       await storage.write(
         path,
-        withPeriodicGc(written.tap(encrypt(read(), passphraseOf(destination), signal))),
+        withPeriodicGc(written.tap(encrypt(verifyImageArchive(read()), passphraseOf(destination), signal))),
         signal,
       )
       if ((await scan(destination, folderOf(path), signal)).sizes.get(path) !== written.bytes)

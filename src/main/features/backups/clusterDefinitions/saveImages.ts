@@ -11,6 +11,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { list, parseRecord } from '../../../core/docker/fieldSchemas.ts'
 import { toFamiliarImage } from '../../../core/docker/imageReference.ts'
 import { requestJson, requestStream } from '../../../core/docker/readRequests.ts'
+import { isInContainerdStore, repositoryOf } from '../../../core/images/repoDigests.ts'
 import { resolveImage } from '../../../core/images/resolveImage.ts'
 import { localImageName } from '../../apps/index.ts'
 import { missingGap, noteGap } from './missingDataWarnings.ts'
@@ -18,10 +19,9 @@ import { containerField } from './readSwarm.ts'
 
 const LOOKUP_TIMEOUT_MS = 15_000
 const EXPORT_TIMEOUT_MS = 2 * 60 * 60_000
-const TAR_END = Buffer.alloc(1024)
 
 const imageRecord = z.object({ Id: z.string(), RepoDigests: list(z.string()) })
-type FoundImage = z.infer<typeof imageRecord> & { readonly engine: Engine }
+type FoundImage = z.infer<typeof imageRecord> & { readonly engine: Engine; readonly nodeId: string }
 
 /** Looks up the image on each node in turn and returns the first match. Skips nodes that do not respond. */
 export async function findImage(
@@ -35,7 +35,7 @@ export async function findImage(
     try {
       const engine = await (await context.tools.nodeHost(nodeId, signal)).engine(signal)
       const raw = await requestJson(engine, { path: `/images/${image}/json`, about: subject }, signal)
-      return { ...parseRecord(imageRecord, raw, subject), engine }
+      return { ...parseRecord(imageRecord, raw, subject), engine, nodeId }
     } catch {
       context.signal.throwIfAborted()
     }
@@ -48,11 +48,9 @@ async function isFromRegistry(
   { Id, RepoDigests }: FoundImage,
   context: ActionContext,
 ): Promise<boolean> {
-  const repository = toFamiliarImage(image).replace(/:[^:/]*$/, '')
+  const repository = repositoryOf(toFamiliarImage(image))
   const digests = RepoDigests.filter((each) => each.startsWith(`${repository}@`))
-  if (!digests.includes(`${repository}@${Id}`)) return digests.length > 0
-  // An entry in `RepoDigests` does not prove that a registry has the image, because the containerd image
-  // store also assigns digests to images that were never pushed. Query the registry to find out.
+  if (!isInContainerdStore({ id: Id, digests })) return digests.length > 0
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
   const auth = (await context.tools.logins(image)) ?? undefined
   return resolveImage(context.engine, image, auth, signal).then(
@@ -63,25 +61,34 @@ async function isFromRegistry(
 
 async function* exportImage({ engine, Id }: FoundImage, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(EXPORT_TIMEOUT_MS)])
-  let tail = Buffer.alloc(0)
-  for await (const chunk of await requestStream(
-    engine,
-    { path: `/images/${Id}/get`, about: 'the image' },
-    deadline,
-  )) {
-    if (!Buffer.isBuffer(chunk)) continue
-    tail = Buffer.concat([tail, chunk.subarray(-TAR_END.length)]).subarray(-TAR_END.length)
-    yield chunk
-  }
-  // Docker sends its success status before the export finishes. To detect an export that failed midway, check
-  // for the tar end marker.
-  if (!tail.equals(TAR_END)) throw new AppError('engine.failed', 'Docker exported only a part of the image.')
+  const request = { path: `/images/${Id}/get`, about: 'the image' }
+  for await (const chunk of await requestStream(engine, request, deadline))
+    if (Buffer.isBuffer(chunk)) yield chunk
 }
 
 export type StoreImage = (
   imageId: string,
   read: () => AsyncIterable<Uint8Array>,
 ) => Promise<SavedImage['archive']>
+
+/** If a node's export is incomplete, tries the next candidate that has the image. */
+async function storeFromAnyNode(
+  { image, found, candidates }: { image: string; found: FoundImage; candidates: readonly string[] },
+  store: StoreImage,
+  context: ActionContext,
+): Promise<SavedImage['archive']> {
+  try {
+    return await store(found.Id, () => exportImage(found, context.signal))
+  } catch (error) {
+    if (!isIncomplete(error)) throw error
+    const next = await findImage(image, candidates.slice(candidates.indexOf(found.nodeId) + 1), context)
+    if (next === null) throw error
+    return storeFromAnyNode({ image, found: next, candidates }, store, context)
+  }
+}
+
+const isIncomplete = (error: unknown): error is AppError =>
+  error instanceof AppError && error.code === 'backup.damaged'
 
 /** If `store` is null, no image is saved, and images that exist only on the nodes are reported as missing. */
 export async function saveImages(
@@ -126,10 +133,11 @@ export async function saveImages(
         ? 'Include images in the backup, or push the image to a registry.'
         : 'No reachable node has the image.'
     try {
-      if (store !== null && found !== null) archive = await store(found.Id, () => exportImage(found, signal))
+      if (store !== null && found !== null)
+        archive = await storeFromAnyNode({ image, found, candidates }, store, context)
     } catch (error) {
       signal.throwIfAborted()
-      hint = errorMessage(error)
+      hint = isIncomplete(error) ? `${error.message} ${error.hint}` : errorMessage(error)
     }
     if (archive === null)
       gaps.push(

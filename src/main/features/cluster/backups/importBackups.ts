@@ -21,7 +21,7 @@ import {
   type Manifest,
 } from './backupFolder.ts'
 import { readChunks, computeChecksum, writePrivateFile } from './checksummedFile.ts'
-import { tarEntries } from './tarEntries.ts'
+import { tarEntries } from '../../../core/docker/tarEntries.ts'
 
 const neverAborted = new AbortController().signal
 

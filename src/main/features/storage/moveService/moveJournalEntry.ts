@@ -59,7 +59,7 @@ export function moveNeedsPin(entry: unknown, serviceId: string): boolean {
  * image.
  */
 export type CopyAppImage = (
-  options: { image: string; from: SwarmNode; nodes: readonly SwarmNode[]; label: string },
+  options: { image: string; from: readonly SwarmNode[]; nodes: readonly SwarmNode[]; label: string },
   tools: ActionTools,
   manager: (signal: AbortSignal) => Promise<Engine>,
   signal: AbortSignal,

@@ -55,7 +55,11 @@ export async function preloadImages(
     if (!isPresent) {
       // The image is not in a registry. Use `copyAppImage`, because `docker save` and `docker load` would drop
       // the digest that the service refers to.
-      const options = { image, from: nodes.source, nodes: [nodes.target], label: key }
+      const otherSources = [...(await move.tools.clusterState(signal)).nodes.values()].filter(
+        ({ id, state, labels }) =>
+          state === 'ready' && labels[key] === value && id !== nodes.source.id && id !== nodes.target.id,
+      )
+      const options = { image, from: [nodes.source, ...otherSources], nodes: [nodes.target], label: key }
       const { missing } = await move.tools.moves.copyAppImage(
         options,
         move.tools,
@@ -64,7 +68,7 @@ export async function preloadImages(
       )
       if (missing.length === 0) continue
       throw new AppError('image.unresolved', `${moved.name}’s image could not be copied to ${missing[0]}.`, {
-        hint: 'Fix the cause, then try the move again.',
+        hint: 'Fix the cause or deploy the app again, then retry the move.',
       })
     }
     await changeNode(

@@ -1,0 +1,111 @@
+// App images in a swarm with both image stores: containerd on node1 and node2, and overlay2 on node3.
+import { readFileSync, rmSync, readdirSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { contract } from '../../../shared/contract/index.ts'
+import { localClient } from '../../../shared/rpc/localClient.ts'
+import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
+import { freshFolder, removeFolder } from '../../../testing/lab/isolatedLabApp.ts'
+import { labRepository } from '../../../testing/lab/labRepository.ts'
+import { chunksToStream } from '../backups/chunksToStream.ts'
+import { encrypt } from '../backups/clusterDefinitions/definitionFiles.ts'
+
+const BASE = 'registry.lab:5000/base:1'
+const destination = 'vault'
+const passphrase = 'open sesame'
+/** overlay2 compresses this layer differently when it pushes, and node1 then does not download it again. */
+const PUSH_BASE = `id=$(docker create registry.lab:5000/web:1.0)
+docker export $id | gzip -1 | docker import -c 'CMD ["httpd","-f","-h","/www"]' - ${BASE}
+docker rm $id; docker push -q ${BASE}`
+
+describe.skipIf(!canStartLab)('a swarm with both image stores', () => {
+  let hosts: FreshLab
+  let lab: LabApp
+  let folder: string
+  const sh = async (node: string, script: string) => (await hosts.exec(node, 'sh', '-ec', script)).trim()
+  const imageOf = (app: string) =>
+    sh('node1', `docker service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' ${app}`)
+  const client = () => localClient(contract, lab.app.handlers, lab.context.caller)
+  async function succeed(action: ActionInput): Promise<string> {
+    const operation = await lab.runToEnd(action, 280_000)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
+    return formatOperation(operation)
+  }
+  beforeAll(async () => {
+    folder = freshFolder()
+    hosts = await freshLab({ hosts: 2, system: 'sid', more: { node3: 'sid-overlay2' }, managers: 1 })
+    lab = await connectTestApp(
+      () => hosts.ssh('node1'),
+      () =>
+        ['node1', 'node2', 'node3'].map((node) => ({
+          host: hosts.address(node),
+          port: 22,
+          key: readFileSync(join(hosts.folder, node, 'host_key.pub'), 'utf8')
+            .split(' ', 2)
+            .join(' '),
+        })),
+      false,
+      { dataDir: join(folder, 'data') },
+    )
+    const place = { kind: 'folder', path: folder } as const
+    await client().backups.saveDestination({ name: destination, place, passphrase, isNew: true })
+  })
+  afterAll(async () => {
+    await lab?.close()
+    await hosts?.down()
+    removeFolder(folder)
+  })
+
+  it('saves an image from a node that has its layers, and builds the commit if a saved image lacks them', async () => {
+    const repository = labRepository('site', () => lab)
+    onTestFinished(repository.remove)
+    await sh('node1', PUSH_BASE)
+    repository.commit('first', {
+      Dockerfile: `FROM ${BASE}\nRUN touch /site\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n`,
+    })
+    await sh('node2', `docker pull -q ${BASE}`)
+    await repository.deploy({ buildOn: 'node3' })
+    await succeed({ kind: 'backup.create', sources: [], destination, images: true })
+    const [saved] = await client().backups.definitions({ connectionId: lab.connectionId })
+    expect(saved).toMatchObject({ missingCount: 0, images: [expect.any(String)] })
+    const path = saved?.path ?? ''
+    const check = { kind: 'backup.testDefinition', destination, path, name: 'lab' } as const
+    await succeed(check)
+
+    // Earlier releases stored this export.
+    const incomplete = await sh('node1', `docker save ${await imageOf('site')} | tee /root/site.tar | base64`)
+    await writeFile(
+      join(folder, saved?.images[0] ?? ''),
+      encrypt(chunksToStream(Buffer.from(incomplete, 'base64')), passphrase, lab.context.signal),
+    )
+    expect((await lab.runToEnd(check)).error?.message).toContain('The image of site is damaged')
+    await succeed({ kind: 'app.remove', app: 'site' })
+    const log = await succeed({
+      kind: 'cluster.rebuild',
+      scope: { kind: 'cluster', destination, copy: path },
+    })
+    expect(log).toContain('will be built again')
+    await succeed({ kind: 'app.remove', app: 'site' })
+  })
+
+  it('moves an app from the overlay2 node, with the image from a containerd node', async () => {
+    const repository = labRepository('shop', () => lab)
+    onTestFinished(repository.remove)
+    repository.write('shop')
+    await repository.deploy({ buildOn: 'node1', volumes: [{ name: 'shop_data', path: '/data' }] })
+    await succeed({ kind: 'service.move', service: 'shop', node: 'node3', image: BASE })
+    await sh('node2', `docker rmi ${await imageOf('shop')}`)
+    const cache = join(folder, 'data', 'images')
+    for (const name of readdirSync(cache)) if (name !== 'uploads') rmSync(join(cache, name))
+    await succeed({ kind: 'service.move', service: 'shop', node: 'node2', image: BASE })
+  })
+
+  it('backs up a volume on a node whose smallest image has no layers', async () => {
+    const archive = await sh('node1', 'base64 -w0 /root/site.tar')
+    await sh('node2', `echo ${archive} | base64 -d | docker load`)
+    await succeed({ kind: 'backup.create', sources: [], destination })
+  })
+})
