@@ -16,6 +16,8 @@ export const actionsContract = {
   /** Computes the effects of an action from the live state, without changing anything. */
   preview: query(onConnection.extend({ action }), actionPreview, {
     needs: (input) => ({ ...getRequiredAccess([input.action]), role: 'viewer' }),
+    // The stack file can contain share passwords, and a viewer cannot save the change anyway.
+    show: (preview, { role }) => (role === 'viewer' ? { ...preview, stackFile: undefined } : preview),
     stacks: { about: (input) => getAffectedResources([input.action]), toChange: true },
   }),
   /** Resolves once Docker accepts or rejects the change. The operation continues until the cluster converges. */

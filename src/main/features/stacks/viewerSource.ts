@@ -18,8 +18,9 @@ import { redactDotEnv } from './stripSecretsFromFiles.ts'
 /** Valid in names and image tags, so that it causes no validation errors there. */
 export const HIDDEN_VALUE = 'hidden-from-viewers'
 
-/** Flags, counts, sizes and durations. Docker stores them in another form, and a placeholder would be invalid. */
-const SETTING_PATTERN = /^(?:true|false|yes|no|on|off|\d{1,5}(?:\.\d{1,3})?(?:[kmg]i?b?|ms|[sh])?)?$/i
+/** Flags, modes, counts, sizes and durations. Docker stores them in another form, and a placeholder would be invalid. */
+const SETTING_PATTERN =
+  /^(?:true|false|yes|no|on|off|r[ow]|(?:replicated|global)(?:-job)?|\d{1,5}(?:\.\d{1,3})?(?:[kmg]i?b?|ms|[sh])?)?$/i
 
 const isViewer = ({ access }: Caller): boolean => access?.role === 'viewer'
 

@@ -1,0 +1,262 @@
+// Calls every method and previews every action with each kind of token, and searches the results, events and
+// errors for planted secrets. The inputs are in `src/testing/access`.
+import { setMaxListeners } from 'node:events'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { z } from 'zod'
+import { action } from '../../shared/actions/index.ts'
+import type { Contract, Method } from '../../shared/contract/defineMethod.ts'
+import { contract, type Client } from '../../shared/contract/index.ts'
+import { AppError, type ErrorCode } from '../../shared/errors.ts'
+import { getActionInputs } from '../../testing/access/actionInputs.ts'
+import {
+  blockOtherServers,
+  findTarget,
+  runToEnd,
+  startMarkedApp,
+  type MarkedApp,
+  type Target,
+} from '../../testing/access/markedApp.ts'
+import { getMethodInputs, NIGHTLY, type Inputs } from '../../testing/access/methodInputs.ts'
+import { owners } from '../core/store/secrets.ts'
+
+/** The markers that each caller may see. */
+const VISIBLE_MARKERS: Readonly<Record<string, readonly string[]>> = {
+  viewer: ['stack file'],
+  operator: [
+    'stack file',
+    'password in stack file',
+    'secret file',
+    '.env',
+    'revision',
+    'variable with a plain name',
+    'unused variable',
+    'webhook',
+  ],
+}
+
+/** Every other method and preview must succeed for some caller. These end with the given error from the handler. */
+const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
+  'apps.ask': 'engine.notFound',
+  'previews.shares': 'engine.notFound',
+  'standalone.compose': 'host.noShell',
+  'alerts.testChannel': 'alert.undelivered',
+  'backups.acceptSize': 'backup.notFound',
+  'volumes.exports': 'host.commandFailed',
+  'preview of app.beside': 'input.invalid',
+  'preview of database.switch': 'input.invalid',
+  'preview of database.prune': 'input.invalid',
+  'preview of node.openPort': 'input.invalid',
+  'preview of compose.up': 'host.noShell',
+  'preview of compose.down': 'host.noShell',
+  'preview of config.remove': 'object.inUse',
+  'preview of network.remove': 'object.inUse',
+  'preview of backup.test': 'backup.notFound',
+  'preview of backup.testDefinition': 'backup.notFound',
+  'preview of backup.restore': 'backup.notFound',
+  'preview of cluster.rebuild': 'input.invalid',
+  'preview of swarm.init': 'swarm.already',
+  'preview of swarm.forceNew': 'engine.conflict',
+  'preview of swarm.join': 'swarm.already',
+  'preview of swarm.addMachines': 'setup.notReady',
+  'preview of swarm.unlock': 'engine.conflict',
+  'preview of swarm.backup': 'input.invalid',
+  'preview of swarm.startEngine': 'host.noShell',
+  'preview of swarm.renewAddress': 'engine.conflict',
+  'preview of swarm.restore': 'backup.notFound',
+  'preview of alwaysOn.move': 'engine.notFound',
+}
+
+const TIMEOUT_MS = 300_000
+
+let app: MarkedApp
+beforeAll(async () => {
+  app = await startMarkedApp()
+  await app.run({ kind: 'database.add', app: 'forged', engine: 'postgres', name: 'db', passwordAs: 'file' })
+  await app.run({ kind: 'backup.create', sources: [], destination: 'disk' })
+}, TIMEOUT_MS)
+afterAll(() => app.close())
+
+/** Base64 depends on the value's offset in the encoded text, so there are three forms. */
+const getEncodings = (value: string): string[] => [
+  value,
+  ...[0, 1, 2].map((offset) => btoa(value.slice(offset, value.length - ((value.length - offset) % 3)))),
+]
+
+const seen: { readonly caller: string; readonly name: string; readonly text: string }[] = []
+const outcomes = new Map<string, Set<string>>()
+const streams = new AbortController()
+setMaxListeners(0, streams.signal)
+
+const isStream = (value: unknown): value is AsyncIterable<unknown> =>
+  typeof value === 'object' && value !== null && Symbol.asyncIterator in value
+
+/** Returns `ok` or the error code. A stream stays open after its first item, to record later events too. */
+async function record(caller: string, name: string, call: () => unknown): Promise<string> {
+  const { promise, resolve } = Promise.withResolvers<string>()
+  const add = (value: unknown, outcome = 'ok'): void => {
+    seen.push({ caller, name, text: JSON.stringify([value]) })
+    resolve(outcome)
+  }
+  const read = async (): Promise<void> => {
+    const result = await call()
+    if (!isStream(result)) return add(result)
+    // This stream has no initial item.
+    if (name === 'alerts.news') resolve('ok')
+    for await (const item of result) add(item)
+    resolve('ok')
+  }
+  read().catch((error: unknown) =>
+    error instanceof AppError ? add(error.toData(), error.code) : add(String(error), 'internal'),
+  )
+  const outcome = await promise
+  outcomes.set(name, (outcomes.get(name) ?? new Set<string>()).add(outcome))
+  return outcome
+}
+
+const needsAdminOfAllClusters = ({ rules, input }: Method): boolean =>
+  rules.role === 'admin' &&
+  !('needs' in rules) &&
+  (rules.clusters === 'all' ||
+    (rules.clusters === undefined && !(input instanceof z.ZodObject && 'connectionId' in input.shape)))
+
+async function callMethods(caller: string, client: Client, target: Target): Promise<void> {
+  const table: Record<string, Record<string, Inputs<unknown>>> = getMethodInputs(app, target, client)
+  const functions: Record<string, Record<string, (...args: never[]) => unknown>> = client
+  for (const [domain, methods] of Object.entries<Contract[string]>(contract))
+    for (const [verb, method] of Object.entries(methods)) {
+      const name = `${domain}.${verb}`
+      const [inputs, call] = [table[domain]?.[verb], functions[domain]?.[verb]]
+      expect.soft(inputs, `Add ${name} to methodInputs.ts`).toBeDefined()
+      if (inputs === undefined || call === undefined) continue
+      if (inputs === 'adminOnly') {
+        expect.soft(needsAdminOfAllClusters(method), `${name} needs inputs`).toBe(true)
+        continue
+      }
+      const list = typeof inputs === 'function' ? await inputs() : inputs
+      expect.soft(list, name).not.toEqual([])
+      for (const input of list) {
+        expect.soft(method.input.safeParse(input).error?.message, name).toBeUndefined()
+        await record(caller, name, () => Reflect.apply(call, null, [input, { signal: streams.signal }]))
+      }
+    }
+}
+
+async function previewActions(caller: string, client: Client, target: Target): Promise<void> {
+  const table = await getActionInputs(app, target)
+  for (const { shape } of action.options) {
+    const kind = shape.kind.value
+    expect.soft(Object.keys(table), `Add ${kind} to actionInputs.ts`).toContain(kind)
+    await record(caller, `preview of ${kind}`, () =>
+      client.actions.preview({ ...target, action: action.parse({ kind, ...table[kind] }) }),
+    )
+  }
+}
+
+/** These requests return no files, but they make Swarmdeck read the folder later or write to it. */
+async function saveHostAddress(caller: string, client: Client, target: Target): Promise<void> {
+  const { connectionId, stack } = target
+  const from = { url: app.hostRepository, ref: '', path: '' }
+  const deploy = { kind: 'stack.deployNewest', stack, from } as const
+  const rule = { connectionId, name: 'Deploy', on: false, when: NIGHTLY, actions: [deploy] }
+  const { id } = await app.admin.automation.add({ ...rule, actions: [{ kind: deploy.kind, stack }] })
+  const inputs = await getActionInputs(app, target)
+  const requests = {
+    'stacks.plan': () =>
+      client.stacks.plan({
+        ...target,
+        source: { ...app.plainSource, git: { ...from, commit: app.hostCommit } },
+      }),
+    'automation.add': () => client.automation.add(rule),
+    'automation.change': () => client.automation.change({ id, to: { actions: [deploy] } }),
+    'stack.deployNewest': () => runToEnd(client, connectionId, deploy),
+    'app.deploy': () =>
+      runToEnd(client, connectionId, {
+        ...inputs['app.deploy'],
+        kind: 'app.deploy',
+        source: from,
+        saveDockerfile: true,
+      }),
+  }
+  for (const [name, request] of Object.entries(requests))
+    expect
+      .soft(
+        await request().then(
+          () => 'accepted',
+          (error: unknown) => (error instanceof AppError ? error.code : error),
+        ),
+        `${name} as ${caller}`,
+      )
+      .toBe('access.denied')
+}
+
+/** Runs the actions that read a saved address or secret. The open streams show them to the other callers. */
+async function runActions(caller: string, client: Client, target: Target): Promise<void> {
+  const inputs = await getActionInputs(app, target)
+  for (const kind of [
+    'stack.deployNewest',
+    'volume.create',
+    'volume.mount',
+    'stack.restore',
+    'image.pull',
+  ] as const)
+    await record(caller, `run of ${kind}`, () =>
+      runToEnd(client, target.connectionId, action.parse({ kind, ...inputs[kind] })),
+    )
+  // Only the start of this action reads the repository, and its simulated build is slow.
+  for (const connectionId of [app.appsId, target.connectionId])
+    await record(caller, 'run of app.preview', async () => {
+      const { id } = await client.actions.run({
+        connectionId,
+        action: { kind: 'app.preview', ...inputs['app.preview'] },
+      })
+      return client.actions.detach({ operationId: id })
+    })
+}
+
+test('every kind of saved secret has a marker', () => {
+  expect(Object.keys(owners).filter((kind) => !app.markers.has(kind))).toEqual([])
+})
+
+test('no marker reaches a caller who may not see it', { timeout: TIMEOUT_MS }, async () => {
+  blockOtherServers(app.port)
+  const { connectionId, otherId, signIn } = app
+  const stackToken = await signIn({ name: 'blog', role: 'operator', stacks: ['blog'] })
+  const otherAdmin = await signIn({ name: 'other', role: 'admin', clusters: [otherId] })
+  // A limited token asks for the marked stack, and then names the marked objects in requests about its own.
+  const walks = [
+    ['operator', await signIn({ name: 'operator', role: 'operator' }), connectionId, 'shop'],
+    ['viewer', await signIn({ name: 'viewer', role: 'viewer' }), connectionId, 'shop'],
+    ['token for another stack', stackToken, connectionId, 'shop'],
+    ['token for another stack', stackToken, connectionId, 'blog'],
+    ['admin of another cluster', otherAdmin, connectionId, 'shop'],
+    ['admin of another cluster', otherAdmin, otherId, 'shop'],
+  ] as const
+  try {
+    for (const step of [callMethods, previewActions, runActions, saveHostAddress])
+      for (const [caller, client, id, stack] of walks)
+        await step(caller, client, await findTarget(app, id, stack))
+  } finally {
+    streams.abort()
+  }
+
+  const found = [...app.markers].flatMap(([marker, value]) => {
+    const encodings = getEncodings(value)
+    return seen
+      .filter(({ text }) => encodings.some((each) => text.includes(each)))
+      .map(({ caller, name }) => ({ caller, name, marker }))
+  })
+  const leaks = found.filter(({ caller, marker }) => VISIBLE_MARKERS[caller]?.includes(marker) !== true)
+  expect
+    .soft([...new Set(leaks.map(({ caller, name, marker }) => `${name} shows "${marker}" to ${caller}`))])
+    .toEqual([])
+  // The permitted markers prove that the inputs reach the saved data.
+  for (const [caller, markers] of Object.entries(VISIBLE_MARKERS))
+    expect
+      .soft(found.filter((each) => each.caller === caller).map(({ marker }) => marker))
+      .toEqual(expect.arrayContaining([...markers]))
+  const unreached = [...outcomes].filter(
+    ([name, codes]) =>
+      codes.has('internal') || !(codes.has('ok') || codes.has(EXPECTED_ERRORS[name] ?? 'ok')),
+  )
+  expect(unreached.map(([name, codes]) => `${name}: ${[...codes].join(', ')}`)).toEqual([])
+})
