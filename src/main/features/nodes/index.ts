@@ -35,6 +35,7 @@ export {
   formatLine,
   getKnownAddresses,
   readAllowList,
+  RULES_TIMEOUT_MS,
   runFirewallScript,
   runOnNodes,
   type GetNodeHost,

@@ -14,6 +14,7 @@ import {
   readAllowList,
   removeRulesAfterLeave,
   revokeServers,
+  RULES_TIMEOUT_MS,
   runFirewallScript,
   runOnNodes,
   toSwarmMember,
@@ -25,8 +26,6 @@ import { selectManager } from './selectManager.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
 
 const STEP_TIMEOUT_MS = 15 * 60_000
-/** ufw adds rules slowly, and a large swarm needs hundreds. */
-const RULES_TIMEOUT_MS = 5 * 60_000
 
 /** Returns a function that connects to a host, given either its node ID or its server ID in this setup. */
 const createSetupHostGetter =
@@ -202,7 +201,13 @@ async function revokeAccess(
 ): Promise<string> {
   const getHost = createSetupHostGetter(context)
   const [uncleaned, { failures, warning }] = await Promise.all([
-    runOnNodes(servers, getHost, async (host, signal) => void (await removeRulesAfterLeave(host, signal))),
+    runOnNodes(
+      servers,
+      getHost,
+      async (host, signal) => void (await removeRulesAfterLeave(host, signal)),
+      undefined,
+      RULES_TIMEOUT_MS,
+    ),
     revokeServers(
       servers.map(({ address }) => address),
       remaining,

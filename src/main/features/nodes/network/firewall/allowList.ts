@@ -12,6 +12,8 @@ import { allowListPath, extraMarker, getShellLines, type ScriptCommand } from '.
 export type GetNodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
 
 const NODE_TIMEOUT_MS = 30_000
+/** ufw and firewalld change rules slowly, and a large swarm has hundreds. */
+export const RULES_TIMEOUT_MS = 5 * 60_000
 const MAX_CONCURRENT_NODES = 16
 
 const isAddress = (text: string): boolean => allowedAddress.safeParse(text).success
@@ -77,7 +79,8 @@ export async function runOnNodes<N extends Pick<SwarmNode, 'id' | 'hostname'>>(
   await forEachConcurrent(nodes, MAX_CONCURRENT_NODES, async (node) => {
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
     try {
-      await work(await getHost(node.id, deadline), deadline, node)
+      const host = await getHost(node.id, AbortSignal.any([deadline, AbortSignal.timeout(NODE_TIMEOUT_MS)]))
+      await work(host, deadline, node)
     } catch (error) {
       failures.push({ id: node.id, hostname: node.hostname, reason: errorMessage(error) })
     }

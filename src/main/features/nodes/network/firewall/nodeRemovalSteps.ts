@@ -6,7 +6,13 @@ import type { ActionTools } from '../../../../core/actions/actionTools.ts'
 import { listNodes } from '../../../../core/state/read/nodes.ts'
 import type { NodeReachability } from '../../reachability.ts'
 import type { NodeOperationStatus } from '../../drainNode.ts'
-import { describeFailures, getKnownAddresses, readAllowList, runOnNodes } from './allowList.ts'
+import {
+  describeFailures,
+  getKnownAddresses,
+  readAllowList,
+  RULES_TIMEOUT_MS,
+  runOnNodes,
+} from './allowList.ts'
 import { removeRulesAfterLeave, revokeServers } from './revokeServers.ts'
 import { RULE_TAG } from './taggedRules.ts'
 
@@ -51,6 +57,8 @@ export const removeRulesStep = (node: SwarmNode, tools: NodeHosts): Step => ({
       async (host, signal) => {
         if (await removeRulesAfterLeave(host, signal)) detail = 'The firewall rules were removed'
       },
+      undefined,
+      RULES_TIMEOUT_MS,
     )
     return failure === undefined ? { state: 'done', detail } : { state: 'skipped', detail: failure.reason }
   },

@@ -15,6 +15,8 @@ import { describeFailures, runOnNodes, type GetNodeHost } from './allowList.ts'
 import { applySwarmRules, toSwarmMember, type AddedRules } from './applySwarmRules.ts'
 
 const CONNECT_TIMEOUT_MS = 15_000
+/** Leaves time for the test, because an action must be accepted within 100 s. */
+const UPDATE_TIMEOUT_MS = 60_000
 
 /**
  * Throws AppError `swarm.quorumAtRisk` if a test shows that the port is blocked, unless `force` is set. Nodes
@@ -60,6 +62,7 @@ export async function preparePromotion(
       if (node === target) address = (await readAdvertisedAddress(host, deadline)) ?? address
     },
     signal,
+    UPDATE_TIMEOUT_MS,
   )
   const failed = failures.filter(({ id }) => connected.has(id))
   const failure =

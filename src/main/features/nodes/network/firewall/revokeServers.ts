@@ -7,6 +7,7 @@ import {
   containsAnyAddress,
   getKnownAddresses,
   readAllowList,
+  RULES_TIMEOUT_MS,
   runFirewallScript,
   runOnNodes,
   type GetNodeHost,
@@ -34,20 +35,26 @@ export async function revokeServers(
   const idsWithRules = new Set<string>()
   const cleanIds = new Set<string>()
   let isRestricted = false
-  const errors = await runOnNodes(ready, getHost, async (host, signal, { id }) => {
-    const lines = await readAllowList(host, signal)
-    if (lines !== null) isRestricted = true
-    const stale = (lines ?? []).filter(
-      (line) => containsAnyAddress(line, revoked) && !containsAnyAddress(line, inUse),
-    )
-    if (stale.length > 0) await runFirewallScript(host, ['revoke', ...stale], signal)
-    const firewall = await readRules(host, '', signal)
-    if (firewall === null) return
-    if (listTaggedRules(firewall).length > 0) idsWithRules.add(id)
-    const rest = await deleteTaggedRules(host, firewall, (peer) => revoked.includes(peer), signal)
-    if (revoked.some((peer) => hasRuleFor(rest, peer))) idsWithRules.add(id)
-    else cleanIds.add(id)
-  })
+  const errors = await runOnNodes(
+    ready,
+    getHost,
+    async (host, signal, { id }) => {
+      const lines = await readAllowList(host, signal)
+      if (lines !== null) isRestricted = true
+      const stale = (lines ?? []).filter(
+        (line) => containsAnyAddress(line, revoked) && !containsAnyAddress(line, inUse),
+      )
+      if (stale.length > 0) await runFirewallScript(host, ['revoke', ...stale], signal)
+      const firewall = await readRules(host, '', signal)
+      if (firewall === null) return
+      if (listTaggedRules(firewall).length > 0) idsWithRules.add(id)
+      const rest = await deleteTaggedRules(host, firewall, (peer) => revoked.includes(peer), signal)
+      if (revoked.some((peer) => hasRuleFor(rest, peer))) idsWithRules.add(id)
+      else cleanIds.add(id)
+    },
+    undefined,
+    RULES_TIMEOUT_MS,
+  )
   // An unreachable node matters only if other nodes show that this swarm has rules for single addresses.
   const names = remaining.filter(({ id }) => !cleanIds.has(id)).map(({ hostname }) => hostname)
   return {

@@ -13,7 +13,9 @@ export interface TaggedRule {
 
 export const getRichRuleCommand = (verb: 'add' | 'remove', zone: string, rule: string): string => {
   const args = `--zone=${zone} --${verb}-rich-rule='${rule}'`
-  return `firewall-cmd ${args} && firewall-cmd --permanent ${args}`
+  const commands = [`firewall-cmd ${args}`, `firewall-cmd --permanent ${args}`]
+  // Only active rules are listed, so an interruption must not leave a rule that is saved but inactive.
+  return (verb === 'add' ? commands : commands.toReversed()).join(' && ')
 }
 
 // The matches become commands, so the patterns exclude characters that are special to the shell.
