@@ -216,12 +216,15 @@ export const authPrompt = z.object({
 })
 export type AuthPrompt = z.infer<typeof authPrompt>
 
+/** Explains why the current attempt takes longer, for example because the SSH agent asks for approval. */
+const waiting = z.string().optional()
+
 /** The current state of a connection to a Docker Engine. */
 export const linkState = z.discriminatedUnion('state', [
   /** Not connected yet, or disconnected by the user. */
   z.object({ state: z.literal('idle') }),
   /** The first connection attempt. `step` describes its progress. */
-  z.object({ state: z.literal('connecting'), since: z.iso.datetime(), step: z.string() }),
+  z.object({ state: z.literal('connecting'), since: z.iso.datetime(), step: z.string(), waiting }),
   /** The server sent a keyboard-interactive prompt. Respond with `connections.answer`. */
   z.object({ state: z.literal('asking'), since: z.iso.datetime(), ...authPrompt.shape }),
   z.object({
@@ -246,6 +249,7 @@ export const linkState = z.discriminatedUnion('state', [
     attempt: z.number().int(),
     nextTryAt: z.iso.datetime().nullable(),
     error: appErrorData,
+    waiting,
     /** If failover did not succeed, lists why each of the other managers could not be used. */
     others: z.array(unusableManager).optional(),
   }),
@@ -256,6 +260,7 @@ export const linkState = z.discriminatedUnion('state', [
     lastLiveAt: z.iso.datetime().nullable(),
     nextTryAt: z.iso.datetime().nullable(),
     error: appErrorData,
+    waiting,
     /** If failover did not succeed, lists why each of the other managers could not be used. */
     others: z.array(unusableManager).optional(),
   }),

@@ -82,6 +82,7 @@ export async function startSetupInstance(
       operations.close()
       await setups.close()
       await Promise.all([nodeConnections.close(), clusters.close()])
+      transportDeps.sshPool.close()
       store.close()
     },
   }

@@ -10,6 +10,7 @@ import { EngineConnection } from './connection.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
+import { SshPool } from '../ssh/sshPool.ts'
 
 beforeAll(startFastClock)
 
@@ -50,6 +51,7 @@ function connection(
       env: { PATH: '' },
       platform: process.platform,
       log: () => {},
+      sshPool: new SshPool(),
       startDemo: () => Promise.reject(new Error('no demo')),
       ...overrides,
     },

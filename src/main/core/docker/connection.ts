@@ -75,10 +75,16 @@ export class EngineConnection {
 
   /** Starts connecting and retries transient failures. Does nothing if already connected or connecting. */
   connect(): void {
-    if (this.#state.state === 'idle' || this.#state.state === 'failed') this.retryNow()
+    if (this.#state.state === 'idle' || this.#state.state === 'failed') this.#retry()
   }
 
+  /** Also ends the pause that follows refused SSH connections. */
   retryNow(): void {
+    this.#deps.sshPool.retryNow(this.#endpoint)
+    this.#retry()
+  }
+
+  #retry(): void {
     if (this.#closed || this.#link || this.#attempt) return
     this.#clearRetry()
     void this.#attemptConnection()
@@ -148,7 +154,7 @@ export class EngineConnection {
     try {
       const link = await openEngineTransport(this.#endpoint, this.#secrets, this.#deps, {
         signal: attempt.signal,
-        onStep: (step) => attempt.signal.aborted || this.#reportStep(step),
+        onStep: (step, wait) => attempt.signal.aborted || this.#reportStep(step, wait !== undefined),
         ask: (question) => this.#promptUser(question, attempt.signal),
       })
       if (attempt.signal.aborted) link.close()
@@ -229,8 +235,9 @@ export class EngineConnection {
     // Do not repeat an unanswered prompt automatically: each attempt may send a 2FA request to a phone.
     const isUnanswered = this.#state.state === 'asking'
     const retry = !isUnanswered && isWorthRetrying(error, this.#connectedBefore || lastLiveAt !== null)
-    const delay = backoffMs(Math.max(1, this.#attempts))
-    if (retry) this.#retryTimer = setTimeout(() => this.retryNow(), delay)
+    const budgetDelayMs = cause.code.startsWith('ssh.') ? this.#deps.sshPool.getDelayMs(this.#endpoint) : 0
+    const delay = Math.max(budgetDelayMs, backoffMs(Math.max(1, this.#attempts)))
+    if (retry) this.#retryTimer = setTimeout(() => this.#retry(), delay)
     const nextTryAt = retry ? new Date(Date.now() + delay).toISOString() : null
     if (retry && lastLiveAt !== null) this.#setReconnecting(nextTryAt, lastLiveAt, error)
     else
@@ -243,18 +250,32 @@ export class EngineConnection {
       })
   }
 
-  #reportStep(step: string): void {
+  #reportStep(step: string, isWaiting = false): void {
+    const wait = isWaiting ? { waiting: step } : {}
     // The state stays `reconnecting` during retries after a lost connection. Any other attempt changes it to
     // `connecting`, which makes callers of `ready` wait for the result.
     if (this.#state.state === 'reconnecting' && this.#lastSeenAt !== null && this.#lastError)
-      this.#setReconnecting(null, this.#lastSeenAt, this.#lastError)
-    else this.#setState({ state: 'connecting', since: this.#since('connecting'), step })
+      this.#setReconnecting(null, this.#lastSeenAt, this.#lastError, wait)
+    else this.#setState({ state: 'connecting', since: this.#since('connecting'), step, ...wait })
   }
 
-  #setReconnecting(nextTryAt: string | null, lastLiveAt: string, error: AppError): void {
+  #setReconnecting(
+    nextTryAt: string | null,
+    lastLiveAt: string,
+    error: AppError,
+    wait: { waiting?: string } = {},
+  ): void {
     const attempt = this.#attempts
     const since = this.#since('reconnecting')
-    this.#setState({ state: 'reconnecting', since, lastLiveAt, attempt, nextTryAt, error: error.toData() })
+    this.#setState({
+      state: 'reconnecting',
+      since,
+      lastLiveAt,
+      attempt,
+      nextTryAt,
+      error: error.toData(),
+      ...wait,
+    })
   }
 
   #promptUser(question: AuthPrompt, signal: AbortSignal): Promise<readonly string[] | null> {

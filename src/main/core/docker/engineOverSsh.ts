@@ -9,17 +9,16 @@ import type { Attempt, TransportDeps } from '../dockerEndpoints/transportDeps.ts
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { SshLink } from './sshTransport.ts'
 import { isPasswordExpired, passwordExpiredError } from '../ssh/expiredPassword.ts'
+import type { Channel } from '../ssh/hopClient.ts'
+import { isSessionLimitError } from '../ssh/sessionGroup.ts'
 
-/**
- * sshd allows 10 sessions per connection (MaxSessions), and each dial-stdio process uses one. One session is
- * reserved for pings and one for short commands. That leaves 8 for API requests.
- */
+/** The maximum number of dial-stdio processes for API requests. Each uses one of sshd's sessions. */
 const MAX_SESSIONS = 8
-/** A reduced limit, used if terminals and scripts share the SSH connection. */
+/** A reduced limit, used if terminals and scripts cannot get a second SSH connection. */
 const MAX_SESSIONS_WHEN_SHARED = 3
 
 /**
- * Opens an SSH connection and connects to Docker through it. Closing the result also closes the SSH
+ * Opens an SSH connection and connects to Docker through it. Closing the result also releases the SSH
  * connection.
  * Throws an `ssh.*` error if SSH fails. Errors from `connectEngineOverSsh` are passed on.
  */
@@ -47,7 +46,7 @@ export async function openSsh(
       },
     }
   } catch (error) {
-    ssh.close()
+    ssh.destroy()
     throw error
   }
 }
@@ -67,34 +66,47 @@ export async function connectEngineOverSsh(
   ssh: SshLink,
   endpoint: SshEndpoint,
   deps: Pick<TransportDeps, 'log'>,
-  attempt: Pick<Attempt, 'signal' | 'onStep'>,
+  attempt: Pick<Attempt, 'signal' | 'onStep' | 'allowSlowServer'>,
   sessions: number,
 ): Promise<EngineLink> {
   attempt.onStep(`Looking for Docker on ${endpoint.host}`)
   const failures: unknown[] = []
-  for await (const method of listConnectionMethods(ssh, endpoint.socket, sessions, attempt.signal)) {
+  let bytesRead = 0
+  for await (const { open, ...method } of listConnectionMethods(
+    ssh,
+    endpoint.socket,
+    sessions,
+    attempt.signal,
+  )) {
     try {
       return await createEngineLink(
         {
           ...method,
-          bytesRead: () => ssh.bytesRead,
+          dial: () => new ChannelSocket(open, (bytes) => (bytesRead += bytes)),
+          bytesRead: () => bytesRead + ssh.pollCongestion(),
+          onSocketsScarce: (closeIdle) => ssh.onSessionsFull(closeIdle),
           onLost: (listener) => ssh.onLost(listener),
           close: () => {},
         },
         attempt.signal,
       )
     } catch (error) {
-      if (attempt.signal.aborted || error instanceof AppError) throw error
+      if (attempt.signal.aborted || (error instanceof AppError && !isSessionLimitError(error))) throw error
       deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: method.via })
       failures.push(error)
+      // The remaining methods start the user's shell.
+      attempt.allowSlowServer(`Waiting for a slow shell on ${endpoint.host}`)
     }
   }
-  throw await diagnose(ssh, endpoint, failures, attempt.signal)
+  const error = await diagnose(ssh, endpoint, failures, attempt.signal)
+  // The fixes for these errors take effect only in a new login.
+  if (error.code === 'docker.permission' || error.code === 'ssh.passwordExpired') ssh.forgetLogin()
+  throw error
 }
 
 interface ConnectionMethod {
   readonly via: LinkVia
-  readonly dial: () => ChannelSocket
+  readonly open: (signal: AbortSignal) => Promise<Channel>
   readonly maxSockets?: number
 }
 
@@ -106,24 +118,22 @@ async function* listConnectionMethods(
 ): AsyncGenerator<ConnectionMethod> {
   const forwarded = (path: string): ConnectionMethod => ({
     via: 'ssh-stream',
-    dial: () => new ChannelSocket((stop) => ssh.streamLocal(path, stop)),
+    open: (stop) => ssh.streamLocal(path, stop),
   })
   yield forwarded(configuredSocket)
   const contextSocket =
     configuredSocket === DEFAULT_DOCKER_SOCKET ? await readContextSocket(ssh, signal) : null
   if (contextSocket !== null && contextSocket !== configuredSocket) yield forwarded(contextSocket)
-  const stdio = (docker: string) => () =>
-    new ChannelSocket((stop) =>
-      ssh.exec(
-        inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${contextSocket ?? configuredSocket}`),
-        stop,
-      ),
+  const stdio = (docker: string) => (stop: AbortSignal) =>
+    ssh.exec(
+      inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${contextSocket ?? configuredSocket}`),
+      stop,
     )
-  yield { via: 'ssh-dial-stdio', dial: stdio('docker'), maxSockets: sessions }
+  yield { via: 'ssh-dial-stdio', open: stdio('docker'), maxSockets: sessions }
   // Pass the full path of the docker binary to sudo, because sudo uses its own PATH.
   yield {
     via: 'ssh-sudo-dial-stdio',
-    dial: stdio('sudo -n "$(command -v docker || echo docker)"'),
+    open: stdio('sudo -n "$(command -v docker || echo docker)"'),
     maxSockets: sessions,
   }
 }
@@ -201,7 +211,7 @@ async function diagnose(
     `${hopName(endpoint)} can log in but cannot forward a socket or run a command.`,
     {
       details,
-      hint: 'In sshd_config, allow this user to forward sockets (AllowStreamLocalForwarding) or run commands. You can also log in as another user.',
+      hint: 'In sshd_config, allow this user to forward sockets (AllowStreamLocalForwarding) or run commands (MaxSessions). You can also log in as another user.',
     },
   )
 }

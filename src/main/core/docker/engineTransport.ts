@@ -40,6 +40,8 @@ export interface EngineTransport {
   readonly certificateUntil?: () => string | null
   /** The maximum number of open sockets, not counting the ping socket. */
   readonly maxSockets?: number
+  /** With `maxSockets`, registers a function that closes one idle socket. Returns an unsubscribe function. */
+  onSocketsScarce?(closeIdle: () => boolean): () => void
   bytesRead(): number
   onLost(listener: (error: AppError) => void): void
   close(abrupt: boolean): void
@@ -54,7 +56,10 @@ export async function createEngineLink(transport: EngineTransport, signal: Abort
   const agent = new TransportAgent(transport.dial, transport.maxSockets)
   const pingAgent = new TransportAgent(transport.dial, 1)
   try {
-    const { apiVersion, engineVersion } = await negotiate(agent, signal)
+    // If sockets are limited, the ping gets the first one. Otherwise, a wait for a socket would look like an outage.
+    const isLimited = transport.maxSockets !== undefined
+    const { apiVersion, engineVersion } = await negotiate(isLimited ? pingAgent : agent, signal)
+    const unsubscribe = isLimited ? transport.onSocketsScarce?.(() => agent.closeIdleSocket()) : undefined
     return {
       engine: {
         docker: createDockerClient(agent, apiVersion),
@@ -73,6 +78,7 @@ export async function createEngineLink(transport: EngineTransport, signal: Abort
       endRequests: (reason) => agent.endRequests(reason),
       onLost: (listener) => transport.onLost(listener),
       close: (abrupt = false) => {
+        unsubscribe?.()
         agent.destroy()
         pingAgent.destroy()
         transport.close(abrupt)

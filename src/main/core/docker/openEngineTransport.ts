@@ -12,7 +12,7 @@ import { openTlsConnection } from './tlsTransport.ts'
 
 /**
  * Connects, authenticates, locates the engine and negotiates the API version.
- * Takes at most 9 s, not counting the time the user spends answering prompts.
+ * See `runAttempt` for the timeout.
  * @throws AppError if connecting fails or times out. If the caller aborts, the signal's reason is thrown.
  */
 export async function openEngineTransport(

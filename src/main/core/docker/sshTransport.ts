@@ -7,7 +7,10 @@ import type { Channel, TerminalChannel } from '../ssh/hopClient.ts'
 import type { Attempt, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { SshSession } from '../ssh/sshSession.ts'
-import { retry } from '../jobs/waitUntil.ts'
+import { hopName } from '../dockerEndpoints/endpoint.ts'
+import { raceAbort } from '../ssh/raceAbort.ts'
+import { SessionGroup } from '../ssh/sessionGroup.ts'
+import { runAttempt } from './connectionAttempt.ts'
 
 export interface CommandResult {
   readonly code: number | null
@@ -16,8 +19,6 @@ export interface CommandResult {
 }
 
 const MAX_OUTPUT_CHARS = 64 * 1024
-/** How long sshd may keep counting a closed session toward its MaxSessions limit. */
-const SESSION_RELEASE_MS = 2000
 
 /** A handle to an SSH session that may be shared with other handles. */
 export class SshLink {
@@ -28,10 +29,13 @@ export class SshLink {
    * this link is closed, so the link must close its own channels.
    */
   readonly #cleanups = new Set<() => void>()
-  #closed = false
+  readonly #group: SessionGroup
+  readonly #closed: AbortController
 
-  private constructor(session: SshSession) {
+  private constructor(session: SshSession, group: SessionGroup, closed: AbortController) {
     this.#session = session
+    this.#group = group
+    this.#closed = closed
   }
 
   /**
@@ -47,12 +51,42 @@ export class SshLink {
   ): Promise<SshLink> {
     // Imported on first use, so that loading ssh2 does not slow down startup.
     const { openChain } = await import('../ssh/sshChain.ts')
-    return new SshLink(await openChain(endpoint, secrets, deps, attempt))
+    const chain = { endpoint, secrets, deps }
+    // A test cannot answer prompts, so it has to rely on a session that the user has opened.
+    const session = await openChain(
+      chain,
+      attempt,
+      (each) => !attempt.isTest || each.interaction === 'prompt',
+    )
+    const closed = new AbortController()
+    const name = hopName(endpoint)
+    const group = new SessionGroup(session, name, (canReuse) =>
+      runAttempt(`Connecting to ${name}`, { signal: closed.signal, onStep: () => {}, ask: null }, (next) =>
+        openChain(chain, next, canReuse),
+      ),
+    )
+    return new SshLink(session, group, closed)
   }
 
-  /** Bytes received from the network. A growing count shows that the peer is alive. */
-  get bytesRead(): number {
-    return this.#session.carrier.bytesRead
+  /** A growing count shows that the server is alive. */
+  pollProgress(): number {
+    return this.#session.pollProgress()
+  }
+
+  /** See `SshSession.pollCongestion`. */
+  pollCongestion(): number {
+    return this.#group.pollCongestion()
+  }
+
+  /** Makes the next connection log in again, because a login keeps the groups that the user had at the time. */
+  forgetLogin(): void {
+    this.#session.forgetLogin()
+  }
+
+  /** Registers a function that closes one idle command if sessions run out. Returns an unsubscribe function. */
+  onSessionsFull(closeIdle: () => boolean): () => void {
+    this.#group.idleClosers.add(closeIdle)
+    return () => void this.#group.idleClosers.delete(closeIdle)
   }
 
   /** Whether reconnecting would prompt the user again. */
@@ -61,18 +95,18 @@ export class SshLink {
   }
 
   /**
-   * True if the connection is shared and cannot forward sockets. Each Docker request then runs as a remote
-   * command, and competes with other callers for sshd's 10 sessions (MaxSessions).
+   * True if a second connection would prompt the user and sockets cannot be forwarded. Each Docker request
+   * then runs as a remote command, and competes with other callers for sshd's 10 sessions (MaxSessions).
    */
   get competesForSessions(): boolean {
-    return this.#session.isShared && !this.#session.forwardsSockets
+    return this.#session.interaction === 'prompt' && !this.#session.forwardsSockets
   }
 
   /** The listener is called once if the connection ends for any reason other than close(). */
   onLost(listener: (error: AppError) => void): void {
     let notified = false
     const handleLoss = (): void => {
-      if (notified || this.#closed) return
+      if (notified || this.#closed.signal.aborted) return
       notified = true
       this.close()
       listener(new AppError('link.lost', 'The SSH connection was closed.'))
@@ -83,29 +117,28 @@ export class SshLink {
 
   /** Opens a channel to a Unix socket on the remote host (direct-streamlocal@openssh.com). */
   async streamLocal(path: string, signal: AbortSignal): Promise<Channel> {
-    const channel = await this.#session.client.streamLocal(path, signal)
+    const channel = await this.#session.client.streamLocal(path, this.#untilClosed(signal))
     this.#session.forwardsSockets = true
     return this.#track(channel)
   }
 
   /** Opens a TCP connection from the remote host. */
   async forward(host: string, port: number, signal: AbortSignal): Promise<Duplex> {
-    return this.#track(await this.#session.client.forward(host, port, signal))
+    return this.#track(await this.#session.client.forward(host, port, this.#untilClosed(signal)))
   }
 
   /**
    * Starts a command, which counts toward sshd's MaxSessions limit (10 by default) until its channel closes.
-   * A refused command is retried for two seconds, because sshd is slow to release closed sessions.
    */
   async exec(command: string, signal: AbortSignal): Promise<Channel> {
-    return this.#track(await retryWhileRefused(() => this.#session.client.exec(command, signal), signal))
+    const stop = this.#untilClosed(signal)
+    return this.#track(await this.#group.start((client) => client.exec(command, stop), stop))
   }
 
   /** Like `exec`, but with a TTY. */
   async terminal(command: string, size: TerminalSize, signal: AbortSignal): Promise<TerminalChannel> {
-    return this.#track(
-      await retryWhileRefused(() => this.#session.client.terminal(command, size, signal), signal),
-    )
+    const stop = this.#untilClosed(signal)
+    return this.#track(await this.#group.start((client) => client.terminal(command, size, stop), stop))
   }
 
   /**
@@ -132,17 +165,10 @@ export class SshLink {
   }
 
   /** Returns the round-trip time to the target host in milliseconds. */
-  ping(signal: AbortSignal): Promise<number> {
+  async ping(signal: AbortSignal): Promise<number> {
     const start = performance.now()
-    return new Promise((resolve, reject) => {
-      const stop = (): void => reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
-      if (signal.aborted) return stop()
-      signal.addEventListener('abort', stop, { once: true })
-      this.#session.client.ping(() => {
-        signal.removeEventListener('abort', stop)
-        resolve(performance.now() - start)
-      })
-    })
+    await raceAbort(this.#session.ping(), signal)
+    return performance.now() - start
   }
 
   /** Runs a short command to completion. Output is truncated after 64 KiB. */
@@ -174,9 +200,13 @@ export class SshLink {
     this.#release(false)
   }
 
-  /** Closes without a disconnect message, for a peer that is unresponsive or gone. */
+  /** Closes after a failure. If the server still responds, the session stays open for a retry. */
   destroy(): void {
     this.#release(true)
+  }
+
+  #untilClosed(signal: AbortSignal): AbortSignal {
+    return AbortSignal.any([signal, this.#closed.signal])
   }
 
   #track<T extends Duplex>(channel: T): T {
@@ -189,25 +219,11 @@ export class SshLink {
     return channel
   }
 
-  #release(isAbrupt: boolean): void {
-    if (this.#closed) return
-    this.#closed = true
+  #release(hasFailed: boolean): void {
+    if (this.#closed.signal.aborted) return
+    this.#closed.abort(new AppError('link.lost', 'The SSH connection was closed.'))
     for (const stop of this.#stopListening) stop()
-    if (this.#session.isShared) for (const end of this.#cleanups) end()
-    this.#session.release(isAbrupt)
+    for (const end of this.#cleanups) end()
+    this.#group.release(hasFailed)
   }
 }
-
-async function retryWhileRefused<T>(open: () => Promise<T>, signal: AbortSignal): Promise<T> {
-  return retry(open, {
-    isRetryable: isRefused,
-    intervalMs: 50,
-    timeoutMs: SESSION_RELEASE_MS,
-    signal,
-    attemptAfterAbort: true,
-  })
-}
-
-/** SSH_OPEN_CONNECT_FAILED (RFC 4254, 5.1), which sshd returns when it has too many sessions. */
-export const isRefused = (error: unknown): boolean =>
-  error instanceof Error && 'reason' in error && error.reason === 2

@@ -19,7 +19,7 @@ const infoSchema = z.object({
 })
 
 /**
- * Connects within 9 s, reads `GET /info` and disconnects without changing anything. The test also succeeds
+ * Connects, reads `GET /info` and disconnects without changing anything. The test also succeeds
  * for a worker, a locked manager or an engine outside a swarm. The `swarm` field reports that state.
  * @throws AppError the same errors as `openEngineTransport`. The test cannot prompt the user, so it throws
  * `ssh.secretNeeded` if the server sends a keyboard-interactive prompt.
@@ -30,7 +30,13 @@ export async function testConnection(
   deps: TransportDeps,
   signal: AbortSignal,
 ): Promise<ConnectionTest> {
-  const link = await openEngineTransport(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null })
+  deps.sshPool.retryNow(endpoint)
+  const link = await openEngineTransport(endpoint, secrets, deps, {
+    signal,
+    onStep: () => {},
+    ask: null,
+    isTest: true,
+  })
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(5000)])
   // dockerode's info() takes no signal, so abort it by closing the connection.
   const abort = (): void => link.close(true)

@@ -100,6 +100,12 @@ export class TransportAgent extends http.Agent {
     for (const socket of this.#upgradedSockets) socket.emit('silent', isSilent)
   }
 
+  /** Returns false if no socket is idle. */
+  closeIdleSocket(): boolean {
+    const idle = Object.values(this.freeSockets).flatMap((sockets) => sockets ?? [])
+    return idle.find(({ destroyed }) => !destroyed)?.destroy() !== undefined
+  }
+
   endRequests(reason: AppError): void {
     for (const request of this.#activeRequests) request.destroy(reason)
   }

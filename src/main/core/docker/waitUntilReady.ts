@@ -17,6 +17,9 @@ interface Waitable {
  */
 const RECONNECT_GRACE_MS = 5000
 
+/** A wait for the SSH agent, a slow login or the connection budget has its own timeout. */
+const isWaiting = (state: LinkState): boolean => state.state === 'connecting' && state.waiting !== undefined
+
 /** @throws AppError see EngineConnection.ready */
 export function waitUntilReady(
   connection: Waitable,
@@ -30,7 +33,10 @@ export function waitUntilReady(
       stopListening()
       signal.removeEventListener('abort', onAbort)
     }
+    let wasWaiting = isWaiting(connection.state)
     const handleState = (state: LinkState): void => {
+      if (wasWaiting) timer.refresh()
+      wasWaiting = isWaiting(state)
       if (state.state !== 'connected' && state.state !== 'failed' && state.state !== 'reconnecting') return
       if (state.state === 'reconnecting') {
         const remainingMs = Date.parse(state.since) + RECONNECT_GRACE_MS - Date.now()
@@ -53,6 +59,7 @@ export function waitUntilReady(
       reject(toAppError(signal.reason, 'Connecting'))
     }
     const timer = setTimeout(() => {
+      if (isWaiting(connection.state)) return
       cleanUp()
       reject(
         connection.state.state === 'asking'

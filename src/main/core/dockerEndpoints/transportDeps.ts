@@ -1,4 +1,5 @@
 import type { AppDeps, Log } from '../deps.ts'
+import type { SshPool } from '../ssh/sshPool.ts'
 
 /** Dependencies for opening connections. `env` holds environment variables such as SSH_AUTH_SOCK. */
 export interface TransportDeps {
@@ -8,6 +9,7 @@ export interface TransportDeps {
   /** Contains Swarmdeck's known_hosts file. */
   readonly dataDir: string
   readonly log: Log
+  readonly sshPool: SshPool
   /**
    * Returns the host key fingerprints that other saved connections trust for this host and port. Default:
    * none.
@@ -31,15 +33,22 @@ export interface AuthPrompt {
 /** Resolves to the answers in prompt order, or null if the user cancels. */
 export type PromptUser = (question: AuthPrompt) => Promise<readonly string[] | null>
 
+/** Why a connection attempt takes longer: the SSH agent, the connection budget or a slow server. */
+export type WaitReason = 'agent' | 'limit' | 'server'
+
 /** The context of one connection attempt. */
 export interface Attempt {
   readonly signal: AbortSignal
   /** Reports progress text. */
-  readonly onStep: (step: string) => void
+  readonly onStep: (step: string, wait?: WaitReason) => void
   /** Null if the user cannot be prompted, as in a connection test. */
   readonly ask: PromptUser | null
+  /** A test logs in again, because an open session does not prove that the credentials still work. */
+  readonly isTest: boolean
   /** The timeout for establishing each TCP connection. */
   readonly tcpTimeoutMs: number
+  /** Extends the timeout to 30 s for a server that has responded. Reports `step` if the server is slow. */
+  readonly allowSlowServer: (step: string) => void
   /** Runs local work that should not count toward the attempt timeout. */
   readonly withTimeoutPaused: <T>(work: () => Promise<T>) => Promise<T>
 }

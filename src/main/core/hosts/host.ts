@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import type { Endpoint, SshAuth } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { PromptUser } from '../dockerEndpoints/transportDeps.ts'
+import type { Attempt, PromptUser } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 
 export interface ShellResult {
@@ -132,6 +132,12 @@ export interface Host {
    * commands.
    */
   testLogin?(auth: SshAuth, signal: AbortSignal): Promise<void>
+  /** Reports the progress of SSH logins, such as a wait for the agent. Returns an unsubscribe function. */
+  onLoginStep?(listener: Attempt['onStep']): () => void
+  /** Ends the pause after failed SSH connections. Call it only at the user's request. */
+  retryNow?(): void
+  /** Makes the next host with these credentials log in again, for example after a group change. */
+  forgetLogin?(): void
   /**
    * Rejects new work and waits for active terminals, transfers and connections to finish. Then closes the
    * host.

@@ -1,9 +1,10 @@
 // Starts a script over an SSH channel.
 import { AppError } from '../../../shared/errors.ts'
 import type { Channel } from '../ssh/hopClient.ts'
-import { isRefused, type SshLink } from '../docker/sshTransport.ts'
+import type { SshLink } from '../docker/sshTransport.ts'
 import { formatCommandLine, type ShellCommand } from './shellCommand.ts'
 import type { RunningCommand } from './createShell.ts'
+import { isSessionLimitError } from '../ssh/sessionGroup.ts'
 
 /**
  * @param name the user and host for error messages
@@ -25,11 +26,10 @@ export async function startSshCommand(
     channel = await ssh.exec(formatCommandLine(command), AbortSignal.any([signal, unresponsiveSignal]))
   } catch (cause) {
     release()
-    if (signal.aborted) throw cause
-    const reason = isRefused(cause)
-      ? 'the SSH server does not allow more sessions'
-      : 'the connection was lost'
-    throw new AppError('link.lost', `Could not start a command on ${name}: ${reason}.`, { cause })
+    if (signal.aborted || isSessionLimitError(cause)) throw cause
+    throw new AppError('link.lost', `Could not start a command on ${name}: the connection was lost.`, {
+      cause,
+    })
   }
   let hasExited = false
   const status = new Promise<number | null>((resolve) => {

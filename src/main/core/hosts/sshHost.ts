@@ -5,7 +5,7 @@ import type { SshAuth, SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { PromptUser, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
+import type { Attempt, PromptUser, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openSshLink } from '../docker/openEngineTransport.ts'
 import { hostAddress } from './address.ts'
@@ -26,26 +26,41 @@ export class SshHost implements Host {
   readonly #allConnections = new Set<SshHostConnection>()
   readonly #shell: Shell
   readonly #withAuth: (auth: SshAuth) => SshHost
+  readonly #stepListeners = new Set<Attempt['onStep']>()
+  readonly retryNow: () => void
+  forgetLogin = (): void => {}
   #closed = false
 
   constructor(
     endpoint: SshEndpoint,
     secrets: EndpointSecrets,
     deps: TransportDeps,
-    options: { rejectedPasswords: RejectedPasswords; getPrompter?: () => PromptUser | null; idleMs?: number },
+    options: {
+      rejectedPasswords: RejectedPasswords
+      getPrompter?: () => PromptUser | null
+      idleMs?: number
+      isTest?: boolean
+    },
   ) {
     this.address = hostAddress(endpoint)
+    this.retryNow = () => deps.sshPool.retryNow(endpoint)
     this.#withAuth = (auth) =>
       new SshHost({ ...endpoint, auth }, { hops: [null, ...secrets.hops.slice(1)] }, deps, {
         rejectedPasswords: options.rejectedPasswords,
+        isTest: true,
       })
     this.#connection = new LazyResource(
       async (signal) => {
+        const ask = options.getPrompter?.() ?? null
+        // Only an action of the user can prompt.
+        if (ask) this.retryNow()
         const ssh = await openSshLink(endpoint, secrets, deps, {
           signal,
-          onStep: () => {},
-          ask: options.getPrompter?.() ?? null,
+          onStep: (...step) => this.#stepListeners.forEach((listener) => listener(...step)),
+          ask,
+          isTest: options.isTest ?? false,
         })
+        this.forgetLogin = () => ssh.forgetLogin()
         const connection: SshHostConnection = new SshHostConnection(
           ssh,
           endpoint,
@@ -99,6 +114,11 @@ export class SshHost implements Host {
     } finally {
       await host.close()
     }
+  }
+
+  onLoginStep(listener: Attempt['onStep']): () => void {
+    this.#stepListeners.add(listener)
+    return () => void this.#stepListeners.delete(listener)
   }
 
   async leave(): Promise<void> {

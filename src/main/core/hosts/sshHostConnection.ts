@@ -28,7 +28,7 @@ const MAX_LONG_RUNNING_SCRIPTS = 1
 const MAX_DIAL_STDIO_SESSIONS = 3
 /** The shorter idle timeout that applies after a long-running script exits. */
 const SHORT_IDLE_TIMEOUT_MS = 60_000
-/** Reduced session limits, used if this SSH connection also carries the cluster's Docker API traffic. */
+/** Reduced session limits, used if the cluster's Docker API traffic cannot get a second SSH connection. */
 const sharedSessionLimits = { scripts: 3, dialStdio: 1 }
 /** Terminals and scripts share one concurrency limit. This many slots are reserved for scripts. */
 const RESERVED_SCRIPT_SLOTS = 2
@@ -53,7 +53,7 @@ export class SshHostConnection {
   readonly #onResume: TransportDeps['onResume']
   readonly #stopIdleCheck: () => void
   #stopHeartbeat = (): void => {}
-  /** Aborts when the host stops responding. */
+  /** Aborts when the host stops responding or the connection is closed. */
   readonly #unresponsive = new AbortController()
   /** The streams of terminals and forwarded ports. */
   readonly #streams = new Set<Duplex>()
@@ -241,7 +241,7 @@ export class SshHostConnection {
 
   #startHeartbeat(): void {
     this.#stopHeartbeat = startHeartbeat(
-      { ping: (stop) => this.#ssh.ping(stop), bytesRead: () => this.#ssh.bytesRead },
+      { ping: (stop) => this.#ssh.ping(stop), bytesRead: () => this.#ssh.pollProgress() },
       () => {},
       () => this.#handleUnresponsive(),
       { onResume: this.#onResume },
@@ -257,9 +257,9 @@ export class SshHostConnection {
     // Give pending requests a tick to fail before checking whether the connection is still in use.
     setImmediate(() => this.#isInUse() || this.#end(true))
     const since = performance.now()
-    const bytesBefore = this.#ssh.bytesRead
+    const bytesBefore = this.#ssh.pollProgress()
     const stop = this.#startCheck(POLL_INTERVAL_MS, () => {
-      const hasRecovered = this.#ssh.bytesRead !== bytesBefore
+      const hasRecovered = this.#ssh.pollProgress() !== bytesBefore
       if (!hasRecovered && !this.#isClosed) {
         if (performance.now() - since > TRANSFER_GRACE_MS)
           this.#engine.endRequests(new AppError('link.lost', `${hopName(this.#endpoint)} is not responding.`))
@@ -314,7 +314,10 @@ export class SshHostConnection {
     this.#stopIdleCheck()
     this.drain()
     this.#resolveEnded()
-    this.#engine.close(new AppError('link.lost', 'The connection to the host was closed.'))
+    const reason = new AppError('link.lost', 'The connection to the host was closed.')
+    this.#engine.close(reason)
+    // The SSH session may stay open for other callers, so running scripts would not notice.
+    if (!abrupt) this.#unresponsive.abort(reason)
     if (abrupt) this.#ssh.destroy()
     else this.#ssh.close()
   }

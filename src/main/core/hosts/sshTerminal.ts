@@ -3,6 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { SshLink } from '../docker/sshTransport.ts'
 import type { HostTerminal } from './host.ts'
+import { isSessionLimitError } from '../ssh/sessionGroup.ts'
 
 /**
  * @param name the user and host for error messages
@@ -19,7 +20,7 @@ export async function openSshTerminal(
 ): Promise<HostTerminal> {
   const line = `exec /bin/sh ${argv.map(shellQuote).join(' ')}`
   const channel = await ssh.terminal(line, size, signal).catch((cause: unknown) => {
-    if (signal.aborted) throw cause
+    if (signal.aborted || isSessionLimitError(cause)) throw cause
     throw new AppError('link.lost', `Could not open a terminal on ${name}.`, { cause })
   })
   channel.on('error', () => {}) // Failures are reported through `ended`

@@ -76,6 +76,8 @@ export async function connectToNode(
   const deadRoutes = new Set<string>()
   const rejectedCredentials = new Set<string>()
   const failures: Failure[] = []
+  /** A parallel route would ask the SSH agent again. */
+  const waitingForAgent = new Set<Host>()
   const raceController = new AbortController()
   const attemptSignal = AbortSignal.any([signal, raceController.signal])
 
@@ -85,6 +87,10 @@ export async function connectToNode(
 
   const attempt = async (candidate: RouteCandidate): Promise<ReachedNode | null> => {
     const host = deps.open(candidate)
+    const unsubscribe = host.onLoginStep?.((step, wait) => {
+      if (wait === 'agent') waitingForAgent.add(host)
+      if (wait) onStep(step)
+    })
     try {
       const inspection = await inspectNode(host, nodeId, deps.isVerified(candidate), attemptSignal, onStep)
       if (!attemptSignal.aborted) {
@@ -95,8 +101,12 @@ export async function connectToNode(
       const error = toAppError(thrown, `Connecting to ${hostAddress(candidate.endpoint)}`)
       if (!attemptSignal.aborted) failures.push({ candidate, error })
       if (routeFailures.has(error.code)) deadRoutes.add(getRouteKey(candidate))
-      else if (authFailures.has(error.code)) rejectedCredentials.add(getCredentialsKey(candidate))
+      else if (authFailures.has(error.code) && !error.details?.['notApproved'])
+        rejectedCredentials.add(getCredentialsKey(candidate))
       else queue.length = 0 // Other errors, such as an untrusted host key, would affect every route.
+    } finally {
+      unsubscribe?.()
+      waitingForAgent.delete(host)
     }
     await deps.release(candidate, host)
     return null
@@ -112,7 +122,8 @@ export async function connectToNode(
   }
 
   for (;;) {
-    const candidate = pending.size > 0 && deps.hasPrompted() ? undefined : next()
+    const candidate =
+      pending.size > 0 && (deps.hasPrompted() || waitingForAgent.size > 0) ? undefined : next()
     if (candidate) {
       const pendingAttempt = attempt(candidate)
       pending.set(pendingAttempt, getRouteKey(candidate))

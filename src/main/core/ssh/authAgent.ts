@@ -10,10 +10,12 @@ import ssh2, {
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { readPublicKey } from './privateKey.ts'
 import { DEFAULT_AGENT } from './sshSettings.ts'
+import { APPROVAL_TIMEOUT_MS, type AgentWait } from './agentWait.ts'
 
 export interface FoundAgent {
   readonly agent: BaseAgent
   readonly keys: readonly ParsedKey[]
+  readonly wait: AgentWait
 }
 
 /** `reason` explains why no SSH agent is available. It is worded to be inserted into an error message. */
@@ -22,30 +24,38 @@ export interface NoAgent {
   readonly reason: string
 }
 
+/** Some agents ask the user to unlock them before they list their keys. */
+const UNLOCK_TIMEOUT_MS = 60_000
+
 const windowsPipe = '\\\\.\\pipe\\openssh-ssh-agent'
 
 /**
- * Requests the agent's keys, with a 2 s timeout.
+ * Requests the agent's keys.
  * @param identityAgent a socket path, `DEFAULT_AGENT`, or null for no agent. `DEFAULT_AGENT` uses
  * SSH_AUTH_SOCK. If that is not set on Windows, it falls back to the OpenSSH agent's pipe and then to Pageant.
  */
 export async function findAgent(
   identityAgent: string | null,
   deps: Pick<TransportDeps, 'env' | 'platform'>,
+  wait: AgentWait,
 ): Promise<FoundAgent | NoAgent> {
   if (identityAgent === null) return { agent: null, reason: 'IdentityAgent is set to none in the SSH config' }
   const address = identityAgent === DEFAULT_AGENT ? await findAgentAddress(deps) : identityAgent
   if (address === null) return { agent: null, reason: 'SSH_AUTH_SOCK is not set' }
   const agent = ssh2.createAgent(address)
-  return new Promise((resolve) => {
+  const listing = new Promise<FoundAgent | NoAgent>((resolve) => {
     const respond = (reason: string): void => resolve({ agent: null, reason })
-    const timer = setTimeout(() => respond(`the agent at ${address} is not responding`), 2000)
+    const timer = setTimeout(
+      () => respond(`the agent at ${address} is not responding`),
+      UNLOCK_TIMEOUT_MS,
+    ).unref()
     agent.getIdentities((error, keys) => {
       clearTimeout(timer)
       if (error) respond(`no agent is listening on ${address}`)
-      else resolve({ agent, keys: (keys ?? []).flatMap(parseListedKey) })
+      else resolve({ agent, keys: (keys ?? []).flatMap(parseListedKey), wait })
     })
   })
+  return wait.during(listing)
 }
 
 /** The key formats that ssh2 agents can return. */
@@ -80,13 +90,13 @@ export async function matchAgentKeys(
  * acceptance, so check `hasSigned`.
  */
 export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
-  readonly #agent: BaseAgent
+  readonly #found: FoundAgent
   readonly #key: ParsedKey
   hasSigned = false
 
-  constructor(agent: BaseAgent, key: ParsedKey) {
+  constructor(found: FoundAgent, key: ParsedKey) {
     super()
-    this.#agent = agent
+    this.#found = found
     this.#key = key
   }
 
@@ -96,10 +106,23 @@ export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
 
   sign(key: ParsedKey, data: Buffer, options: SigningRequestOptions | SignCallback, done?: SignCallback) {
     const finish = typeof options === 'function' ? options : done
-    this.#agent.sign(key, data, typeof options === 'function' ? {} : options, (error, signature) => {
-      this.hasSigned = !error
-      finish?.(error, signature)
+    const { agent, wait } = this.#found
+    wait.isSignatureMissing = true
+    const signing = new Promise<Parameters<SignCallback>>((resolve) => {
+      const timer = setTimeout(() => resolve([new Error('timed out')]), APPROVAL_TIMEOUT_MS).unref()
+      agent.sign(key, data, typeof options === 'function' ? {} : options, (...result) => {
+        clearTimeout(timer)
+        resolve(result)
+      })
     })
+    wait
+      .during(signing)
+      .then(([error, signature]) => {
+        this.hasSigned = !error
+        wait.isSignatureMissing = !this.hasSigned
+        return finish?.(error, signature)
+      })
+      .catch(() => {}) // The login has already ended.
   }
 }
 

@@ -26,13 +26,15 @@ export class CommandEnded extends Error {
  */
 export class ChannelSocket extends Duplex {
   readonly #abortOpen = new AbortController()
+  readonly #onData: (bytes: number) => void
   #channel: Channel | null = null
   #whenOpen: (() => void) | null = null
   #hasReceivedData = false
   #stderr = ''
 
-  constructor(open: (signal: AbortSignal) => Promise<Channel>) {
+  constructor(open: (signal: AbortSignal) => Promise<Channel>, onData: (bytes: number) => void) {
     super({ allowHalfOpen: true })
+    this.#onData = onData
     open(this.#abortOpen.signal).then(
       (channel) => this.#attach(channel),
       (error: unknown) => this.destroy(error instanceof Error ? error : new Error(String(error))),
@@ -96,6 +98,7 @@ export class ChannelSocket extends Duplex {
     this.#channel = channel
     channel.on('data', (chunk: Buffer) => {
       this.#hasReceivedData = true
+      this.#onData(chunk.length)
       if (!this.destroyed && !this.push(chunk)) channel.pause()
     })
     channel.stderr.on('data', (chunk: Buffer) => {

@@ -20,6 +20,7 @@ export interface TerminalChannel extends Channel {
 }
 
 export interface HopClient {
+  readonly isSystemSsh?: true
   /** Opens a TCP connection from the remote host. */
   forward(host: string, port: number, signal: AbortSignal): Promise<Duplex>
   /** Connects to a Unix socket on the remote host (direct-streamlocal@openssh.com). */
@@ -30,6 +31,8 @@ export interface HopClient {
   /** Accepts connections on 127.0.0.1:`port` of the remote host until the returned function is called. */
   listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void>
   ping(onResponse: () => void): void
+  /** Makes the server send data now. Present if `ping` only waits for the next keepalive. */
+  requestData?(): void
   /** The listener may be called more than once. */
   onEnd(listener: () => void): void
   end(): void

@@ -10,6 +10,7 @@ import type { PromptUser, TransportDeps, AuthPrompt } from '../dockerEndpoints/t
 import { openPrivateKey } from './privateKey.ts'
 import { getCustomIdentityFiles, type SshSettings } from './sshSettings.ts'
 import { findSystemSshCredentials } from './systemSsh.ts'
+import type { AgentWait } from './agentWait.ts'
 
 /** Supplies ssh2 with the credentials for one authentication attempt, one at a time. */
 export interface Login {
@@ -64,6 +65,7 @@ export interface LoginContext {
   readonly secret: string | null
   readonly ask: PromptUser | null
   readonly settings: SshSettings
+  readonly agentWait: AgentWait
   /** The error from the system's ssh, or null if it has not been tried. */
   readonly systemSshError: AppError | null
   readonly deps: Pick<TransportDeps, 'homeDir' | 'env' | 'platform'>
@@ -79,7 +81,7 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
   const { auth, user: username } = hop
   switch (auth.kind) {
     case 'agent': {
-      const found = await findAgent(context.settings.identityAgent, context.deps)
+      const found = await findAgent(context.settings.identityAgent, context.deps, context.agentWait)
       if (found.agent === null)
         throw new AppError('ssh.agentMissing', `No SSH agent is available: ${found.reason}.`)
       if (found.keys.length === 0) throw new AppError('ssh.agentMissing', 'The SSH agent has no usable keys.')
@@ -102,7 +104,7 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
       } catch (error) {
         if (!(error instanceof AppError)) throw error
         // Like ssh, accept a public key file if the agent holds the private key.
-        const found = await findAgent(context.settings.identityAgent, context.deps)
+        const found = await findAgent(context.settings.identityAgent, context.deps, context.agentWait)
         const { agentKeys } = await matchAgentKeys([path], found)
         if (agentKeys.length > 0)
           return createLogin(hop, singleKeyContext, toAgentCredentials(username, found, agentKeys))
@@ -143,7 +145,7 @@ async function prepareAutoLogin(hop: SshHop, context: LoginContext): Promise<Log
   const { settings, deps } = context
   const credentials: SshCredential[] = []
   const problems: KeyProblem[] = []
-  const found = await findAgent(settings.identityAgent, deps)
+  const found = await findAgent(settings.identityAgent, deps, context.agentWait)
   const { agentKeys, others } = await matchAgentKeys(settings.identityFiles, found)
   const configuredFiles = getCustomIdentityFiles(settings, deps.homeDir)
   const offerAgent = (keys: readonly ParsedKey[]): void => {
@@ -183,13 +185,13 @@ const pickKeyError = (problems: readonly KeyProblem[]): AppError | null =>
 /** Offers agent keys one at a time, because ssh2 does not report which key the server accepted. */
 const toAgentCredentials = (
   username: string,
-  { agent }: FoundAgent | NoAgent,
+  found: FoundAgent | NoAgent,
   keys: readonly ParsedKey[],
 ): readonly SshCredential[] =>
-  agent === null
+  found.agent === null
     ? []
     : keys.map((key) => {
-        const agentKey = new AgentKey(agent, key)
+        const agentKey = new AgentKey(found, key)
         return { name: agentName, method: { type: 'agent', username, agent: agentKey }, agentKey }
       })
 

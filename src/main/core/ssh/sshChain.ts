@@ -1,126 +1,153 @@
 // Opens an SSH connection hop by hop, tunneling each hop through the previous one.
+import { createHash } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Client } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { resolveSshRoute, type RouteHop } from './sshRoute.ts'
 import { hopName, hostAndPort } from '../dockerEndpoints/endpoint.ts'
-import { wrapSsh2Client, type HopClient } from './hopClient.ts'
-import { readHostKeyRecord, getHostKeyError, type HostKey, type HostKeyRecord } from './hostKeys.ts'
+import type { HopClient } from './hopClient.ts'
+import { logInToHop, readHopHostKeys, type HopStream } from './hopLogin.ts'
+import { getHostKeyError } from './hostKeys.ts'
 import type { Attempt, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openProxy } from './proxyCommand.ts'
-import { SharedLogin } from './sharedSshSessions.ts'
-import { prepareLogin } from './sshAuth.ts'
-import { logIn, KeyTypeMismatchError, withoutKeyTypes, type HopLogin } from './sshHop.ts'
-import { SshSession, type SshTransport } from './sshSession.ts'
-import { logInWithSystemSsh } from './systemSsh.ts'
-import { openTcp } from './tcp.ts'
+import { raceAbort } from './raceAbort.ts'
+import type { SharedLogin } from './sharedLogin.ts'
+import { SshSession } from './sshSession.ts'
+import { openTcp, resolveAddress } from './tcp.ts'
+
+interface Chain {
+  readonly endpoint: SshEndpoint
+  readonly secrets: EndpointSecrets
+  readonly deps: TransportDeps
+}
 
 /**
- * Connects to each hop, verifies its host key and authenticates. If another connection already has a shared
- * session to one of the hops, that session is reused and only the later hops are opened. The caller must
- * release the returned session.
- * On failure, sessions that required a prompt stay open for a while, so that a retry does not prompt again.
- * All other sessions are closed.
+ * Returns a session to the endpoint, which the caller must release. All SSH connections start here. Each hop
+ * reuses a session of the pool if possible, and otherwise connects within the budget of its address.
+ * @param canReuse restricts the existing sessions to the target that may be returned
  * @throws AppError `ssh.*` if a host fails. `details.hop` identifies that host: 0 is the target, and jump
  * hosts are numbered from 1. If `attempt.signal` aborts, its reason is thrown.
  */
 export async function openChain(
-  endpoint: SshEndpoint,
-  secrets: EndpointSecrets,
-  deps: TransportDeps,
+  chain: Chain,
   attempt: Attempt,
+  canReuse: (session: SshSession) => boolean,
 ): Promise<SshSession> {
-  const route = await resolveSshRoute(endpoint, deps)
-  const known = route.map(({ index }) => secrets.hops[index] ?? null)
-  const steps = route.map((hop, at) => {
-    const request = { way: route.slice(0, at + 1), secrets: known }
-    const shared = new SharedLogin(request, (each, key) => isTrusted(each, key, deps), attempt)
-    const prepare = (systemSshError: AppError | null): Promise<HopLogin> =>
-      prepareHop(hop, known[at] ?? null, deps, { ...attempt, ask: shared.ask }, systemSshError)
-    return { hop, shared, prepare }
-  })
-  let { session, next } = await findLastSharedSession(steps)
+  const route = await resolveSshRoute(chain.endpoint, chain.deps)
   try {
-    // Load the credentials for all hops first, so that problems such as an unreadable key are reported early.
-    const remaining = steps.slice(next)
-    const prepared = await Promise.all(remaining.map(({ prepare }) => prepare(null)))
-    for (const [at, { hop, shared, prepare }] of remaining.entries()) {
-      const previous = session
-      const login = prepared[at]
-      if (login === undefined) break
-      let newSession: SshSession | null = null
-      const open = async (): Promise<SshSession> =>
-        (newSession = await connectHop(previous, hop, login, prepare, deps, attempt))
-      // Logins to jump hosts are throttled, because connections to many servers may use one jump host at once.
-      const isJumpHost = at < remaining.length - 1 || hop.proxyCommand !== null
-      session = await shared.open(() => (isJumpHost ? throttleLogin(hop, open, attempt) : open()))
-      // If an existing session was reused, it has its own tunnel, so `previous` is no longer needed.
-      if (session !== newSession) previous?.release()
-    }
+    return await openLastHop(chain, route, attempt, canReuse)
   } catch (error) {
-    session?.release(true)
     throw addUnsupportedOptionsHint(error, route)
   }
-  if (!session) throw new AppError('internal', 'An SSH connection needs at least one hop.')
-  return session
 }
 
-async function findLastSharedSession(
-  steps: ReadonlyArray<{ readonly shared: SharedLogin }>,
-): Promise<{ session: SshSession | null; next: number }> {
-  for (let next = steps.length; next > 0; next -= 1) {
-    const session = (await steps[next - 1]?.shared.joinExisting()) ?? null
-    if (session) return { session, next }
-  }
-  return { session: null, next: 0 }
+function openLastHop(
+  chain: Chain,
+  route: readonly RouteHop[],
+  caller: Attempt,
+  canReuse: (session: SshSession) => boolean = () => true,
+): Promise<SshSession> {
+  const hop = route.at(-1)
+  if (!hop) throw new AppError('internal', 'An SSH connection needs at least one hop.')
+  const shared = chain.deps.sshPool.getLogin(getLoginKey(chain, route), chain.endpoint)
+  return shared.open(
+    {
+      firstStep: `Connecting to ${hostAndPort(hop.host, hop.port, 22)}`,
+      variant: JSON.stringify([
+        caller.ask === null,
+        route.map((each) => [each.index, each.hop.hostKey, each.knownAs, each.settings.knownHostsFiles]),
+      ]),
+      accepts: async (session) => canReuse(session) && (await trustsHostKeys(route, session, chain.deps)),
+      logIn: (attempt) => {
+        const connect = (): Promise<SshSession> => connectHop(chain, route.slice(0, -1), hop, shared, attempt)
+        return hop.index > 0 || hop.proxyCommand !== null ? throttleLogin(hop, connect, attempt) : connect()
+      },
+    },
+    caller,
+  )
 }
 
-/** Connects to a hop, through the previous hop if there is one, and authenticates. */
-async function connectHop(
-  previous: SshSession | null,
-  hop: RouteHop,
-  login: HopLogin,
-  prepareRetry: (reason: AppError) => Promise<HopLogin>,
+/** Callers share a login only if their hosts, jump hosts, users and credentials all match. */
+function getLoginKey({ secrets, deps }: Chain, route: readonly RouteHop[]): string {
+  const hops = route.map(({ host, port, hop, index, proxyCommand, settings }) => [
+    [host, port, proxyCommand],
+    [hop.user, hop.auth, secrets.hops[index] ?? null],
+    [settings.identityFiles, settings.certificateFiles, settings.identitiesOnly],
+    [settings.identityAgent, deps.env['SSH_AUTH_SOCK']],
+  ])
+  return createHash('sha256').update(JSON.stringify(hops)).digest('base64')
+}
+
+async function trustsHostKeys(
+  route: readonly RouteHop[],
+  session: SshSession | null,
   deps: TransportDeps,
+): Promise<boolean> {
+  const hop = route.at(-1)
+  if (!hop || !session) return !hop && !session
+  const target = { ...hop.knownAs, pinned: hop.hop.hostKey ?? null }
+  if (getHostKeyError(session.hostKey, await readHopHostKeys(hop, deps), target)) return false
+  return trustsHostKeys(route.slice(0, -1), session.before, deps)
+}
+
+/** Connects to a hop through its jump hosts, and authenticates. */
+async function connectHop(
+  chain: Chain,
+  jumps: readonly RouteHop[],
+  hop: RouteHop,
+  shared: SharedLogin,
   attempt: Attempt,
 ): Promise<SshSession> {
-  let carrier = previous?.carrier ?? null
-  let hostKey: HostKey | null = null
-  const connect = async (): Promise<Stream> => {
-    const name = hostAndPort(hop.host, hop.port, 22)
-    attempt.onStep(previous ? `Opening a tunnel to ${name}` : `Connecting to ${name}`)
-    const stream = previous
-      ? { duplex: await forward(previous.client, hop, attempt.signal) }
-      : await openTransport(hop, deps, attempt)
-    if ('carrier' in stream) carrier = stream.carrier
+  const { endpoint, secrets, deps } = chain
+  const name = hostAndPort(hop.host, hop.port, 22)
+  const source = jumps.at(-1)?.host ?? hop.proxyCommand
+  const address = source === null ? await raceAbort(resolveAddress(hop.host), attempt.signal) : hop.host
+  const budget = deps.sshPool.getBudget(JSON.stringify([source, address, hop.port]), name, endpoint)
+  // The jump hosts are opened after the credentials are loaded, so that an unreadable key is reported first.
+  const jump: { session: SshSession | null } = { session: null }
+  const connect = async (): Promise<HopStream> => {
+    if (jumps.length > 0) jump.session ??= await openLastHop(chain, jumps, attempt)
+    const stream = await budget.spend(() => {
+      attempt.onStep(jump.session ? `Opening a tunnel to ${name}` : `Connecting to ${name}`)
+      return openStream(jump.session, hop, deps, attempt)
+    }, attempt)
     attempt.onStep(`Logging in to ${hopName(hop.hop)}`)
     return stream
   }
+  let session: SshSession | null = null
   try {
-    const client = await logInWithFallbacks(
-      login,
-      connect,
-      prepareRetry,
-      (key) => (hostKey = key),
-      deps,
-      attempt,
-    )
-    if (!carrier) throw new AppError('internal', 'An SSH session needs a connection.')
-    return new SshSession({ client, before: previous, carrier, hostKey })
+    const secret = secrets.hops[hop.index] ?? null
+    const login = await logInToHop({ route: hop, secret, connect, shared, deps }, attempt)
+    session = new SshSession({ ...login, before: jump.session, forgetLogin: () => shared.retire() })
+    // sshd responds only after it has run the login scripts. A heartbeat would take that for an outage.
+    await raceAbort(session.ping(true), attempt.signal)
+    if (session.isClosed) throw new AppError('link.lost', `${name} closed the connection after the login.`)
+    return session
   } catch (error) {
-    if (!previous) carrier?.destroy()
+    if (error instanceof AppError && isInconclusiveAuthFailure(error)) budget.delayNext()
+    session?.retire()
+    const held = session ?? jump.session
+    held?.release(true)
     throw error
   }
 }
 
-async function isTrusted(hop: RouteHop, key: HostKey, deps: TransportDeps): Promise<boolean> {
-  const at = { ...hop.knownAs, pinned: hop.hop.hostKey ?? null }
-  return getHostKeyError(key, await readHopHostKeys(hop, deps), at) === null
+async function openStream(
+  jump: SshSession | null,
+  hop: RouteHop,
+  deps: TransportDeps,
+  attempt: Attempt,
+): Promise<HopStream> {
+  if (jump) return { duplex: await forward(jump.client, hop, attempt.signal) }
+  if (hop.proxyCommand === null) return { duplex: await openTcp(hop.host, hop.port, attempt, deps.platform) }
+  const target = { ...hop, user: hop.hop.user, name: hop.hop.host }
+  const { channel, failure } = openProxy(hop.proxyCommand, target, deps)
+  return { duplex: channel, failure }
 }
 
 /** Adds a hint if the SSH config uses an unsupported option that could explain the failure. */
@@ -138,31 +165,6 @@ function addUnsupportedOptionsHint(error: unknown, route: readonly RouteHop[]): 
   if (options.length === 0) return error
   const unsupportedHint = `Your SSH config uses ${options.join(' and ')}, which Swarmdeck does not support.`
   return new AppError(code, message, { hint: `${hint} ${unsupportedHint}`, details, cause })
-}
-
-const readHopHostKeys = ({ knownAs, settings }: RouteHop, deps: TransportDeps): Promise<HostKeyRecord> => {
-  const pins = deps.pinnedElsewhere?.(knownAs.host, knownAs.port)
-  return readHostKeyRecord(knownAs, deps, pins, settings.knownHostsFiles)
-}
-
-async function prepareHop(
-  route: RouteHop,
-  secret: string | null,
-  deps: TransportDeps,
-  attempt: Attempt,
-  systemSshError: AppError | null,
-): Promise<HopLogin> {
-  const { hop, index, host, port, knownAs, settings } = route
-  return {
-    host,
-    port,
-    knownAs,
-    user: hop.user,
-    pinned: hop.hostKey ?? null,
-    index,
-    record: await readHopHostKeys(route, deps),
-    login: await prepareLogin(hop, { index, secret, ask: attempt.ask, settings, systemSshError, deps }),
-  }
 }
 
 /**
@@ -199,109 +201,17 @@ async function throttleLogin<T>(
   }
 }
 
-interface Stream {
-  readonly duplex: Duplex
-  /** Returns the ProxyCommand's error if the command has exited. */
-  readonly failure?: () => Promise<AppError | null>
-}
-
-async function openTransport(
-  hop: RouteHop,
-  deps: TransportDeps,
-  attempt: Attempt,
-): Promise<Stream & { readonly carrier: SshTransport }> {
-  if (hop.proxyCommand === null) {
-    const socket = await openTcp(hop.host, hop.port, attempt, deps.platform)
-    return { duplex: socket, carrier: socket }
-  }
-  const { channel, failure } = openProxy(
-    hop.proxyCommand,
-    { ...hop, user: hop.hop.user, name: hop.hop.host },
-    deps,
-  )
-  return { duplex: channel, carrier: channel, failure }
-}
-
-/**
- * Tries to log in with the ssh2 library. Falls back to the system's ssh for credentials that ssh2 does not
- * support, and finally to interactive prompts.
- */
-async function logInWithFallbacks(
-  login: HopLogin,
-  connect: () => Promise<Stream>,
-  prepareRetry: (reason: AppError) => Promise<HopLogin>,
-  onHostKey: (key: HostKey) => void,
-  deps: TransportDeps,
-  attempt: Attempt,
-): Promise<HopClient> {
-  const known: { hostKey: HostKey | null } = { hostKey: null }
-  const recordHostKey = (key: HostKey): void => {
-    known.hostKey = key
-    onHostKey(key)
-  }
-  try {
-    return wrapSsh2Client(await logInTryingKeyTypes(login, attempt.signal, connect, recordHostKey))
-  } catch (error) {
-    const remaining = isLoginRefused(error) ? await login.login.getSystemSshFallback() : null
-    const { hostKey } = known
-    if (remaining === null || hostKey === null || attempt.signal.aborted) throw error
-    const { duplex } = await connect()
-    try {
-      // Pause the timeout while waiting for the user to touch a security key.
-      return await attempt.withTimeoutPaused(() =>
-        logInWithSystemSsh({ ...login, ...remaining, hostKey }, duplex, deps, attempt.signal),
-      )
-    } catch (reason) {
-      if (!(reason instanceof AppError) || attempt.signal.aborted) throw reason
-      return wrapSsh2Client(
-        await logInTryingKeyTypes(await prepareRetry(reason), attempt.signal, connect, recordHostKey),
-      )
-    }
-  }
-}
-
-const isLoginRefused = (error: unknown): boolean =>
-  error instanceof AppError && (error.code === 'ssh.authFailed' || error.code === 'ssh.keyUnsupported')
-
-/**
- * Logs in, and reconnects with another host key type if the key does not match the pinned fingerprint. A
- * server can have several host keys, and the fingerprint may belong to any of them.
- */
-async function logInTryingKeyTypes(
-  hop: HopLogin,
-  signal: AbortSignal,
-  connect: () => Promise<Stream>,
-  onHostKey: (key: HostKey) => void,
-): Promise<Client> {
-  const rejectedKeyTypes = new Set<string>()
-  let firstError: AppError | null = null
-  for (;;) {
-    const algorithms = withoutKeyTypes(hop.record.algorithms, rejectedKeyTypes)
-    if (firstError && algorithms.length === 0) throw firstError
-    const stream = await connect()
-    try {
-      return await logIn(hop, stream.duplex, algorithms, signal, onHostKey)
-    } catch (error) {
-      if (error instanceof KeyTypeMismatchError) {
-        firstError ??= error.hostKeyError
-        rejectedKeyTypes.add(error.keyType)
-      } else if (error instanceof AppError && error.code === 'ssh.protocol')
-        throw firstError ?? (await stream.failure?.()) ?? error
-      else throw error
-    }
-  }
-}
-
 async function forward(from: HopClient, to: RouteHop, signal: AbortSignal): Promise<Duplex> {
   try {
     return await from.forward(to.host, to.port, signal)
   } catch (cause) {
     if (signal.aborted) throw cause
     const reason = errorMessage(cause).replace(/^\(SSH\) Channel open failure: /, '')
+    const kind = /refused/i.test(reason) ? 'refused' : /timed out/i.test(reason) ? 'timeout' : 'route'
     throw new AppError(
       'ssh.jumpFailed',
       `The jump host could not connect to ${hostAndPort(to.host, to.port, 22)}: ${reason}.`,
-      { cause, details: { hop: to.index } },
+      { cause, details: { hop: to.index, reason: kind } },
     )
   }
 }

@@ -31,6 +31,9 @@ export interface HopLogin {
 /** After this time, the login fails if the server has sent data but no valid SSH banner. */
 const BANNER_TIMEOUT_MS = 6000
 
+export const ALGORITHM_HINT =
+  'In the server’s sshd_config, allow curve25519-sha256 in KexAlgorithms and aes256-gcm@openssh.com in Ciphers.'
+
 /**
  * Thrown if the server's host key does not match the pinned fingerprint. The fingerprint may belong to another
  * of the server's keys, so the caller retries with the other key types.
@@ -128,18 +131,9 @@ export function logIn(
         algorithms: { serverHostKey: [...algorithms] },
         hostVerifier: (raw: Buffer) => {
           const key = parseHostKey(raw)
-          const keyError = getHostKeyError(key, hop.record, { ...hop.knownAs, pinned: hop.pinned })
-          if (!keyError) {
-            onHostKey(key)
-            return true
-          }
-          const details = { ...keyError.details, hop: hop.index }
-          const hopError = new AppError(keyError.code, keyError.message, { hint: keyError.hint, details })
-          const mayHaveOtherKey =
-            hop.pinned === null ? hop.record.isPinnedElsewhere : !matchesPin(hop.pinned, key)
-          const shouldTryOtherType = mayHaveOtherKey && hop.record.verdict(key).kind === 'unknown'
-          hostKeyError = shouldTryOtherType ? new KeyTypeMismatchError(key.type, hopError) : hopError
-          return false
+          hostKeyError = checkHostKey(hop, key)
+          if (hostKeyError === null) onHostKey(key)
+          return hostKeyError === null
         },
         authHandler: (accepted, partial, next) => {
           const offer = (method: AnyAuthMethod | false): void => {
@@ -156,6 +150,17 @@ export function logIn(
       fail(error)
     }
   })
+}
+
+/** Returns null if the key is trusted. */
+export function checkHostKey(hop: HopLogin, key: HostKey): AppError | KeyTypeMismatchError | null {
+  const keyError = getHostKeyError(key, hop.record, { ...hop.knownAs, pinned: hop.pinned })
+  if (!keyError) return null
+  const details = { ...keyError.details, hop: hop.index }
+  const hopError = new AppError(keyError.code, keyError.message, { hint: keyError.hint, details })
+  const mayHaveOtherKey = hop.pinned === null ? hop.record.isPinnedElsewhere : !matchesPin(hop.pinned, key)
+  const shouldTryOtherType = mayHaveOtherKey && hop.record.verdict(key).kind === 'unknown'
+  return shouldTryOtherType ? new KeyTypeMismatchError(key.type, hopError) : hopError
 }
 
 export const withoutKeyTypes = (
@@ -218,6 +223,7 @@ function toSshError(
   // OpenSSH 9.8 and later send this text to clients that are temporarily blocked (PerSourcePenalties).
   const isBlocked = /^Not allowed at this time/i.test(firstLine)
   const hungUp = !isBlocked && /closed|lost before handshake|ECONNRESET/i.test(text)
+  const lacksAlgorithm = /no matching (?!host key)/i.test(text)
   const reason =
     firstLine !== ''
       ? `the server responded with "${firstLine}"`
@@ -228,7 +234,8 @@ function toSshError(
           : 'the service on that port is not an SSH server'
   return new AppError('ssh.protocol', `Could not start an SSH session with ${address}: ${reason}.`, {
     cause: error,
-    details: { hop: hop.index, hungUp },
+    details: { hop: hop.index, hungUp, ...(lacksAlgorithm && { lacksAlgorithm }) },
+    ...(lacksAlgorithm && { hint: ALGORITHM_HINT }),
     ...(isBlocked && {
       hint: 'The SSH server has temporarily blocked your address after failed logins. Check your credentials, wait a few minutes and try again.',
     }),

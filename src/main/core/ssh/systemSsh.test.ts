@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
 import { EngineConnection } from '../docker/connection.ts'
-import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { localDeps as createDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { getOsUsername } from './sshConfig.ts'
@@ -19,6 +19,7 @@ import * as processes from '../platform/processes.ts'
 import { endpointAt } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
+import { SshPool } from './sshPool.ts'
 
 const sshd = '/usr/sbin/sshd'
 const never = new AbortController().signal
@@ -26,6 +27,12 @@ const user = getOsUsername({ env: {} })
 
 describe.skipIf(!existsSync(sshd))('sshd', () => {
   let home = ''
+  let sshPool = new SshPool()
+  const localDeps = (folder: string): TransportDeps => ({ ...createDeps(folder), sshPool })
+  afterEach(() => {
+    sshPool.close()
+    sshPool = new SshPool()
+  })
   const ports = new Map<string, number>()
   const cleanUp: Array<() => unknown> = []
   const keygen = (...args: string[]): void => void execFileSync('ssh-keygen', ['-q', ...args], { cwd: home })
@@ -321,7 +328,10 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   })
 
   it('opens six connections through a jump host that allows three concurrent logins', async () => {
-    const found = await Promise.all(Array.from({ length: 6 }, () => test('inner')))
+    const found = await Promise.all(Array.from({ length: 6 }, () => openHost(localDeps(home))(to('inner'), { hops: [] }).map(async (host) => {
+ await host.engine(never)
+ await host.close()
+}))
     expect(found).toHaveLength(6)
   })
 })

@@ -1,7 +1,7 @@
-// Uses the system's ssh for credentials that ssh2 does not support: certificates and FIDO security keys.
+// Uses the system's ssh if ssh2 lacks a feature: certificates, FIDO security keys and newer algorithms.
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { access, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { access, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import net from 'node:net'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -10,10 +10,12 @@ import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { runProcess, startProcess, stopProcessTree } from '../platform/processes.ts'
 import type { HopClient } from './hopClient.ts'
-import type { HostKey } from './hostKeys.ts'
+import { parseHostKey, type HostKey } from './hostKeys.ts'
 import type { PromptUser, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { PipeChannel } from './pipeChannel.ts'
 import { DEFAULT_AGENT, type SshSettings } from './sshSettings.ts'
+import { APPROVAL_TIMEOUT_MS } from './agentWait.ts'
+import { ALGORITHM_HINT } from './sshHop.ts'
 
 type SystemSshDeps = Pick<TransportDeps, 'env' | 'platform'>
 
@@ -62,9 +64,6 @@ async function findUnsupportedAgentKeys(
 const withAgent = (agent: string, env: SystemSshDeps['env']): NodeJS.ProcessEnv =>
   agent === DEFAULT_AGENT ? { ...env } : { ...env, SSH_AUTH_SOCK: agent }
 
-/** Allows time to touch a security key. */
-const LOGIN_TIMEOUT_MS = 30_000
-
 export interface SystemLogin {
   readonly name: string
   readonly host: string
@@ -82,6 +81,70 @@ export interface SystemLogin {
    * could ask for a password and log in without the key.
    */
   readonly allowsPrompts: boolean
+  /** Overrides ssh's PreferredAuthentications. */
+  readonly methods?: string
+  /** Answers the first prompt. */
+  readonly password?: string | null
+  /** Unlocks key files. It is never sent to the server. */
+  readonly passphrase?: string | null
+}
+
+/** Returns a local server that relays its first connection to `stream`. */
+const createRelay = (stream: Duplex): net.Server => {
+  const relay = net.createServer({ noDelay: true }, (socket) => {
+    relay.close()
+    pipeline(socket, stream, socket, () => {})
+  })
+  return relay
+}
+
+/** Returns the arguments that make ssh connect to the relay. */
+async function startRelay(relay: net.Server): Promise<string[]> {
+  await once(relay.listen(0, '127.0.0.1'), 'listening')
+  const address = relay.address()
+  return ['-p', String(typeof address === 'object' && address ? address.port : 0), '--', '127.0.0.1']
+}
+
+/**
+ * Reads the server's host key without offering any credentials, and closes the stream.
+ * @throws AppError ssh.protocol
+ */
+export async function readHostKeyWithSystemSsh(
+  { host, user, index }: Pick<SystemLogin, 'host' | 'user' | 'index'>,
+  stream: Duplex,
+  algorithms: readonly string[],
+  { env }: SystemSshDeps,
+  signal: AbortSignal,
+): Promise<HostKey> {
+  const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-'))
+  const knownHosts = join(folder, 'known_hosts')
+  const relay = createRelay(stream)
+  try {
+    const options = [
+      'BatchMode=yes',
+      'PreferredAuthentications=none',
+      'StrictHostKeyChecking=accept-new',
+      `HostKeyAlgorithms=${algorithms.join(',')}`,
+      fileOption('UserKnownHostsFile', knownHosts),
+      'GlobalKnownHostsFile=none',
+    ].flatMap((option) => ['-o', option])
+    const args = ['-F', 'none', '-l', user, ...options, ...(await startRelay(relay)), 'true']
+    const { stderr } = await runProcess(['ssh', ...args], { env, signal }).catch(() => ({
+      stderr: 'ssh is not installed on this computer',
+    }))
+    signal.throwIfAborted()
+    const [, , base64] = (await readFile(knownHosts, 'utf8').catch(() => '')).split(/\s+/)
+    if (base64) return parseHostKey(Buffer.from(base64, 'base64'))
+    const reason = extractReason(stderr).replace(/^.* port \d+: /, '')
+    throw new AppError('ssh.protocol', `Swarmdeck has no SSH algorithm in common with ${host}: ${reason}.`, {
+      hint: ALGORITHM_HINT,
+      details: { hop: index },
+    })
+  } finally {
+    relay.close()
+    stream.destroy()
+    await rm(folder, { recursive: true, force: true })
+  }
 }
 
 /**
@@ -109,31 +172,34 @@ export async function logInWithSystemSsh(
     throw createError('ssh.keyUnsupported', 'ssh on Windows cannot share its connection with other programs')
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-'))
   const control = ['-F', 'none', '-o', fileOption('ControlPath', join(folder, 'c'))]
-  const relay = net.createServer({ noDelay: true }, (socket) => {
-    relay.close()
-    pipeline(socket, stream, socket, () => {})
-  })
+  const relay = createRelay(stream)
   try {
     const knownHosts = join(folder, 'known_hosts')
     await writeFile(knownHosts, `${target} ${login.hostKey.type} ${login.hostKey.base64}\n`, { mode: 0o600 })
-    relay.listen(0, '127.0.0.1')
-    await once(relay, 'listening')
-    const address = relay.address()
-    const port = typeof address === 'object' && address ? address.port : 0
-    const args = [...control, ...masterOptions(login, knownHosts), '-p', String(port), '--', '127.0.0.1']
+    const args = [...control, ...masterOptions(login, knownHosts), ...(await startRelay(relay))]
     const env = withAgent(login.settings.identityAgent ?? DEFAULT_AGENT, deps.env)
-    const askpass = login.ask && login.allowsPrompts ? await createAskpass(folder, deps) : null
+    const askpass = canAnswerPrompts(login) ? await createAskpass(folder, deps) : null
     const master = startProcess(['ssh', ...args], { env: { ...env, ...askpass?.env } })
     master.stdin.end()
     const canceled = new AbortController()
     const timeout = new AbortController()
-    const startTimer = (): NodeJS.Timeout => setTimeout(() => timeout.abort(), LOGIN_TIMEOUT_MS)
+    const startTimer = (): NodeJS.Timeout => setTimeout(() => timeout.abort(), APPROVAL_TIMEOUT_MS)
     let timer = startTimer()
-    const answer = async (text: string): Promise<void> => {
+    let { password } = login
+    const takeSecret = (text: string, isFromServer: boolean): string | null | undefined => {
+      if (!isFromServer && text.startsWith('Enter passphrase for key')) return login.passphrase
+      const secret = password
+      password = null
+      return secret
+    }
+    const answer = async (text: string, isFromServer: boolean): Promise<void> => {
       clearTimeout(timer)
       try {
         const prompts = [{ text: text.trim(), echo: false }]
-        const answers = await login.ask?.({ host: login.host, title: '', prompts })
+        const secret = takeSecret(text, isFromServer)
+        if (!secret && !login.ask)
+          throw createError('ssh.authFailed', 'the saved credentials were not sufficient')
+        const answers = secret ? [secret] : await login.ask?.({ host: login.host, title: '', prompts })
         if (!answers) throw new AppError('cancelled', `The login prompt for ${login.name} was not answered.`)
         timer = startTimer()
         await askpass?.answer(answers[0] ?? '')
@@ -144,10 +210,10 @@ export async function logInWithSystemSsh(
     let output = ''
     master.stderr.on('data', (chunk: Buffer) => {
       output = (output + chunk.toString('utf8')).slice(-2000)
-      const [whole, text] = askpass?.pattern.exec(output) ?? []
+      const [whole, serverPrefix, text] = askpass?.pattern.exec(output) ?? []
       if (whole === undefined || text === undefined) return
       output = output.replace(whole, '')
-      void answer(text)
+      void answer(text, serverPrefix !== undefined)
     })
     const exited = new Promise<string>((resolve) => {
       master.once('error', () => resolve('ssh is not installed on this computer'))
@@ -157,6 +223,7 @@ export async function logInWithSystemSsh(
     const stop = (): void => stopProcessTree(master, deps)
     const combinedSignal = AbortSignal.any([signal, canceled.signal, timeout.signal])
     combinedSignal.addEventListener('abort', stop, { once: true })
+    if (combinedSignal.aborted) stop()
     // After a successful login, ssh runs the LocalCommand `echo ready`. Any output on stdout means success.
     const failure = await Promise.race([once(master.stdout, 'data').then(() => null), exited])
     combinedSignal.removeEventListener('abort', stop)
@@ -206,18 +273,22 @@ async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpa
     // OpenSSH before 8.4 uses SSH_ASKPASS only if DISPLAY is set.
     env: { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: process.env['DISPLAY'] ?? ':0' },
     // ssh prefixes the prompt with the user and host, for example `(me@target) Code: `.
-    pattern: new RegExp(`${marker}<(?:\\([^)]*\\) )?([^]*?)>${marker}`),
+    pattern: new RegExp(`${marker}<(\\([^)]*\\) )?([^]*?)>${marker}`),
     answer: (text) => writeFile(pipe, `${text}\n`),
   }
 }
 
-const masterOptions = ({ user, settings, ask, allowsPrompts }: SystemLogin, knownHosts: string): string[] => [
+const canAnswerPrompts = (
+  login: Pick<SystemLogin, 'ask' | 'allowsPrompts' | 'password' | 'passphrase'>,
+): boolean => login.allowsPrompts && Boolean(login.ask ?? login.password ?? login.passphrase)
+
+const masterOptions = ({ user, settings, ...login }: SystemLogin, knownHosts: string): string[] => [
   '-MNT',
   '-l',
   user,
   ...[
-    `BatchMode=${ask && allowsPrompts ? 'no' : 'yes'}`,
-    `PreferredAuthentications=publickey${allowsPrompts ? ',keyboard-interactive' : ''}`,
+    `BatchMode=${canAnswerPrompts(login) ? 'no' : 'yes'}`,
+    `PreferredAuthentications=${login.methods ?? (login.allowsPrompts ? 'publickey,keyboard-interactive' : 'publickey')}`,
     'NumberOfPasswordPrompts=1',
     'StrictHostKeyChecking=yes',
     `HostKeyAlias=${target}`,
@@ -308,6 +379,8 @@ function createHopClient({
     })
   }
   return {
+    isSystemSsh: true,
+    requestData: () => void control('-Tn', '-o', 'RemoteCommand=true').catch(() => {}),
     forward: (host, port, signal) => forward(`${host.includes(':') ? `[${host}]` : host}:${port}`, signal),
     streamLocal: forward,
     exec: async (command, signal) => run(['-T', '--', target, command], signal),

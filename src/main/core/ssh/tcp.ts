@@ -1,4 +1,5 @@
 // Opens the TCP connection to an SSH server and converts socket errors to readable messages.
+import { lookup } from 'node:dns/promises'
 import net from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import { localNetworkHint } from '../platform/localNetworkPermission.ts'
@@ -50,13 +51,20 @@ export function openTcp(
   })
 }
 
+/** Returns the same IP address for all names of a server, or `host` if it cannot be resolved. */
+export async function resolveAddress(host: string): Promise<string> {
+  const found = await lookup(host, { all: true }).catch(() => [])
+  found.sort((a, b) => a.family - b.family || a.address.localeCompare(b.address))
+  return found[0]?.address ?? host
+}
+
 function toTcpError(error: Error, host: string, address: string, platform: NodeJS.Platform): AppError {
   const code = 'code' in error ? error.code : undefined
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
     return unreachable(`The hostname ${host} cannot be resolved.`, 'name', error)
   if (code === 'ECONNREFUSED')
     return unreachable(
-      `${address} refused the connection: nothing is listening on that port.`,
+      `${address} refused the connection: nothing is listening on that port, or a firewall rejected it.`,
       'refused',
       error,
     )

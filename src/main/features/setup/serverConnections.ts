@@ -50,10 +50,12 @@ export class MachineHosts {
     this.#promptResponses.set(machineId, text)
   }
 
+  /** The next use of these servers logs in again. */
   drop(isStale: (machineId: string) => boolean): void {
     for (const [machineId, { host }] of this.#open) {
       if (!isStale(machineId)) continue
       this.#open.delete(machineId)
+      host.forgetLogin?.()
       void host.close()
     }
   }

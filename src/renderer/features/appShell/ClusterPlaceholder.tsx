@@ -40,6 +40,7 @@ export function ClusterPlaceholder({ state }: { readonly state: ClusterSnapshot 
       return <Waiting name={connection.name} label={`Loading ${connection.name}`} />
     case 'reconnecting':
     case 'failed':
+      if (link.waiting !== undefined) return <Waiting name={connection.name} label={link.waiting} />
       break
   }
   const retry = () => void api.client.connections.connect({ id: connection.id }).catch(notifyError)

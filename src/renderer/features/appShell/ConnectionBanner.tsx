@@ -74,7 +74,7 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
       return (
         <Banner
           status={link.state === 'failed' ? 'bad' : 'busy'}
-          detail={link.error.message}
+          detail={link.waiting ?? link.error.message}
           actions={
             <>
               <ConnectionFixButtons
@@ -91,7 +91,7 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
           }
         >
           <b>{link.state === 'failed' ? 'The connection is down.' : 'Reconnecting.'}</b> {asOf}
-          {link.nextTryAt !== null && (
+          {link.nextTryAt !== null && link.waiting === undefined && (
             <span aria-live="off">
               {' '}
               Retrying <Countdown until={link.nextTryAt} />.

@@ -49,7 +49,8 @@ export function summarizeCluster(connectionId: string, state: ClusterState): Liv
  */
 export function stabilizeConnectionState(link: LinkState, before: LinkState | null): LinkState {
   if (before?.state !== 'failed' || before.nextTryAt === null) return link
-  if (link.state === 'connecting') return before
+  if (link.state === 'connecting')
+    return link.waiting === before.waiting ? before : { ...before, waiting: link.waiting }
   return link.state === 'failed' ? { ...link, since: before.since } : link
 }
 

@@ -146,6 +146,7 @@ export class MachineChecker {
     }
     update({})
     let release = (): void => {}
+    let unsubscribe: (() => void) | undefined
     try {
       release = await this.#slots.acquire(job.signal)
       update({ state: 'checking', step: 'Logging in' })
@@ -154,11 +155,14 @@ export class MachineChecker {
         this.#deps.resetConnection(machineId)
       const host = this.#deps.host(machineId)
       const onStep = (step: string): void => update({ step })
+      host.retryNow?.()
+      unsubscribe = host.onLoginStep?.((text, wait) => wait && onStep(text))
       const { facts, findings } = await this.#deps.probes.machine({ machineId, host, onStep }, job.signal)
       update({ state: 'done', step: '', at: now(), facts, findings: [...findings] })
     } catch (error) {
       update({ state: 'done', step: '', at: now(), facts: null, findings: [toFailureFinding(error)] })
     } finally {
+      unsubscribe?.()
       release()
       if (this.#jobs.get(machineId) === job) {
         this.#jobs.delete(machineId)

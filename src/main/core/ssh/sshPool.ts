@@ -1,0 +1,52 @@
+// Owns all SSH connections of the app: the logins that callers share, and the budget of each address.
+import type { Endpoint } from '../../../shared/model/connection.ts'
+import { addressOf } from '../dockerEndpoints/endpoint.ts'
+import { ConnectionBudget } from './connectionBudget.ts'
+import { SharedLogin } from './sharedLogin.ts'
+
+export class SshPool {
+  readonly #logins = new Map<string, SharedLogin>()
+  readonly #budgets = new Map<string, ConnectionBudget>()
+  /** The logins and budgets that each endpoint has used, including those of its jump hosts. */
+  readonly #used = new Map<string, Set<SharedLogin | ConnectionBudget>>()
+  readonly #closed = new AbortController()
+
+  /** @param key identifies the route and all credentials */
+  getLogin(key: string, endpoint: Endpoint): SharedLogin {
+    const login = this.#logins.get(key) ?? new SharedLogin(this.#closed.signal)
+    this.#logins.set(key, login)
+    this.#usedBy(endpoint).add(login)
+    return login
+  }
+
+  /** @param key identifies the source and the destination, as the server's firewall sees them */
+  getBudget(key: string, name: string, endpoint: Endpoint): ConnectionBudget {
+    const budget = this.#budgets.get(key) ?? new ConnectionBudget(name)
+    this.#budgets.set(key, budget)
+    this.#usedBy(endpoint).add(budget)
+    return budget
+  }
+
+  /** Returns the time until a new connection to the endpoint may start. */
+  getDelayMs(endpoint: Endpoint): number {
+    const budgets = [...this.#usedBy(endpoint)].filter((each) => each instanceof ConnectionBudget)
+    return Math.max(0, ...budgets.map(({ delayMs }) => delayMs))
+  }
+
+  /** Ends the pause that follows refused connections or a login that the SSH agent did not approve. */
+  retryNow(endpoint: Endpoint): void {
+    for (const each of this.#usedBy(endpoint)) each.retryNow()
+  }
+
+  /** Cancels pending logins, and closes each connection as soon as it is unused. */
+  close(): void {
+    this.#closed.abort()
+    for (const login of this.#logins.values()) login.retire()
+  }
+
+  #usedBy(endpoint: Endpoint): Set<SharedLogin | ConnectionBudget> {
+    const used = this.#used.get(addressOf(endpoint)) ?? new Set()
+    this.#used.set(addressOf(endpoint), used)
+    return used
+  }
+}
