@@ -16,6 +16,8 @@ import { isSessionLimitError } from '../ssh/sessionGroup.ts'
 const MAX_SESSIONS = 8
 /** A reduced limit, used if terminals and scripts cannot get a second SSH connection. */
 const MAX_SESSIONS_WHEN_SHARED = 3
+/** Passes the full path of the docker binary, because sudo uses its own PATH. */
+const SUDO_DOCKER = 'sudo -n "$(command -v docker || echo docker)"'
 
 /**
  * Opens an SSH connection and connects to Docker through it. Closing the result also releases the SSH
@@ -100,7 +102,7 @@ export async function connectEngineOverSsh(
   }
   const error = await diagnose(ssh, endpoint, failures, attempt.signal)
   // The fixes for these errors take effect only in a new login.
-  if (error.code === 'docker.permission' || error.code === 'ssh.passwordExpired') ssh.forgetLogin()
+  if (error.code === 'docker.permission' || error.code === 'ssh.passwordExpired') ssh.stopSharing()
   throw error
 }
 
@@ -130,10 +132,9 @@ async function* listConnectionMethods(
       stop,
     )
   yield { via: 'ssh-dial-stdio', open: stdio('docker'), maxSockets: sessions }
-  // Pass the full path of the docker binary to sudo, because sudo uses its own PATH.
   yield {
     via: 'ssh-sudo-dial-stdio',
-    open: stdio('sudo -n "$(command -v docker || echo docker)"'),
+    open: stdio(SUDO_DOCKER),
     maxSockets: sessions,
   }
 }
@@ -167,22 +168,27 @@ async function diagnose(
   failures: readonly unknown[],
   signal: AbortSignal,
 ): Promise<AppError> {
-  const { stdout, stderr: probeError } = await ssh
+  const { code, stdout, stderr: probeError } = await ssh
     .run(inShell(socketProbeScript, endpoint.socket), signal)
-    .catch(() => ({ stdout: '', stderr: '' }))
+    .catch(() => ({ code: 1, stdout: '', stderr: '' }))
   if (isPasswordExpired(probeError)) return passwordExpiredError(hopName(endpoint))
   const stderr = failures
     .flatMap((failure) => (failure instanceof CommandEnded && failure.stderr ? [failure.stderr] : []))
     .join('\n')
   const { host, socket } = endpoint
   const details = { host, user: endpoint.user, socket }
-  if (stdout.includes('engine-socket-denied') || /permission denied/i.test(stderr))
+  const isDenied = stdout.includes('engine-socket-denied') || /permission denied/i.test(stderr)
+  // systemd leaves the socket in place while Docker is stopped. A sudo user does not need access to it.
+  const hasSudo = isDenied && !stderr.includes('sudo') && (await ssh.run(inShell(`${SUDO_DOCKER} --version`), signal).catch(() => null))?.code === 0
+  // A server that shuts down during these checks has not denied anything.
+  if (ssh.isLost || code === null) return new AppError('link.lost', 'The SSH connection was closed.')
+  if (isDenied && !hasSudo)
     return new AppError(
       'docker.permission',
       `${hopName(endpoint)} can log in but cannot use Docker: the user is not in the docker group.`,
       { details },
     )
-  if (stdout.includes('engine-socket-open'))
+  if (hasSudo || stdout.includes('engine-socket-open'))
     return new AppError(
       'docker.notRunning',
       `Docker is not running on ${host}: nothing is listening on ${socket}.`,

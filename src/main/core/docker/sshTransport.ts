@@ -83,10 +83,19 @@ export class SshLink {
     this.#session.forgetLogin()
   }
 
+  /** Like `forgetLogin`, but other sessions with the same credentials stay available. */
+  stopSharing(): void {
+    this.#session.retire()
+  }
+
   /** Registers a function that closes one idle command if sessions run out. Returns an unsubscribe function. */
   onSessionsFull(closeIdle: () => boolean): () => void {
     this.#group.idleClosers.add(closeIdle)
     return () => void this.#group.idleClosers.delete(closeIdle)
+  }
+
+  get isLost(): boolean {
+    return this.#session.isClosed
   }
 
   /** Whether reconnecting would prompt the user again. */

@@ -4,7 +4,7 @@ import { StringDecoder } from 'node:string_decoder'
 import { setTimeout as pause } from 'node:timers/promises'
 import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 import type { Shell, ShellOptions, ShellResult } from './host.ts'
-import { buildShellCommand, type ShellCommand } from './shellCommand.ts'
+import { buildShellCommand, PASSWORD_REQUIRED_MARKER, type ShellCommand } from './shellCommand.ts'
 import { skipPreamble } from './skipShellStartupOutput.ts'
 import { createCommandFailedError, createNotStartedError } from './scriptFailure.ts'
 import type { SudoPassword } from './sudoPassword.ts'
@@ -120,7 +120,7 @@ async function startSession(
   sudo: SudoPassword,
 ): Promise<Session> {
   const { signal, asRoot = false, input = null, longRunning = false } = options
-  const command = buildShellCommand(script, { asRoot, input, password: sudo.password })
+  const command = buildShellCommand(script, { asRoot, input, password: sudo.password, isPasswordRequired: sudo.isRequired })
   const running = await start(command, signal, longRunning)
   const stopped = new AbortController()
   const stop = (reason: unknown): void => stopped.abort(reason)
@@ -145,6 +145,7 @@ async function startSession(
     ended: running.ended,
     outcome,
     assertStarted: () => {
+      sudo.isRequired ||= stdout.preamble().includes(PASSWORD_REQUIRED_MARKER)
       if (stdout.hasStarted()) return
       const error = createNotStartedError(userAtHost, asRoot, stdout, stderr)
       sudo.recordFailure(error)

@@ -39,18 +39,22 @@ export interface ShellCommand {
  * Builds the wrapper that starts `innerScript`, as root if requested. The wrapper takes five arguments:
  * `innerScript`, the marker, the script's line count, the stdin mode and the text input's line count.
  */
-const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
+const buildOuterScript = (asRoot: boolean, passwordStep: string): string =>
   [
     'LC_ALL=C; export LC_ALL; s=$1; shift; echo; echo "$1-"; echo >&2; echo "$1-" >&2',
     // `$$` is this shell's PID, which `exec sudo` preserves. `innerScript` uses it to kill the process group
     // on abort.
     ...(asRoot
       ? [
-          `if [ "$(id -u)" -ne 0 ]; then command -v sudo >/dev/null || { echo there is no sudo >&2; exit 1; }; ${hasPassword ? sudoWithPassword : ''}exec sudo -n /bin/sh -c "$s" sh "$@" $$; fi`,
+          `if [ "$(id -u)" -ne 0 ]; then command -v sudo >/dev/null || { echo there is no sudo >&2; exit 1; }; ${passwordStep}exec sudo -n /bin/sh -c "$s" sh "$@" $$; fi`,
         ]
       : []),
     'exec /bin/sh -c "$s" sh "$@" $$',
   ].join('; ')
+
+/** Printed before the script starts, if sudo gets the password. */
+export const PASSWORD_REQUIRED_MARKER = 'sudo-password-required'
+const unlessPasswordless = 'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || '
 
 /**
  * Tests the password in a separate sudo process, so that sudo never mistakes the script for a password. Both
@@ -61,7 +65,7 @@ const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
  * would count as another failed attempt, and three failed attempts lock the account.
  */
 const sudoWithPassword = [
-  'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || { (unset p; IFS= read -r p;',
+  `{ echo ${PASSWORD_REQUIRED_MARKER}; (unset p; IFS= read -r p;`,
   '{ printf "%s\\n" "$p"; sleep 15 </dev/null 2>/dev/null & } |',
   '{ /bin/sh -c "echo \\$\\$; exec sudo -k -S -p \\"\\" /bin/sh -c :" 2>&1; c=$?; echo; echo "=$c"; } 2>/dev/null |',
   '{ read -r k; while IFS= read -r l; do case $l in =0) exit 0;; =*) exit 1;; *again*) kill -s KILL $k;; esac; printf "%s\\n" "$l" >&2; done; exit 1; }',
@@ -114,10 +118,12 @@ export function buildShellCommand(
     asRoot: boolean
     input: string | AsyncIterable<Uint8Array> | null
     password: string | null
+    isPasswordRequired?: boolean
   },
 ): ShellCommand {
   const { asRoot, input } = options
   const password = asRoot ? options.password : null
+  const passwordStep = `${options.isPasswordRequired ? '' : unlessPasswordless}${sudoWithPassword}`
   const marker = randomBytes(12).toString('hex')
   const text =
     typeof input === 'string' && input.length <= MAX_TEXT_INPUT_CHARS && !input.includes('\0') ? input : null
@@ -126,7 +132,7 @@ export function buildShellCommand(
   return {
     args: [
       '-c',
-      buildOuterScript(asRoot, password !== null),
+      buildOuterScript(asRoot, password === null ? '' : passwordStep),
       'sh',
       innerScript,
       marker,

@@ -78,6 +78,13 @@ describe('a script that needs root', () => {
     expect(await shell.run('cat; echo done', asRoot)).toEqual({ code: 0, stdout: 'done\n', stderr: '' })
     expect(readAttempts()).toEqual([])
   })
+  it('runs sudo -n only once, and still works if sudo stops prompting', async () => {
+    const shell = await shellWith('hunter2', 'hunter2')
+    await shell.runOrThrow(':', asRoot)
+    writeFileSync(join(folder, 'free'), '')
+    expect(await shell.run('cat; echo done', asRoot)).toEqual({ code: 0, stdout: 'done\n', stderr: '' })
+    expect(readFileSync(join(folder, 'seen'), 'utf8').match(/^-n /gm)).toHaveLength(1)
+  })
   it('tries a wrong password only once, even with concurrent scripts', async () => {
     const shell = await shellWith('hunter2', 'hunter3')
     const all = await Promise.allSettled(['a', 'b', 'c'].map((word) => shell.run(`echo ${word}`, asRoot)))

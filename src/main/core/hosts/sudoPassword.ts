@@ -59,6 +59,8 @@ export class RejectedPasswords {
  * wrong password and lock the account.
  */
 export class SudoPassword {
+  /** Once set, scripts skip `sudo -n`, because sudo logs each failure at alert priority. */
+  isRequired = false
   readonly #password: string | null
   readonly #userAtHost: string
   readonly #rejectedPasswords: RejectedPasswords

@@ -99,23 +99,23 @@ async function prepareHop(
 async function logInWithFallbacks(context: Context): Promise<LoginResult> {
   const { attempt, deps, shared } = context
   const login = await prepareHop(context, null)
-  if (shared.systemSshHostKey) return useSystemAlgorithms(context, login)
+  if (shared.systemSshHostKey) return trySystemAlgorithms(context, login)
   try {
-    return await useSsh2(context, login)
+    return await trySsh2(context, login)
   } catch (error) {
     if (!(error instanceof AppError) || attempt.signal.aborted) throw error
     if (error.details?.['lacksAlgorithm'] === true && deps.platform !== 'win32')
-      return useSystemAlgorithms(context, login)
+      return trySystemAlgorithms(context, login)
     const isRefused = error.code === 'ssh.authFailed' || error.code === 'ssh.keyUnsupported'
     const remaining = isRefused ? await login.login.getSystemSshFallback() : null
     const { hostKey } = context
     if (remaining === null || hostKey === null) throw error
     const { duplex } = await context.connect()
     try {
-      return await useSystemSsh(context, { ...login, ...remaining, hostKey }, duplex)
+      return await trySystemSsh(context, { ...login, ...remaining, hostKey }, duplex)
     } catch (reason) {
       if (!(reason instanceof AppError) || attempt.signal.aborted) throw reason
-      return useSsh2(context, await prepareHop(context, reason))
+      return trySsh2(context, await prepareHop(context, reason))
     }
   }
 }
@@ -123,7 +123,7 @@ async function logInWithFallbacks(context: Context): Promise<LoginResult> {
 const allowSlowLogin = ({ attempt, route }: Context): void =>
   attempt.allowSlowServer(`Waiting for a slow login to ${hopName(route.hop)}`)
 
-const useSsh2 = (context: Context, login: HopLogin): Promise<LoginResult> =>
+const trySsh2 = (context: Context, login: HopLogin): Promise<LoginResult> =>
   tryKeyTypes(context, login, async (stream, algorithms) => {
     const client = await logIn(login, stream, algorithms, context.attempt.signal, (key) => {
       context.hostKey = key
@@ -133,7 +133,7 @@ const useSsh2 = (context: Context, login: HopLogin): Promise<LoginResult> =>
     return { client: wrapSsh2Client(client), stream, hostKey: context.hostKey }
   })
 
-async function useSystemSsh(context: Context, login: SystemLogin, stream: Duplex): Promise<LoginResult> {
+async function trySystemSsh(context: Context, login: SystemLogin, stream: Duplex): Promise<LoginResult> {
   const { agentWait, attempt, deps } = context
   allowSlowLogin(context)
   try {
@@ -147,7 +147,7 @@ async function useSystemSsh(context: Context, login: SystemLogin, stream: Duplex
 }
 
 /** Leaves the whole login to the system's ssh. The host key is verified before any credentials are offered. */
-async function useSystemAlgorithms(context: Context, login: HopLogin): Promise<LoginResult> {
+async function trySystemAlgorithms(context: Context, login: HopLogin): Promise<LoginResult> {
   const { shared, attempt, deps, route } = context
   const hostKey =
     shared.systemSshHostKey && checkHostKey(login, shared.systemSshHostKey) === null
@@ -171,7 +171,7 @@ async function useSystemAlgorithms(context: Context, login: HopLogin): Promise<L
   }
   const { duplex } = await context.connect()
   try {
-    return await useSystemSsh(context, systemLogin, duplex)
+    return await trySystemSsh(context, systemLogin, duplex)
   } catch (error) {
     shared.systemSshHostKey = null // The key may have changed.
     throw error

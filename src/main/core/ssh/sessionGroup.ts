@@ -43,6 +43,7 @@ export class SessionGroup {
     for (;;) {
       signal.throwIfAborted()
       this.#sessions = this.#sessions.filter(({ isClosed }) => !isClosed)
+      if (this.#sessions.length === 0) throw new AppError('link.lost', 'The SSH connection was closed.')
       const free = this.#sessions.find(({ slots }) => !slots.isFull)
       const channel = await free?.slots.start(() => open(free.client))
       if (channel) return channel

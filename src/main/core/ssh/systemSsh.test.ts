@@ -1,4 +1,4 @@
-// Runs a real sshd on loopback to test certificates, FIDO keys, second factors and a low MaxStartups.
+// Runs a real sshd on loopback to test certificates, FIDO keys, second factors and hardened settings.
 import { execFileSync, spawn } from 'node:child_process'
 import { createHash, generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
@@ -16,7 +16,7 @@ import { getOsUsername } from './sshConfig.ts'
 import { resolveSshSettings } from './sshSettings.ts'
 import { logInWithSystemSsh } from './systemSsh.ts'
 import * as processes from '../platform/processes.ts'
-import { endpointAt } from '../../../testing/docker/sshServerFixture.ts'
+import { endpointAt, getKeyFingerprint } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
 import { SshPool } from './sshPool.ts'
@@ -69,15 +69,15 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   }
 
   /** Starts a real ssh-agent that holds these keys. */
-  async function startAgent(name: string, keys: readonly string[]): Promise<TransportDeps> {
+  async function startAgent(name: string, keys: readonly string[], ...flags: string[]): Promise<TransportDeps> {
     const socket = join(home, name)
-    const agent = spawn('ssh-agent', ['-D', '-a', socket], { stdio: ['ignore', 'pipe', 'ignore'] })
+    const agent = spawn('ssh-agent', ['-D', '-a', socket], { env: { ...process.env, SSH_ASKPASS: join(home, 'approve'), SSH_ASKPASS_REQUIRE: 'force' }, stdio: ['ignore', 'pipe', 'ignore'] })
     cleanUp.push(() => agent.kill())
     await once(agent.stdout, 'data')
     for (const key of keys) if (!existsSync(join(home, key))) keygen('-t', 'ed25519', '-N', '', '-f', key)
     const deps = localDeps(home)
     const env = { ...deps.env, SSH_AUTH_SOCK: socket }
-    execFileSync('ssh-add', ['-q', ...keys], { cwd: home, env })
+    execFileSync('ssh-add', ['-q', ...flags, ...keys], { cwd: home, env })
     return { ...deps, env }
   }
 
@@ -95,8 +95,8 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       [`TrustedUserCAKeys ${home}/ca.pub`, 'AuthorizedKeysFile none'],
       [`IdentityFile ${home}/corp`],
     )
-    await start('bastion', [...plain, 'MaxStartups 3:100:3'], plainKey)
-    await start('inner', [...plain, 'MaxStartups 100'], [...plainKey, 'ProxyJump bastion'])
+    await start('bastion', plain, plainKey)
+    await start('inner', plain, [...plainKey, 'ProxyJump bastion'])
     const engine = new FakeEngine(handshake)
     await new Promise<void>((resolve) => engine.server.listen(join(home, 'docker.sock'), resolve))
     cleanUp.push(() => engine.server.close())
@@ -327,12 +327,72 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     })
   })
 
-  it('opens six connections through a jump host that allows three concurrent logins', async () => {
-    const found = await Promise.all(Array.from({ length: 6 }, () => openHost(localDeps(home))(to('inner'), { hops: [] }).map(async (host) => {
- await host.engine(never)
- await host.close()
-}))
-    expect(found).toHaveLength(6)
+  const acceptPlainKey = (): string => `AuthorizedKeysFile ${home}/plain.pub`
+  async function run(target: Endpoint, script: string, deps = localDeps(home), signal = never): Promise<string> {
+    const host = openHost(deps)(target, { hops: [] })
+    try {
+      return await (await host.shell(signal)).runOrThrow(script, { signal })
+    } finally {
+      await host.close()
+    }
+  }
+
+  it('retries if a jump host drops the connection, as MaxStartups does', async () => {
+    const proxy = await startProxy(ports.get('bastion') ?? 0)
+    cleanUp.push(() => proxy.close())
+    proxy.dropNext()
+    const hostKey = getKeyFingerprint(readFileSync(join(home, 'host.pub'), 'utf8'))
+    const jump = [{ host: '127.0.0.1', port: proxy.port, user, hostKey, auth: { kind: 'key', path: '~/plain' } }]
+    expect(await test('inner', { jump })).toMatchObject({ nodeName: 'fake' })
+  })
+
+  it('opens a second connection if more commands run at once than MaxSessions allows', async () => {
+    await start('narrow', [acceptPlainKey(), 'MaxSessions 2'], [`IdentityFile ${home}/plain`])
+    const script = `echo >>${home}/started; until [ $(wc -l <${home}/started) -eq 3 ]; do sleep 0.1; done; echo $SSH_CLIENT`
+    const clients = await Promise.all([1, 2, 3].map(() => run(to('narrow'), script)))
+    expect(new Set(clients).size).toBe(2)
+  })
+
+  describe('with only a post-quantum key exchange', () => {
+    beforeAll(async () => {
+      keygen('-t', 'ed25519', '-a', '1', '-N', 'open sesame', '-f', 'locked')
+      const options = [`${acceptPlainKey()} ${home}/locked.pub`, 'KexAlgorithms sntrup761x25519-sha512@openssh.com']
+      await start('quantum', options, [`IdentityFile ${home}/plain`])
+    })
+    it('logs in with the system’s ssh and the saved passphrase', async () => {
+      const auth = { kind: 'key', path: '~/locked', passphrase: 'open sesame' }
+      expect(await test('quantum', { auth })).toMatchObject({ nodeName: 'fake' })
+    })
+    it('rejects a host key that differs from the pinned key', async () => {
+      await expect(test('quantum', { hostKey: `SHA256:${'A'.repeat(43)}` })).rejects.toMatchObject({
+        code: 'ssh.hostKeyChanged',
+      })
+    })
+  })
+
+  it('shows the wait for an agent’s approval, and asks again only on request', async () => {
+    const script = `cd ${home}; echo >>requests; until [ -s decision ]; do sleep 0.05 && [ -e approve ] || exit 1; done; exit $(cat decision; rm decision)`
+    writeFileSync(join(home, 'approve'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+    const countRequests = (): number => readFileSync(join(home, 'requests')).length
+    const deps = await startAgent('confirming', ['plain'], '-c')
+    const target = to('bastion', { auth: { kind: 'agent' } })
+    writeFileSync(join(home, 'decision'), '1')
+    for (const _ of [1, 2]) await expect(run(target, ':', deps)).rejects.toThrow('agent did not approve')
+    expect(countRequests()).toBe(1)
+
+    const link = new EngineConnection({ endpoint: target, secrets: { hops: [] }, deps })
+    onTestFinished(() => link.close())
+    link.retryNow()
+    await vi.waitFor(() => {
+      expect(countRequests()).toBe(2)
+      expect(link.state).toMatchObject({ waiting: expect.stringContaining('your SSH agent') })
+    }, 10_000)
+    // The approval also counts if the caller that asked for it has given up.
+    await link.disconnect()
+    const others = Promise.all([link.ready(never), run(target, ':', deps)])
+    writeFileSync(join(home, 'decision'), '0')
+    await others
+    expect(countRequests()).toBe(2)
   })
 })
 
@@ -352,6 +412,7 @@ async function startProxy(to: number) {
   const at = server.address()
   return {
     port: typeof at === 'object' && at ? at.port : 0,
+    dropNext: () => void server.once('connection', (client) => client.destroy()),
     cut: () => {
       isCut = true
       for (const [client, upstream] of pairs) {

@@ -178,8 +178,8 @@ function CardError({ saved, error }: CardErrorProps) {
         </StatusLabel>
       </div>
       <p className={classes.problem}>
-        <b>{error.message}</b> {error.hint}
-        {link.nextTryAt !== null && (
+        <b>{error.message}</b> {link.waiting ?? error.hint}
+        {link.nextTryAt !== null && link.waiting === undefined && (
           <>
             {' '}
             Retrying <Countdown until={link.nextTryAt} />.

@@ -17,6 +17,7 @@ interface ClusterProblemLineProps {
 export function ClusterProblemLine({ saved, onRetry }: ClusterProblemLineProps) {
   const { connection, glance } = saved
   const { link, problem, worst } = glance
+  if ('waiting' in link && link.waiting !== undefined) return <>{link.waiting}</>
   if (link.state === 'failed' || link.state === 'reconnecting')
     return (
       <ConnectionErrorLine saved={saved} error={link.error} nextTryAt={link.nextTryAt} onRetry={onRetry} />
