@@ -12,7 +12,7 @@ import { openStore, type Store } from './store/store.ts'
 import { WakeDetector } from './jobs/wakeDetector.ts'
 import { Clusters, type ClusterObservers } from './state/clusters.ts'
 import { lateBinding } from './lateBinding.ts'
-import { SshPool } from './ssh/sshPool.ts'
+import { getSshPool } from './ssh/sshPool.ts'
 
 export interface Core {
   readonly deps: AppDeps
@@ -41,7 +41,6 @@ export async function openCore(
     platform: deps.platform,
     dataDir: deps.dataDir,
     log: deps.log,
-    sshPool: new SshPool(),
     isOnline,
     onResume: (listener) => wake.onResume(listener),
     pinnedElsewhere: (host, port) =>
@@ -83,7 +82,7 @@ export async function openCore(
       wake.close()
       stopConnecting()
       return Promise.all([nodeConnections.close(), clusters.close()]).finally(() =>
-        transportDeps.sshPool.close(),
+        getSshPool(transportDeps).close(),
       )
     },
   }

@@ -4,7 +4,6 @@ import type { TransportDeps } from '../../main/core/dockerEndpoints/transportDep
 import { endpointAt, type SshServer } from './sshServerFixture.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'
-import { SshPool } from '../../main/core/ssh/sshPool.ts'
 
 export const localDeps = (folder: string): TransportDeps => ({
   homeDir: folder,
@@ -14,7 +13,6 @@ export const localDeps = (folder: string): TransportDeps => ({
   platform: process.platform === 'darwin' ? 'linux' : process.platform,
   dataDir: folder,
   log: () => {},
-  sshPool: new SshPool(),
   startDemo: () => Promise.reject(new Error('no demo here')),
 })
 

@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { EngineConnection } from '../../main/core/docker/connection.ts'
 import { lab, labNet } from './labMachines.ts'
-import { SshPool } from '../../main/core/ssh/sshPool.ts'
 
 export const registry = 'registry.lab:5000'
 const run = promisify(execFile)
@@ -51,7 +50,6 @@ export function labConnection(): EngineConnection {
       platform: process.platform,
       dataDir: mkdtempSync(join(tmpdir(), 'swarmdeck-lab-')),
       log: () => {},
-      sshPool: new SshPool(),
       startDemo: () => Promise.reject(new Error('no demo in lab tests')),
     },
   })

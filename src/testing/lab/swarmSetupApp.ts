@@ -18,6 +18,7 @@ import { createProbes } from '../../main/features/setup/probe/createProbes.ts'
 import { createCheckedDraft, type SetupApp } from '../setup/appFixture.ts'
 import { setupTable } from '../../main/features/setup/setupTable.ts'
 import { SetupManager } from '../../main/features/setup/setupManager.ts'
+import { getSshPool } from '../../main/core/ssh/sshPool.ts'
 
 export interface SetupInstance extends SetupApp {
   readonly clusters: Clusters
@@ -82,7 +83,7 @@ export async function startSetupInstance(
       operations.close()
       await setups.close()
       await Promise.all([nodeConnections.close(), clusters.close()])
-      transportDeps.sshPool.close()
+      getSshPool(transportDeps).close()
       store.close()
     },
   }

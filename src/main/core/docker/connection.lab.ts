@@ -22,7 +22,6 @@ import {
   labScript,
   sshTo,
 } from '../../../testing/lab/labMachines.ts'
-import { SshPool } from '../ssh/sshPool.ts'
 
 const fingerprintOf = (node: number): string =>
   parseHostKey(Buffer.from(hostKeyOfNode(node).split(' ')[1] ?? '', 'base64')).fingerprint
@@ -42,7 +41,6 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
       platform: process.platform,
       dataDir: join(home, 'data'),
       log: (level, message, fields) => logged.push(JSON.stringify({ level, message, facts: fields })),
-      sshPool: new SshPool(),
       startDemo: () => Promise.reject(new Error('no demo here')),
     }
     for (const node of [1, 2, 3])

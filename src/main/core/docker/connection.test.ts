@@ -10,7 +10,6 @@ import { EngineConnection } from './connection.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
-import { SshPool } from '../ssh/sshPool.ts'
 
 beforeAll(startFastClock)
 
@@ -51,7 +50,6 @@ function connection(
       env: { PATH: '' },
       platform: process.platform,
       log: () => {},
-      sshPool: new SshPool(),
       startDemo: () => Promise.reject(new Error('no demo')),
       ...overrides,
     },

@@ -13,6 +13,7 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { attributeToOffline } from './offlineError.ts'
 import { openEngineTransport } from './openEngineTransport.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
+import { getSshPool } from '../ssh/sshPool.ts'
 
 export type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 
@@ -80,7 +81,7 @@ export class EngineConnection {
 
   /** Also ends the pause that follows refused SSH connections. */
   retryNow(): void {
-    this.#deps.sshPool.retryNow(this.#endpoint)
+    getSshPool(this.#deps).retryNow(this.#endpoint)
     this.#retry()
   }
 
@@ -235,7 +236,9 @@ export class EngineConnection {
     // Do not repeat an unanswered prompt automatically: each attempt may send a 2FA request to a phone.
     const isUnanswered = this.#state.state === 'asking'
     const retry = !isUnanswered && isWorthRetrying(error, this.#connectedBefore || lastLiveAt !== null)
-    const budgetDelayMs = cause.code.startsWith('ssh.') ? this.#deps.sshPool.getDelayMs(this.#endpoint) : 0
+    const budgetDelayMs = cause.code.startsWith('ssh.')
+      ? getSshPool(this.#deps).getDelayMs(this.#endpoint)
+      : 0
     const delay = Math.max(budgetDelayMs, backoffMs(Math.max(1, this.#attempts)))
     if (retry) this.#retryTimer = setTimeout(() => this.#retry(), delay)
     const nextTryAt = retry ? new Date(Date.now() + delay).toISOString() : null

@@ -54,6 +54,7 @@ export async function runAttempt<T>(
         attempt.onStep(slowStep, 'server')
         timeOutAt(SLOW_SERVER_TIMEOUT_MS)
       }),
+    runSeparately: runAttempt,
     withTimeoutPaused: (work) => clock.pausedDuring(work),
     ask:
       ask &&

@@ -168,7 +168,11 @@ async function diagnose(
   failures: readonly unknown[],
   signal: AbortSignal,
 ): Promise<AppError> {
-  const { code, stdout, stderr: probeError } = await ssh
+  const {
+    code,
+    stdout,
+    stderr: probeError,
+  } = await ssh
     .run(inShell(socketProbeScript, endpoint.socket), signal)
     .catch(() => ({ code: 1, stdout: '', stderr: '' }))
   if (isPasswordExpired(probeError)) return passwordExpiredError(hopName(endpoint))
@@ -179,7 +183,10 @@ async function diagnose(
   const details = { host, user: endpoint.user, socket }
   const isDenied = stdout.includes('engine-socket-denied') || /permission denied/i.test(stderr)
   // systemd leaves the socket in place while Docker is stopped. A sudo user does not need access to it.
-  const hasSudo = isDenied && !stderr.includes('sudo') && (await ssh.run(inShell(`${SUDO_DOCKER} --version`), signal).catch(() => null))?.code === 0
+  const hasSudo =
+    isDenied &&
+    !stderr.includes('sudo') &&
+    (await ssh.run(inShell(`${SUDO_DOCKER} --version`), signal).catch(() => null))?.code === 0
   // A server that shuts down during these checks has not denied anything.
   if (ssh.isLost || code === null) return new AppError('link.lost', 'The SSH connection was closed.')
   if (isDenied && !hasSudo)

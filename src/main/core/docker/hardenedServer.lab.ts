@@ -10,6 +10,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import { openHost } from '../hosts/openHost.ts'
 import { openTcp } from '../ssh/tcp.ts'
 import { EngineConnection } from './connection.ts'
+import { getSshPool } from '../ssh/sshPool.ts'
 
 const signal = new AbortController().signal
 
@@ -19,7 +20,9 @@ describe.skipIf(!canStartLab)('a hardened server', { timeout: 240_000 }, () => {
   const countPackets = async (chain: string): Promise<number> =>
     Number(await sh(`iptables -nvxL ${chain} | awk '/REJECT|ACCEPT/ { print $1 }'`))
   const configureSshd = (...lines: string[]): Promise<string> =>
-    sh(`{ echo '${lines.join('\n')}'; cat /root/sshd_config; } >/etc/ssh/sshd_config; systemctl reset-failed ssh; systemctl restart ssh`)
+    sh(
+      `{ echo '${lines.join('\n')}'; cat /root/sshd_config; } >/etc/ssh/sshd_config; systemctl reset-failed ssh; systemctl restart ssh`,
+    )
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: 1, system: 'server' })
@@ -37,7 +40,7 @@ describe.skipIf(!canStartLab)('a hardened server', { timeout: 240_000 }, () => {
     const host = openHost(deps)(endpoint, { hops })
     onTestFinished(async () => {
       await Promise.all([link.close(), host.close()])
-      deps.sshPool.close()
+      getSshPool(deps).close()
       rmSync(deps.homeDir, { recursive: true })
     })
     const run = async (script: string): Promise<string> =>
@@ -64,7 +67,9 @@ describe.skipIf(!canStartLab)('a hardened server', { timeout: 240_000 }, () => {
     const { link, run, waitFor } = connect()
     await link.ready(signal)
     const folder = '/etc/systemd/system/ssh.service.d'
-    await sh(`mkdir -p ${folder}; printf '[Service]\\nExecStartPre=sleep 6\\n' >${folder}/late.conf; touch /run/old`)
+    await sh(
+      `mkdir -p ${folder}; printf '[Service]\\nExecStartPre=sleep 6\\n' >${folder}/late.conf; touch /run/old`,
+    )
     await sh('reboot').catch(() => {})
     await eventually(async () => void (await run('[ ! -e /run/old ]')))
     await waitFor({ state: 'connected' })
@@ -84,7 +89,11 @@ describe.skipIf(!canStartLab)('a hardened server', { timeout: 240_000 }, () => {
   it('waits for a slow login', async () => {
     await sh('echo session required pam_exec.so type=open_session /bin/sleep 11 >>/etc/pam.d/sshd')
     const { link, run, waitFor } = connect()
-    await Promise.all([link.ready(signal), run(':'), waitFor({ waiting: expect.stringContaining('slow login') })])
+    await Promise.all([
+      link.ready(signal),
+      run(':'),
+      waitFor({ waiting: expect.stringContaining('slow login') }),
+    ])
   })
 
   it('runs streams, requests and scripts with MaxSessions 2 and no forwarding', async () => {

@@ -22,7 +22,6 @@ import {
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from './testConnection.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
-import { SshPool } from '../ssh/sshPool.ts'
 
 let home = ''
 let deps: TransportDeps
@@ -36,7 +35,6 @@ beforeEach(() => {
     env: {},
     platform: process.platform,
     log: (...line) => logged.push(JSON.stringify(line)),
-    sshPool: new SshPool(),
     startDemo: () => Promise.reject(new Error('no demo')),
   }
 })

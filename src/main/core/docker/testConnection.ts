@@ -5,6 +5,7 @@ import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openEngineTransport } from './openEngineTransport.ts'
 import { toAppError } from './toAppError.ts'
+import { getSshPool } from '../ssh/sshPool.ts'
 
 const infoSchema = z.object({
   Name: z.string().catch(''),
@@ -30,7 +31,7 @@ export async function testConnection(
   deps: TransportDeps,
   signal: AbortSignal,
 ): Promise<ConnectionTest> {
-  deps.sshPool.retryNow(endpoint)
+  getSshPool(deps).retryNow(endpoint)
   const link = await openEngineTransport(endpoint, secrets, deps, {
     signal,
     onStep: () => {},

@@ -13,7 +13,6 @@ import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { openTlsConnection } from './tlsTransport.ts'
 import { testConnection } from './testConnection.ts'
-import { SshPool } from '../ssh/sshPool.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-tls-'))
 const pathOf = (name: string): string => join(folder, name)
@@ -131,7 +130,6 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
     env: {},
     platform: process.platform,
     log: () => {},
-    sshPool: new SshPool(),
     startDemo: () => Promise.reject(new Error('no demo')),
   }
   const test = (target: Endpoint) => testConnection(target, { hops: [] }, deps, new AbortController().signal)

@@ -1,7 +1,9 @@
 import type { AppDeps, Log } from '../deps.ts'
-import type { SshPool } from '../ssh/sshPool.ts'
 
-/** Dependencies for opening connections. `env` holds environment variables such as SSH_AUTH_SOCK. */
+/**
+ * Dependencies for opening connections. `env` holds environment variables such as SSH_AUTH_SOCK. Do not copy
+ * this object: a copy would get its own SSH connections and connection budget.
+ */
 export interface TransportDeps {
   readonly homeDir: string
   readonly env: Readonly<Record<string, string | undefined>>
@@ -9,7 +11,6 @@ export interface TransportDeps {
   /** Contains Swarmdeck's known_hosts file. */
   readonly dataDir: string
   readonly log: Log
-  readonly sshPool: SshPool
   /**
    * Returns the host key fingerprints that other saved connections trust for this host and port. Default:
    * none.
@@ -49,6 +50,12 @@ export interface Attempt {
   readonly tcpTimeoutMs: number
   /** Extends the timeout to 30 s for a server that has responded. Reports `step` if the server is slow. */
   readonly allowSlowServer: (step: string) => void
+  /** Starts an attempt that has its own timeout and may outlive this attempt. */
+  readonly runSeparately: <T>(
+    firstStep: string,
+    options: Pick<Attempt, 'signal' | 'onStep' | 'ask'>,
+    work: (attempt: Attempt) => Promise<T>,
+  ) => Promise<T>
   /** Runs local work that should not count toward the attempt timeout. */
   readonly withTimeoutPaused: <T>(work: () => Promise<T>) => Promise<T>
 }

@@ -120,7 +120,12 @@ async function startSession(
   sudo: SudoPassword,
 ): Promise<Session> {
   const { signal, asRoot = false, input = null, longRunning = false } = options
-  const command = buildShellCommand(script, { asRoot, input, password: sudo.password, isPasswordRequired: sudo.isRequired })
+  const command = buildShellCommand(script, {
+    asRoot,
+    input,
+    password: sudo.password,
+    isPasswordRequired: sudo.isRequired,
+  })
   const running = await start(command, signal, longRunning)
   const stopped = new AbortController()
   const stop = (reason: unknown): void => stopped.abort(reason)

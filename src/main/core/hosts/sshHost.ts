@@ -14,6 +14,7 @@ import { LazyResource } from './lazyResource.ts'
 import { createShell } from './createShell.ts'
 import { SshHostConnection } from './sshHostConnection.ts'
 import { SudoPassword, sudoPasswordOf, type RejectedPasswords } from './sudoPassword.ts'
+import { getSshPool } from '../ssh/sshPool.ts'
 
 /** An idle connection is closed after this time and reopened on the next use. */
 const IDLE_TIMEOUT_MS = 15 * 60_000
@@ -43,7 +44,7 @@ export class SshHost implements Host {
     },
   ) {
     this.address = hostAddress(endpoint)
-    this.retryNow = () => deps.sshPool.retryNow(endpoint)
+    this.retryNow = () => getSshPool(deps).retryNow(endpoint)
     this.#withAuth = (auth) =>
       new SshHost({ ...endpoint, auth }, { hops: [null, ...secrets.hops.slice(1)] }, deps, {
         rejectedPasswords: options.rejectedPasswords,

@@ -164,7 +164,8 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
     const crt = '/var/lib/docker/swarm/certificates/swarm-node.crt'
     const output = labScript('exec', 'node2', 'openssl', 'x509', '-in', crt, '-noout', '-enddate')
     expect(machine.certificate?.until).toBe(new Date(output.trim().replace('notAfter=', '')).toISOString())
-    expect(machine).toMatchObject({ storageDriver: 'overlay2', dockerRootDir: '/var/lib/docker', notes: [] })
+    const storageDriver = labScript('exec', 'node2', 'docker', 'info', '--format', '{{.Driver}}').trim()
+    expect(machine).toMatchObject({ storageDriver, dockerRootDir: '/var/lib/docker', notes: [] })
     // Retry, because the clock offset is only accurate if the response is fast.
     await eventually(async () => {
       const { clockOffsetMs } = await app.handlers.nodes.machine({ connectionId, node: 'node2' }, context)

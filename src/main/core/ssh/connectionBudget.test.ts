@@ -34,17 +34,21 @@ function createServer() {
   return { budget, server, results, onStep, connectEverySecond }
 }
 
-it.each([null, 'refused', 'timeout'])('opens at most four connections in 30 s (failure: %s)', async (failure) => {
-  const { budget, server, onStep, connectEverySecond } = createServer()
-  server.failure = failure
-  for (let second = 0; second < 70; second += 1) {
-    budget.retryNow()
-    await connectEverySecond(1)
-  }
-  expect(server.hits.length).toBeGreaterThan(8)
-  for (const [index, at] of server.hits.slice(4).entries()) expect(at - server.hits[index]!).toBeGreaterThan(30_000)
-  expect(onStep).toHaveBeenCalledWith(expect.stringContaining('db1 may limit'), 'limit')
-})
+it.each([null, 'refused', 'timeout'])(
+  'opens at most four connections in 30 s (failure: %s)',
+  async (failure) => {
+    const { budget, server, onStep, connectEverySecond } = createServer()
+    server.failure = failure
+    for (let second = 0; second < 70; second += 1) {
+      budget.retryNow()
+      await connectEverySecond(1)
+    }
+    expect(server.hits.length).toBeGreaterThan(8)
+    for (const [index, at] of server.hits.slice(4).entries())
+      expect(at - server.hits[index]!).toBeGreaterThan(30_000)
+    expect(onStep).toHaveBeenCalledWith(expect.stringContaining('db1 may limit'), 'limit')
+  },
+)
 
 it('lets a block expire, and explains the pause', async () => {
   const { server, results, connectEverySecond } = createServer()

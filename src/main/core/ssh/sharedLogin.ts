@@ -1,7 +1,6 @@
 // The SSH sessions for one route and one set of credentials. Only one login runs at a time, so the user and
 // the SSH agent are asked once.
 import { AppError } from '../../../shared/errors.ts'
-import { runAttempt } from '../docker/connectionAttempt.ts'
 import type { Attempt } from '../dockerEndpoints/transportDeps.ts'
 import { raceAbort } from './raceAbort.ts'
 import type { HostKey } from './hostKeys.ts'
@@ -85,15 +84,16 @@ export class SharedLogin {
       for (const watcher of progress.watchers) watcher.onStep(...step)
     }
     const { ask } = attempt
-    const result = runAttempt(
-      firstStep,
-      {
-        signal: AbortSignal.any([canceled.signal, this.#closed]),
-        onStep,
-        ask: ask && (async (question) => (attempt.signal.aborted ? null : ask(question))),
-      },
-      logIn,
-    )
+    const result = attempt
+      .runSeparately(
+        firstStep,
+        {
+          signal: AbortSignal.any([canceled.signal, this.#closed]),
+          onStep,
+          ask: ask && (async (question) => (attempt.signal.aborted ? null : ask(question))),
+        },
+        logIn,
+      )
       .then(
         (session) => {
           this.#sessions.add(session)

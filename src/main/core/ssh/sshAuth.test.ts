@@ -10,7 +10,6 @@ import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
 import { endpointAt, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
-import { SshPool } from './sshPool.ts'
 
 let home = ''
 const cleanUp: Array<() => unknown> = []
@@ -73,7 +72,6 @@ async function getOfferedKeys(
     env: { SSH_AUTH_SOCK: agent },
     platform: process.platform,
     log: () => {},
-    sshPool: new SshPool(),
     startDemo: () => Promise.reject(new Error('no demo')),
   }
   await testConnection(target, { hops: [] }, deps, new AbortController().signal)

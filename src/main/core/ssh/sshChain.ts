@@ -5,7 +5,6 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { resolveSshRoute, type RouteHop } from './sshRoute.ts'
 import { hopName, hostAndPort } from '../dockerEndpoints/endpoint.ts'
@@ -19,6 +18,7 @@ import { raceAbort } from './raceAbort.ts'
 import type { SharedLogin } from './sharedLogin.ts'
 import { SshSession } from './sshSession.ts'
 import { openTcp, resolveAddress } from './tcp.ts'
+import { getSshPool } from './sshPool.ts'
 
 interface Chain {
   readonly endpoint: SshEndpoint
@@ -54,7 +54,7 @@ function openLastHop(
 ): Promise<SshSession> {
   const hop = route.at(-1)
   if (!hop) throw new AppError('internal', 'An SSH connection needs at least one hop.')
-  const shared = chain.deps.sshPool.getLogin(getLoginKey(chain, route), chain.endpoint)
+  const shared = getSshPool(chain.deps).getLogin(getLoginKey(chain, route), chain.endpoint)
   return shared.open(
     {
       firstStep: `Connecting to ${hostAndPort(hop.host, hop.port, 22)}`,
@@ -107,7 +107,7 @@ async function connectHop(
   const name = hostAndPort(hop.host, hop.port, 22)
   const source = jumps.at(-1)?.host ?? hop.proxyCommand
   const address = source === null ? await raceAbort(resolveAddress(hop.host), attempt.signal) : hop.host
-  const budget = deps.sshPool.getBudget(JSON.stringify([source, address, hop.port]), name, endpoint)
+  const budget = getSshPool(deps).getBudget(JSON.stringify([source, address, hop.port]), name, endpoint)
   // The jump hosts are opened after the credentials are loaded, so that an unreadable key is reported first.
   const jump: { session: SshSession | null } = { session: null }
   const connect = async (): Promise<HopStream> => {
@@ -129,7 +129,7 @@ async function connectHop(
     if (session.isClosed) throw new AppError('link.lost', `${name} closed the connection after the login.`)
     return session
   } catch (error) {
-    if (error instanceof AppError && isInconclusiveAuthFailure(error)) budget.delayNext()
+    if (error instanceof AppError && error.details?.['undecided'] === true) budget.delayNext()
     session?.retire()
     const held = session ?? jump.session
     held?.release(true)

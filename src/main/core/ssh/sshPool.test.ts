@@ -3,8 +3,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
-import { endpointAt, getKeyFingerprint, startSshServer, type SshServer } from '../../../testing/docker/sshServerFixture.ts'
+import {
+  endpointAt,
+  getKeyFingerprint,
+  startSshServer,
+  type SshServer,
+} from '../../../testing/docker/sshServerFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
+import { getSshPool } from './sshPool.ts'
 
 const never = new AbortController().signal
 const auth = { kind: 'password' } as const
@@ -24,7 +30,7 @@ async function serve(options: { forwardPort?: number } = {}): Promise<SshServer>
 function createClient() {
   const deps = localDeps(mkdtempSync(join(tmpdir(), 'swarmdeck-pool-')))
   onTestFinished(() => {
-    deps.sshPool.close()
+    getSshPool(deps).close()
     rmSync(deps.homeDir, { recursive: true })
   })
   return async (server: SshServer, overrides: Parameters<typeof endpointAt>[1] = {}, password = 'swarm') => {

@@ -3,8 +3,18 @@ import type { Endpoint } from '../../../shared/model/connection.ts'
 import { addressOf } from '../dockerEndpoints/endpoint.ts'
 import { ConnectionBudget } from './connectionBudget.ts'
 import { SharedLogin } from './sharedLogin.ts'
+import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 
-export class SshPool {
+const pools = new WeakMap<TransportDeps, SshPool>()
+
+/** The app has one `TransportDeps` object, and therefore one pool. */
+export function getSshPool(deps: TransportDeps): SshPool {
+  const pool = pools.get(deps) ?? new SshPool()
+  pools.set(deps, pool)
+  return pool
+}
+
+class SshPool {
   readonly #logins = new Map<string, SharedLogin>()
   readonly #budgets = new Map<string, ConnectionBudget>()
   /** The logins and budgets that each endpoint has used, including those of its jump hosts. */

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
 import { EngineConnection } from '../docker/connection.ts'
-import { localDeps as createDeps } from '../../../testing/docker/hostFixture.ts'
+import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { getOsUsername } from './sshConfig.ts'
@@ -19,7 +19,7 @@ import * as processes from '../platform/processes.ts'
 import { endpointAt, getKeyFingerprint } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
-import { SshPool } from './sshPool.ts'
+import { getSshPool } from './sshPool.ts'
 
 const sshd = '/usr/sbin/sshd'
 const never = new AbortController().signal
@@ -27,11 +27,19 @@ const user = getOsUsername({ env: {} })
 
 describe.skipIf(!existsSync(sshd))('sshd', () => {
   let home = ''
-  let sshPool = new SshPool()
-  const localDeps = (folder: string): TransportDeps => ({ ...createDeps(folder), sshPool })
+  /** Connections with the same dependencies share a pool, which each test closes. */
+  const depsByAgent = new Map<string | undefined, TransportDeps>()
+  function getDeps(agent?: string): TransportDeps {
+    const deps = depsByAgent.get(agent) ?? {
+      ...localDeps(home),
+      env: { PATH: process.env['PATH'], SSH_AUTH_SOCK: agent },
+    }
+    depsByAgent.set(agent, deps)
+    return deps
+  }
   afterEach(() => {
-    sshPool.close()
-    sshPool = new SshPool()
+    for (const deps of depsByAgent.values()) getSshPool(deps).close()
+    depsByAgent.clear()
   })
   const ports = new Map<string, number>()
   const cleanUp: Array<() => unknown> = []
@@ -69,16 +77,22 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   }
 
   /** Starts a real ssh-agent that holds these keys. */
-  async function startAgent(name: string, keys: readonly string[], ...flags: string[]): Promise<TransportDeps> {
+  async function startAgent(
+    name: string,
+    keys: readonly string[],
+    ...flags: string[]
+  ): Promise<TransportDeps> {
     const socket = join(home, name)
-    const agent = spawn('ssh-agent', ['-D', '-a', socket], { env: { ...process.env, SSH_ASKPASS: join(home, 'approve'), SSH_ASKPASS_REQUIRE: 'force' }, stdio: ['ignore', 'pipe', 'ignore'] })
+    const agent = spawn('ssh-agent', ['-D', '-a', socket], {
+      env: { ...process.env, SSH_ASKPASS: join(home, 'approve'), SSH_ASKPASS_REQUIRE: 'force' },
+      stdio: ['ignore', 'pipe', 'ignore'],
+    })
     cleanUp.push(() => agent.kill())
     await once(agent.stdout, 'data')
     for (const key of keys) if (!existsSync(join(home, key))) keygen('-t', 'ed25519', '-N', '', '-f', key)
-    const deps = localDeps(home)
-    const env = { ...deps.env, SSH_AUTH_SOCK: socket }
+    const { env } = getDeps(socket)
     execFileSync('ssh-add', ['-q', ...flags, ...keys], { cwd: home, env })
-    return { ...deps, env }
+    return getDeps(socket)
   }
 
   beforeAll(async () => {
@@ -108,8 +122,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
 
   const to = (host: string, overrides: Record<string, unknown> = {}) =>
     endpoint.parse({ kind: 'ssh', host, user, socket: join(home, 'docker.sock'), ...overrides })
-  const test = (...args: Parameters<typeof to>) =>
-    testConnection(to(...args), { hops: [] }, localDeps(home), never)
+  const test = (...args: Parameters<typeof to>) => testConnection(to(...args), { hops: [] }, getDeps(), never)
 
   it('reaches Docker with a certificate, directly and through a jump host', async () => {
     for (const jump of [[], [{ host: 'corp', user }]])
@@ -117,7 +130,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   })
 
   it('runs scripts with input, output and an exit code over a certificate login', async () => {
-    const host = openHost(localDeps(home))(to('corp'), { hops: [] })
+    const host = openHost(getDeps())(to('corp'), { hops: [] })
     const shell = await host.shell(never)
     const input = 'x'.repeat(400_000)
     const result = await shell.run('wc -c; echo wrong >&2; exit 3', { signal: never, input })
@@ -126,7 +139,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   })
 
   it('opens a terminal over a certificate login and stops its process on close', async () => {
-    const host = openHost(localDeps(home))(to('corp'), { hops: [] })
+    const host = openHost(getDeps())(to('corp'), { hops: [] })
     const terminal = await host.terminal?.(
       ['-c', 'stty sane; tty; echo $$; cat'],
       { cols: 80, rows: 24 },
@@ -144,7 +157,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   })
 
   it('retries a failed forward without reusing the socket of another forward', async () => {
-    const deps = localDeps(home)
+    const deps = getDeps()
     const settings = await resolveSshSettings({ host: 'corp', port: 22, user }, deps)
     const [type = '', base64 = ''] = readFileSync(join(home, 'host.pub'), 'utf8').split(' ')
     const hostKey = { type, base64, fingerprint: '' }
@@ -198,10 +211,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
 
   describe.skipIf(process.getuid?.() !== 0)('with a one-time code as the second factor', () => {
     const codes = join('/etc/pam.d', 'swarmdeck-code')
-    const agentDeps = (): TransportDeps => ({
-      ...localDeps(home),
-      env: { ...localDeps(home).env, SSH_AUTH_SOCK: `${home}/keys` },
-    })
+    const agentDeps = (): TransportDeps => getDeps(`${home}/keys`)
     const opened: Array<{ close(): Promise<void> }> = []
     beforeAll(async () => {
       // sshd uses its executable name as the PAM service name.
@@ -328,7 +338,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   })
 
   const acceptPlainKey = (): string => `AuthorizedKeysFile ${home}/plain.pub`
-  async function run(target: Endpoint, script: string, deps = localDeps(home), signal = never): Promise<string> {
+  async function run(target: Endpoint, script: string, deps = getDeps(), signal = never): Promise<string> {
     const host = openHost(deps)(target, { hops: [] })
     try {
       return await (await host.shell(signal)).runOrThrow(script, { signal })
@@ -342,7 +352,9 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     cleanUp.push(() => proxy.close())
     proxy.dropNext()
     const hostKey = getKeyFingerprint(readFileSync(join(home, 'host.pub'), 'utf8'))
-    const jump = [{ host: '127.0.0.1', port: proxy.port, user, hostKey, auth: { kind: 'key', path: '~/plain' } }]
+    const jump = [
+      { host: '127.0.0.1', port: proxy.port, user, hostKey, auth: { kind: 'key', path: '~/plain' } },
+    ]
     expect(await test('inner', { jump })).toMatchObject({ nodeName: 'fake' })
   })
 
@@ -356,7 +368,10 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   describe('with only a post-quantum key exchange', () => {
     beforeAll(async () => {
       keygen('-t', 'ed25519', '-a', '1', '-N', 'open sesame', '-f', 'locked')
-      const options = [`${acceptPlainKey()} ${home}/locked.pub`, 'KexAlgorithms sntrup761x25519-sha512@openssh.com']
+      const options = [
+        `${acceptPlainKey()} ${home}/locked.pub`,
+        'KexAlgorithms sntrup761x25519-sha512@openssh.com',
+      ]
       await start('quantum', options, [`IdentityFile ${home}/plain`])
     })
     it('logs in with the system’s ssh and the saved passphrase', async () => {

@@ -4,6 +4,7 @@ import { pause } from '../../../shared/util/pause.ts'
 import { isTransientError } from '../../core/actions/pollProgress.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
+import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
 
 export type Work<Result = void> = AsyncGenerator<StepProgress, Result>
 
@@ -39,7 +40,7 @@ export async function* poll(
     const status = await check(attemptSignal).catch(async (error: unknown) => {
       if (attemptSignal.aborted) return 'no response'
       if (!isRestartError(error)) throw error
-      if (error instanceof AppError && error.code === 'ssh.authFailed')
+      if (error instanceof AppError && error.code === 'ssh.authFailed' && !isInconclusiveAuthFailure(error))
         await pause(LOGIN_RETRY_DELAY_MS, signal)
       return errorMessage(error).replace(/\.$/, '')
     })
