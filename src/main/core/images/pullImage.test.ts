@@ -29,7 +29,7 @@ it('keeps the reason of a 404', async () => {
   await expect(
     pullImage(fake.engine, 'web:1', async () => null, new AbortController().signal),
   ).rejects.toMatchObject({
-    message: `The image web:1 could not be pulled: ${message}`,
+    message: `The image web:1 could not be pulled: ${message}.`,
     hint: expect.stringContaining('CPU architecture'),
   })
 })

@@ -32,7 +32,8 @@ export async function pullImage(
       failure?.kind === 'denied' && registryAuth === null
         ? `Save credentials for ${parseImage(image).registry} in Settings ▸ Registries.`
         : failure?.remedy
-    return new AppError('image.unresolved', `The image ${image} could not be pulled: ${reason}`, {
+    const message = `The image ${image} could not be pulled: ${reason.replace(/\.$/, '')}.`
+    return new AppError('image.unresolved', message, {
       cause,
       details: { engine: reason },
       ...(hint !== undefined && { hint }),

@@ -90,6 +90,7 @@ $create --name traefik --entrypoint /traefik -p mode=host,published=443,target=4
   it('counts a node’s SSH address as its own, although Docker reports another', async () => {
     const address = addressOfNode(1).replace(/\d+$/, '201')
     onNode1(`ip address add ${address}/32 dev lo
+iptables -t nat -I PREROUTING -d ${address} -p tcp --dport 22 -j DNAT --to-destination ${addressOfNode(1)}
 iptables -t nat -I PREROUTING -d ${address} -p tcp --dport 443 -j REDIRECT --to-ports 1`)
     const remote = await connectTestApp(
       () => ({ ...sshTo(1), host: address }),
