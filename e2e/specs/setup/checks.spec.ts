@@ -5,21 +5,20 @@ import { SetupPages } from '../../pages/setupPages.ts'
 
 const longTimeout = { timeout: 60_000 }
 
-test.use({ hosts: { hosts: 2 } })
+test.use({ hosts: { hosts: 2, system: 'server' } })
 
 test(
-  'opens a closed port and starts Docker, but leaves another swarm only if the user selects that',
+  'opens the firewall and starts Docker, but leaves another swarm only if the user selects that',
   { tag: '@lab' },
   async ({ machines, swarmdeck, cli }) => {
     test.setTimeout(400_000)
     await machines.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', machines.address('node1'))
-    await machines.exec('node2', 'service', 'docker', 'stop')
-    await machines.exec('node2', 'iptables', '-A', 'INPUT', '-p', 'udp', '--dport', '4789', '-j', 'DROP')
+    await machines.exec('node2', 'systemctl', 'stop', 'docker.socket', 'docker.service')
     const page = await swarmdeck.open()
     const setup = new SetupPages(page)
     await setup.open()
     await setup.check(
-      ...['node1', 'node2'].map((node) => `ssh -i ${machines.key} root@${machines.address(node)}`),
+      ...['node1', 'node2'].map((node) => `ssh -i ${machines.key} admin@${machines.address(node)}`),
     )
     await setup.compareKeys(2)
     await setup.setTestImage('registry.lab:5000/web:1.0')
@@ -45,8 +44,6 @@ test(
     await page.getByRole('main').getByRole('button', { name: 'Close' }).click()
     await setup.expectReady()
     expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
-    expect(await machines.exec('node2', 'iptables', '-S', 'INPUT')).toMatch(
-      /--dport 4789 .*-j ACCEPT[\s\S]*-j DROP/,
-    )
+    expect(await machines.exec('node2', 'ufw', 'status')).toMatch(/4789.*ALLOW/)
   },
 )

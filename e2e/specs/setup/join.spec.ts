@@ -3,19 +3,22 @@ import { expect, test } from '../../fixtures/machines.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
+test.use({ hosts: { hosts: 3, system: 'server' } })
+
 test(
   'adds servers to a swarm from the Cluster page',
   { tag: '@lab' },
   async ({ machines, swarmdeck, cli }) => {
     test.setTimeout(300_000)
     await cli('node1', 'swarm', 'init', '--advertise-addr', machines.address('node1'))
-    const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1') })
+    await machines.exec('node1', 'usermod', '-aG', 'docker', 'admin')
+    const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1', 'admin') })
     const { page } = await new Cluster(swarmdeck, id).open('cluster')
     await page.getByRole('button', { name: 'Add servers…' }).click({ timeout: 30_000 })
 
     const setup = new SetupPages(page)
     await setup.check(
-      ...['node2', 'node3'].map((node) => `ssh -i ${machines.key} root@${machines.address(node)}`),
+      ...['node2', 'node3'].map((node) => `ssh -i ${machines.key} admin@${machines.address(node)}`),
     )
     await setup.compareKeys(2)
     await setup.setTestImage('registry.lab:5000/web:1.0')

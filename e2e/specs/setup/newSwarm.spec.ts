@@ -23,7 +23,7 @@ async function countClicks(page: Page): Promise<() => Promise<number>> {
 }
 
 test.describe('three servers, one without Docker and one that needs a password', () => {
-  test.use({ hosts: { hosts: 2, more: { node3: 'bare' } } })
+  test.use({ hosts: { hosts: 2, system: 'server', more: { node3: 'bare' } } })
 
   test(
     'become a verified swarm with 8 clicks at most',
@@ -36,9 +36,9 @@ test.describe('three servers, one without Docker and one that needs a password',
       const setup = new SetupPages(page)
       await setup.open()
       await setup.check(
-        `ssh -i ${machines.key} root@${machines.address('node1')}`,
+        `ssh -i ${machines.key} admin@${machines.address('node1')}`,
         `ops@${machines.address('node2')}`,
-        `ssh -i ${machines.key} root@${machines.address('node3')}`,
+        `ssh -i ${machines.key} admin@${machines.address('node3')}`,
       )
       await setup.compareKeys(3)
       await page.getByLabel(/^Password for ops@/).fill('swarm', { timeout: 60_000 })
@@ -56,7 +56,7 @@ test.describe('three servers, one without Docker and one that needs a password',
 })
 
 test.describe('two servers from ~/.ssh/config', () => {
-  test.use({ hosts: { hosts: 2 } })
+  test.use({ hosts: { hosts: 2, system: 'server' } })
 
   test(
     'become a swarm with 5 clicks at most',
@@ -70,7 +70,7 @@ test.describe('two servers from ~/.ssh/config', () => {
         nodes
           .map(
             (node) =>
-              `Host ${node}\n  HostName ${machines.address(node)}\n  User root\n  IdentityFile ${machines.key}\n`,
+              `Host ${node}\n  HostName ${machines.address(node)}\n  User admin\n  IdentityFile ${machines.key}\n`,
           )
           .join(''),
       )

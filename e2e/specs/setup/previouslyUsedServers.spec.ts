@@ -11,14 +11,14 @@ networks:
   default: { ipam: { config: [{ subnet: 10.0.1.0/24 }] } }
 `
 
-test.use({ hosts: { hosts: 2, more: { node3: 'bare' } } })
+test.use({ hosts: { hosts: 2, system: 'server', more: { node3: 'bare' } } })
 
 test(
   'finds an expired password, overlapping subnets and broken apt sources',
   { tag: '@lab' },
   async ({ machines, swarmdeck, cli }) => {
     test.setTimeout(400_000)
-    const login = (node: string) => `ssh -i ${machines.key} root@${machines.address(node)}`
+    const login = (node: string) => `ssh -i ${machines.key} admin@${machines.address(node)}`
     await cli('node2', 'network', 'create', '--subnet', '10.0.1.0/24', 'office')
     await machines.exec('node2', 'chage', '-d', '0', 'ops')
     const page = await swarmdeck.open()

@@ -13,38 +13,42 @@ import type { ProbeServer } from '../../main/features/nodes/network/probeServers
 
 const neverAborted = new AbortController().signal
 
+type LabUser = 'root' | 'admin' | 'guest'
+
 /** SSH connections stay open until the test calls `close`. */
 export class LabProbes {
   readonly #lab: FreshLab
+  readonly #user: LabUser
   readonly #folder = mkdtempSync(join(tmpdir(), 'swarmdeck-probe-'))
   readonly #hosts: Host[] = []
   readonly probes = createProbes({ now: Date.now })
 
-  constructor(lab: FreshLab) {
+  constructor(lab: FreshLab, user: LabUser = 'root') {
+    this.#user = user
     this.#lab = lab
   }
 
   /**
-   * @param user `root` uses the lab's key. `guest` is not in the docker group and has no sudo.
+   * @param user `root` and `admin` use the lab's key. `guest` is not in the docker group and has no sudo.
    * @param hostKeyNode the node whose host key is expected. Pass another node to simulate a changed key.
    */
-  host(node: string, user: 'root' | 'guest' = 'root', hostKeyNode = node): Host {
+  host(node: string, user = this.#user, hostKeyNode = node): Host {
     const endpoint = { ...this.#lab.ssh(node), user, hostKey: this.#lab.fingerprint(hostKeyNode) }
     const deps = localDeps(this.#folder)
     const host =
-      user === 'root'
+      user !== 'guest'
         ? openHost(deps)(endpoint, { hops: [null] })
         : openHost(deps)({ ...endpoint, auth: { kind: 'password' } }, { hops: ['guest'] })
     this.#hosts.push(host)
     return host
   }
 
-  inspect(node: string, user: 'root' | 'guest' = 'root', hostKeyNode = node): Promise<InspectionResult> {
+  inspect(node: string, user = this.#user, hostKeyNode = node): Promise<InspectionResult> {
     const host = this.host(node, user, hostKeyNode)
     return this.probes.machine({ machineId: node, host, onStep: () => {} }, neverAborted)
   }
 
-  async finding(node: string, about: Finding['about'], user: 'root' | 'guest' = 'root'): Promise<Finding> {
+  async finding(node: string, about: Finding['about'], user = this.#user): Promise<Finding> {
     const { findings } = await this.inspect(node, user)
     const found = findings.find((each) => each.about === about)
     if (found) return found

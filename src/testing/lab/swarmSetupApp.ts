@@ -92,6 +92,14 @@ export async function startSetupInstance(
 export const freshFolder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-setup-'))
 export const removeFolder = (folder: string): void => rmSync(folder, { recursive: true, force: true })
 
+/** The servers of a setup draft, each with its own SSH settings. */
+export const labServers = (
+  lab: FreshLab,
+  nodes: readonly string[],
+  user: 'root' | 'admin' = 'root',
+): SetupChoices['machines'] =>
+  nodes.map((node) => ({ id: node, way: { kind: 'own', endpoint: lab.ssh(node, user) } }))
+
 /** Creates a setup draft and runs its server checks. `managers` is how many of the nodes become managers. */
 export const labDraft = (
   instance: SetupApp,
@@ -101,12 +109,8 @@ export const labDraft = (
   overrides: Partial<SetupChoices> = {},
   connectionId?: string,
 ): Promise<string> => {
-  const machines = nodes.map((node) => ({
-    id: node,
-    way: { kind: 'own' as const, endpoint: lab.ssh(node) },
-  }))
   // The network test needs an image with sh, nc and httpd. This one comes from the local test registry.
-  const defaults = { machines, verifyImage: 'registry.lab:5000/web:1.0' }
+  const defaults = { machines: labServers(lab, nodes), verifyImage: 'registry.lab:5000/web:1.0' }
   return createCheckedDraft(instance, nodes, managers, { ...defaults, ...overrides }, connectionId)
 }
 

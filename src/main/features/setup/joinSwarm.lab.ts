@@ -5,6 +5,7 @@ import {
   failedSteps,
   freshFolder,
   labDraft,
+  labServers,
   startSetupInstance,
   removeFolder,
   type SetupInstance,
@@ -19,17 +20,22 @@ describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
   let connectionId: string
 
   beforeAll(async () => {
-    lab = await freshLab({ hosts: 4 })
+    lab = await freshLab({ hosts: 4, system: 'server' })
+    for (const [node, peer] of [
+      ['node1', 'node2'],
+      ['node2', 'node1'],
+    ] as const)
+      await lab.exec(node, 'sh', '-ec', `ufw allow from ${lab.address(peer)}; usermod -aG docker admin`)
     await lab.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', lab.address('node1'))
     const token = (await lab.exec('node1', 'docker', 'swarm', 'join-token', '-q', 'worker')).trim()
     await lab.exec('node2', 'docker', 'swarm', 'join', '--token', token, `${lab.address('node1')}:2377`)
     swarmdeck = await startSetupInstance(folder)
-    const saved = { name: 'old', readOnly: false, endpoint: lab.ssh('node1') }
+    const saved = { name: 'old', readOnly: false, endpoint: lab.ssh('node1', 'admin') }
     connectionId = (await swarmdeck.clusters.add(saved)).id
     // Trust node2's host key by saving a node connection. The cluster connection already trusts node1's key.
     const nodeId = await lab.exec('node2', 'docker', 'info', '--format', '{{.Swarm.NodeID}}')
     await swarmdeck.clusters.get(connectionId).feed.synced(signal)
-    await swarmdeck.nodeConnections.set(connectionId, nodeId.trim(), lab.ssh('node2'), signal)
+    await swarmdeck.nodeConnections.set(connectionId, nodeId.trim(), lab.ssh('node2', 'admin'), signal)
   })
   afterAll(async () => {
     await swarmdeck.end()
@@ -44,7 +50,9 @@ describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
   }
 
   it('adds a manager and a worker, and tests the overlay network with the existing nodes', async () => {
-    const id = await labDraft(swarmdeck, lab, ['node4', 'node3'], 1, {}, connectionId)
+    const nodes = ['node4', 'node3']
+    const machines = labServers(lab, nodes, 'admin')
+    const id = await labDraft(swarmdeck, lab, nodes, 1, { machines }, connectionId)
     const done = await runSetup(swarmdeck, id)
     expect([done.operation.state, failedSteps(done.operation)]).toEqual(['converged', []])
     expect(await names()).toBe('node1 ReadyLeader, node2 Ready, node3 Ready, node4 ReadyReachable')

@@ -3,7 +3,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import {
   freshFolder,
+  failedSteps,
   labDraft,
+  labServers,
   startSetupInstance,
   removeFolder,
   type SetupInstance,
@@ -16,7 +18,7 @@ describe.skipIf(!canStartLab)('a new swarm, on the lab', { tags: 'core' }, () =>
   let swarmdeck: SetupInstance
 
   beforeAll(async () => {
-    lab = await freshLab({ hosts: 3 })
+    lab = await freshLab({ hosts: 3, system: 'server' })
     swarmdeck = await startSetupInstance(folder)
   })
   afterAll(async () => {
@@ -26,8 +28,10 @@ describe.skipIf(!canStartLab)('a new swarm, on the lab', { tags: 'core' }, () =>
   })
 
   it('has a ready manager, two ready workers and a working overlay network', async () => {
-    const id = await labDraft(swarmdeck, lab, ['node1', 'node2', 'node3'], 1, { name: 'three' })
+    const nodes = ['node1', 'node2', 'node3']
+    const id = await labDraft(swarmdeck, lab, nodes, 1, { machines: labServers(lab, nodes, 'admin') })
     const done = await runSetup(swarmdeck, id)
+    expect(failedSteps(done.operation)).toEqual([])
     expect([done.operation.state, done.setup.state]).toEqual(['converged', 'done'])
     expect(findStep(done, 'Test the network').detail).toMatch(/3 nodes.*6 of 6/)
     const format = '{{.Hostname}} {{.Status}} {{.ManagerStatus}}'

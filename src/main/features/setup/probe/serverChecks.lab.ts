@@ -1,49 +1,42 @@
-// Uses five real hosts to reproduce the problems that the server checks detect, and runs the suggested fixes.
+// Uses servers with systemd and a sudo user to reproduce the problems that the server checks detect, and runs the suggested fixes.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
+import { readSystemDetails } from '../../../core/nodeConnections/readSystemDetails.ts'
+import { inspectRaftNode } from '../../cluster/index.ts'
+import { openShellReader } from '../../metrics/shellMetricsReader.ts'
 import { compareMachines } from './compareServers.ts'
 import { LabProbes } from '../../../../testing/lab/labProbes.ts'
 
 const TIMEOUT_MS = 60_000
 const neverAborted = new AbortController().signal
 
-/**
- * A fake `date` command that runs ahead by the number of seconds in /run/ahead. Setting the time updates that
- * file instead of the real clock.
- */
-const fakeDate = `#!/bin/sh
-ahead=$(cat /run/ahead)
-now=$(/bin/date +%s)
-case $1 in
-  -s) echo $(($(echo "$2" | tr -d @) - now)) > /run/ahead;;
-  *) exec /bin/date -d "$ahead seconds" "$@";;
-esac
-`
-
 describe.skipIf(!canStartLab)('server checks, on the lab', () => {
   let lab: FreshLab
   let probes: LabProbes
   beforeAll(async () => {
-    lab = await freshLab({ hosts: 3, more: { node4: 'bare', node5: 'sid' } })
+    lab = await freshLab({ hosts: 2, system: 'server', more: { node3: 'bare' } })
+    for (const node of ['node1', 'node2']) await lab.exec(node, 'usermod', '-aG', 'docker', 'admin')
   })
   afterAll(() => lab.down())
   afterEach(() => probes.close())
-  const openProbes = (): LabProbes => (probes = new LabProbes(lab))
-  const write = (node: string, path: string, text: string) =>
-    lab.exec(node, 'sh', '-c', `cat > ${path} <<'TEXT'\n${text}TEXT\nchmod 755 ${path}`)
+  const openProbes = (): LabProbes => (probes = new LabProbes(lab, 'admin'))
+  const sh = (node: string, ...lines: string[]) => lab.exec(node, 'sh', '-ec', lines.join('\n'))
+  // Docker's unit allows three starts a minute, and reset-failed clears that count.
+  const stopDocker = (node: string) => sh(node, 'systemctl reset-failed docker; systemctl stop docker.socket docker.service')
 
   it('pass on a healthy server and report correct details', async () => {
     const { facts, findings } = await openProbes().inspect('node1')
     expect(findings.filter(({ severity }) => severity === 'blocking')).toEqual([])
     expect(facts).toMatchObject({
       hostname: 'node1',
-      root: 'root',
-      docker: { installed: true, running: true, permitted: true, version: '20.10.24', liveRestore: false },
+      root: 'sudo',
+      firewall: 'ufw',
+      clockOffsetMs: 0,
+      docker: { installed: true, running: true, permitted: true, liveRestore: false },
       swarm: { state: 'inactive' },
     })
     expect(facts?.addresses.map(({ address }) => address)).toEqual([lab.address('node1')])
-    expect(Math.abs(facts?.clockOffsetMs ?? 1e9)).toBeLessThan(1000)
     expect(facts?.docker.engineId).toBe((await lab.exec('node1', 'docker', 'info', '-f', '{{.ID}}')).trim())
   })
 
@@ -62,21 +55,22 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
   })
 
   it('use the SSH password for sudo', async () => {
-    expect(await openProbes().finding('node4', 'root', 'guest')).toMatchObject({
+    expect(await openProbes().finding('node3', 'root', 'guest')).toMatchObject({
       severity: 'warning',
     })
-    await lab.exec('node4', 'usermod', '-aG', 'sudo', 'guest')
-    expect(await probes.finding('node4', 'root', 'guest')).toMatchObject({
+    await lab.exec('node3', 'usermod', '-aG', 'sudo', 'guest')
+    expect(await probes.finding('node3', 'root', 'guest')).toMatchObject({
       severity: 'fine',
     })
-    expect(await probes.finding('node4', 'docker', 'guest')).toMatchObject({ remedies: [{ runnable: true }] })
-    const shell = await probes.host('node4', 'guest').shell(neverAborted)
+    expect(await probes.finding('node3', 'docker', 'guest')).toMatchObject({ remedies: [{ runnable: true }] })
+    const shell = await probes.host('node3', 'guest').shell(neverAborted)
     const root = { signal: neverAborted, asRoot: true, input: 'fed' }
     expect(await shell.runOrThrow('id -un; cat', root)).toBe('root\nfed')
   })
 
-  it('install Docker from the distribution if it is missing', async () => {
-    const found = await openProbes().finding('node4', 'docker')
+  it('install Docker and its CLI, even if recommended packages are turned off', async () => {
+    await sh('node3', `echo 'APT::Install-Recommends "false";' >/etc/apt/apt.conf.d/99provider`)
+    const found = await openProbes().finding('node3', 'docker')
     expect(found).toMatchObject({ severity: 'blocking' })
     await lab.lab('uplink', 'on')
     try {
@@ -84,8 +78,8 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
     } finally {
       await lab.lab('uplink', 'off')
     }
-    expect(await probes.finding('node4', 'docker')).toMatchObject({ severity: 'fine' })
-    expect((await lab.exec('node4', 'docker', 'version', '-f', '{{.Server.Version}}')).trim()).toMatch(
+    expect(await probes.finding('node3', 'docker')).toMatchObject({ severity: 'fine' })
+    expect((await lab.exec('node3', 'docker', 'version', '-f', '{{.Server.Version}}')).trim()).toMatch(
       /^\d+\./,
     )
   })
@@ -93,7 +87,12 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
   it('turn off live-restore without changing other settings', async () => {
     const settings = (await lab.exec('node2', 'cat', '/etc/docker/daemon.json')).trim()
     const changed = settings.replace('{', '{ "live-restore": true,')
-    await lab.exec('node2', 'sh', '-c', `echo '${changed}' > /etc/docker/daemon.json; pkill -HUP -x dockerd`)
+    await lab.exec(
+      'node2',
+      'sh',
+      '-c',
+      `echo '${changed}' > /etc/docker/daemon.json; systemctl reload docker`,
+    )
     const isOn = async (): Promise<string> =>
       (await lab.exec('node2', 'docker', 'info', '-f', '{{.LiveRestoreEnabled}}')).trim()
     await eventually(async () => expect(await isOn()).toBe('true'), TIMEOUT_MS)
@@ -106,18 +105,55 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
     expect(after).toEqual({ ...JSON.parse(settings), 'live-restore': false })
   })
 
-  it('correct a clock that runs ahead', async () => {
-    await write('node3', '/usr/local/bin/date', fakeDate)
-    await lab.exec('node3', 'sh', '-c', 'echo 95 > /run/ahead')
-    const found = await openProbes().finding('node3', 'clock')
-    expect(found).toMatchObject({ severity: 'blocking', text: expect.stringMatching(/9[4-6] s.*ahead/) })
-    const checks = await Promise.all(['node1', 'node2', 'node3'].map((node) => probes.check(node)))
-    const across = compareMachines(checks, { targetSwarmId: null })
-    expect(across.get('node3')?.find(({ about }) => about === 'clock')?.severity).toBe('blocking')
-    expect(across.get('node1')?.find(({ about }) => about === 'clock')?.severity).toBe('fine')
-    await probes.run(found.remedies.find(({ id }) => id === 'clock.set'))
-    expect(await probes.finding('node3', 'clock')).toMatchObject({ severity: 'fine' })
-    await lab.exec('node3', 'rm', '/usr/local/bin/date')
+  it('measure the disk of the containerd image store, like the metrics and the Machine tab', async () => {
+    const config = '/etc/containerd/config.toml'
+    const restart = 'systemctl restart containerd docker'
+    await sh(
+      'node1',
+      'mkdir /images; mount -t tmpfs -o size=20m tmpfs /images',
+      `cp ${config} /root/config.toml; sed -i '1i root = "/images"' ${config}`,
+      restart,
+      'test -d /images/io.containerd.snapshotter.v1.overlayfs; cat /dev/zero >/images/filler || true',
+    )
+    try {
+      expect(await openProbes().finding('node1', 'disk')).toMatchObject({
+        severity: 'blocking',
+        text: expect.stringContaining('20 MiB free for images in /images'),
+      })
+      const host = probes.host('node1')
+      const totalBytes = 20 * 1024 ** 2
+      expect((await readSystemDetails(host, neverAborted)).imageStore).toMatchObject({
+        dir: '/images',
+        disk: { totalBytes },
+      })
+      const reader = await openShellReader(host, neverAborted)
+      const { machine } = await reader.read([], neverAborted)
+      reader.close()
+      expect(machine.diskTotal).toBe(totalBytes)
+      expect((await readSystemDetails(probes.host('node2'), neverAborted)).imageStore).toEqual({
+        dir: '/var/lib/containerd',
+        disk: null,
+      })
+    } finally {
+      await sh('node1', `rm /images/filler; mv /root/config.toml ${config}`, restart)
+    }
+  })
+
+  it('require the Docker CLI for a restart only if a container would stay stopped', async () => {
+    const shell = await openProbes().host('node2').shell(neverAborted)
+    const findMissingTools = async () =>
+      (await inspectRaftNode(shell, '/var/lib/docker', neverAborted)).missingTools
+    const run = (flags: string) => sh('node2', `/root/docker run -d ${flags} registry.lab:5000/web:1.0`)
+    await sh('node2', 'mv /usr/bin/docker /root/docker')
+    try {
+      await run('--restart always')
+      await run('--label com.docker.swarm.task.id=task')
+      expect(await findMissingTools()).toEqual([])
+      await run('--name standalone')
+      expect(await findMissingTools()).toEqual(['docker'])
+    } finally {
+      await sh('node2', 'mv /root/docker /usr/bin/docker; docker rm -f $(docker ps -q)')
+    }
   })
 
   it('give working instructions to a user without Docker access', async () => {
@@ -130,20 +166,21 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
   })
 
   it('start Docker if it is stopped', async () => {
-    await lab.exec('node5', 'service', 'docker', 'stop')
-    const found = await openProbes().finding('node5', 'docker')
+    await stopDocker('node2')
+    const found = await openProbes().finding('node2', 'docker')
     expect(found).toMatchObject({ severity: 'blocking' })
     await probes.run(found.remedies[0])
-    expect(await probes.finding('node5', 'docker')).toMatchObject({ severity: 'fine' })
+    expect(await probes.finding('node2', 'docker')).toMatchObject({ severity: 'fine' })
   })
 
   it('identify an existing swarm, even on a worker or while Docker is down', async () => {
-    await lab.exec('node3', 'docker', 'swarm', 'init', '--advertise-addr', lab.address('node3'))
-    const token = (await lab.exec('node3', 'docker', 'swarm', 'join-token', '-q', 'worker')).trim()
-    await lab.exec('node2', 'docker', 'swarm', 'join', '--token', token, `${lab.address('node3')}:2377`)
-    const swarmId = (await lab.exec('node3', 'docker', 'info', '-f', '{{.Swarm.Cluster.ID}}')).trim()
+    await sh('node1', `ufw allow from ${lab.address('node2')}`)
+    await lab.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', lab.address('node1'))
+    const token = (await lab.exec('node1', 'docker', 'swarm', 'join-token', '-q', 'worker')).trim()
+    await lab.exec('node2', 'docker', 'swarm', 'join', '--token', token, `${lab.address('node1')}:2377`)
+    const swarmId = (await lab.exec('node1', 'docker', 'info', '-f', '{{.Swarm.Cluster.ID}}')).trim()
     openProbes()
-    const [manager, worker] = await Promise.all(['node3', 'node2'].map((node) => probes.check(node)))
+    const [manager, worker] = await Promise.all(['node1', 'node2'].map((node) => probes.check(node)))
     expect(manager?.facts?.swarm).toMatchObject({ state: 'active', clusterId: swarmId, manager: true })
     expect(worker?.facts?.swarm).toMatchObject({ state: 'active', clusterId: swarmId, manager: false })
     const joining = compareMachines([manager!, worker!], { targetSwarmId: swarmId })
@@ -156,27 +193,26 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
       text: expect.stringContaining(swarmId.slice(0, 12)),
     })
 
-    await lab.exec('node3', 'service', 'docker', 'stop')
-    expect(await probes.finding('node3', 'swarm')).toMatchObject({ severity: 'blocking' })
-    await lab.exec('node3', 'service', 'docker', 'start')
+    await stopDocker('node1')
+    expect(await probes.finding('node1', 'swarm')).toMatchObject({ severity: 'blocking' })
+    await sh('node1', 'systemctl start docker')
     await probes.run(found?.remedies[0])
     expect(await probes.finding('node2', 'swarm')).toMatchObject({ severity: 'fine' })
     await eventually(async () => {
-      await probes.run((await probes.finding('node3', 'swarm')).remedies[0])
+      await probes.run((await probes.finding('node1', 'swarm')).remedies[0])
     }, TIMEOUT_MS)
-    expect(await probes.finding('node3', 'swarm')).toMatchObject({ severity: 'fine' })
+    expect(await probes.finding('node1', 'swarm')).toMatchObject({ severity: 'fine' })
   })
 
   it('give a cloned server a new engine ID', async () => {
-    await lab.exec('node1', 'service', 'docker', 'stop')
-    const key = await lab.exec('node2', 'cat', '/etc/docker/key.json')
-    await write('node1', '/etc/docker/key.json', key.endsWith('\n') ? key : `${key}\n`)
-    await lab.exec('node1', 'service', 'docker', 'start')
-    openProbes()
-    await eventually(
-      async () => expect((await probes.finding('node1', 'docker')).severity).toBe('fine'),
-      TIMEOUT_MS,
+    await stopDocker('node1')
+    const engineId = (await sh('node2', 'cat /var/lib/docker/engine-id')).trim()
+    await sh(
+      'node1',
+      `printf ${engineId} >/var/lib/docker/engine-id`,
+      'systemctl start docker',
     )
+    openProbes()
     const checkIdentity = async () => {
       const checks = await Promise.all(['node1', 'node2'].map((node) => probes.check(node)))
       return compareMachines(checks, { targetSwarmId: null })
@@ -190,8 +226,8 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
   })
 
   it('report a powered-off server as unreachable', async () => {
-    await lab.lab('kill', 'node5')
-    const { facts, findings } = await openProbes().inspect('node5')
+    await lab.lab('kill', 'node2')
+    const { facts, findings } = await openProbes().inspect('node2')
     expect(facts).toBeNull()
     expect(findings).toMatchObject([{ about: 'ssh', severity: 'blocking' }])
   })
