@@ -26,7 +26,8 @@ export const shells = [['sh'], ['bash', '--posix'], ['busybox', 'sh']]
 const systemctl = `#!/bin/sh
 echo "$*" >>"$FAKE/calls"
 if [ "$1" = stop ]; then [ ! -e "$FAKE/stop-fails" ] || exit 1; rm -f "$FAKE/engine" "$FAKE/containers/"*; fi
-if [ "$1" = start ]; then [ ! -e "$FAKE/start-fails" ] || exit 1; : >"$FAKE/engine"; fi
+if [ "$1" = reset-failed ]; then rm -f "$FAKE/start-limit-hit"; fi
+if [ "$1" = start ]; then [ ! -e "$FAKE/start-limit-hit" ] && [ ! -e "$FAKE/start-fails" ] || exit 1; : >"$FAKE/engine"; fi
 exit 0
 `
 /** A fake Docker CLI. Each running container is represented by a file that contains the task ID. */

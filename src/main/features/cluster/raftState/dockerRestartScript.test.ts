@@ -106,6 +106,11 @@ describe('a job', () => {
     expect(readdirSync(machine.dir)).not.toContain('swarm')
   })
 
+  it('starts Docker although systemd’s start limit was reached', async () => {
+    await machine.run({ ...changes.nothing, change: ': >"$FAKE/start-limit-hit"' })
+    expect(machine.runs()).toBe(true)
+  })
+
   it('starts Docker again if the job is canceled midway', async () => {
     const guard = machine.start({ ...changes.copy, change: blockingChange(':') })
     await machine.reached()

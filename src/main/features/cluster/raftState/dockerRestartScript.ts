@@ -2,7 +2,7 @@
 // starts again even if the connection drops or Swarmdeck exits. On any failure, it undoes the change and
 // starts Docker. It reports progress as one line in the `status` file of its working directory.
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { serviceCommand, type EngineService } from './dockerServiceCommands.ts'
+import { resetStartLimitCommand, serviceCommand, type EngineService } from './dockerServiceCommands.ts'
 import { findEngine, processFunctions } from './inspectScript.ts'
 
 export interface Job {
@@ -131,6 +131,7 @@ start_engine() {
   for attempt in 1 2 3; do
     ${serviceCommand(service, 'start')} </dev/null && { restart_standalone_in_background; return 0; }
     sleep 2
+    ${resetStartLimitCommand(service)}
   done
   return 1
 }

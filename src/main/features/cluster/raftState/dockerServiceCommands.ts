@@ -28,6 +28,10 @@ export function serviceCommand(service: EngineService, verb: 'stop' | 'start'): 
   }
 }
 
+/** Docker's systemd unit refuses a fourth start within a minute, even if the earlier starts succeeded. */
+export const resetStartLimitCommand = (service: EngineService): string =>
+  service.kind === 'systemd' ? shellLine(['systemctl', 'reset-failed', ...service.units]) : ':'
+
 /** Prints the end of the Docker log. Must run as root. */
 export function logCommand(service: EngineService, lines: number): string {
   if (service.kind !== 'systemd') return `tail -n ${lines} /var/log/docker.log`
