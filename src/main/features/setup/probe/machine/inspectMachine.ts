@@ -23,7 +23,8 @@ import type { MachineReading } from './inspectionResult.ts'
 import { withDockerSubnets } from './usedSubnets.ts'
 import { packageFindings } from '../findings/dockerPackages.ts'
 
-const INSPECT_TIMEOUT_MS = 25_000
+/** Includes 30 s for slow login scripts, which delay the first command. */
+const INSPECT_TIMEOUT_MS = 55_000
 const DEFAULT_DATA_PATH_PORT = 4789
 
 /** Returns failures as part of the result. Throws only if the signal aborts. */
@@ -33,10 +34,12 @@ export async function inspectMachine(
   signal: AbortSignal,
 ): Promise<InspectionResult> {
   const { machineId, host, onStep } = options
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(INSPECT_TIMEOUT_MS)])
+  let deadline = signal
   try {
     onStep('Logging in')
-    const shell = await host.shell(deadline)
+    // The login has its own timeout, which allows for an SSH agent that waits for approval.
+    const shell = await host.shell(signal)
+    deadline = AbortSignal.any([signal, AbortSignal.timeout(INSPECT_TIMEOUT_MS)])
     onStep('Checking the system, Docker and the clock')
     const [scriptReading, engine] = await Promise.all([
       readMachine(shell, deadline),
