@@ -23,7 +23,8 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
   const openProbes = (): LabProbes => (probes = new LabProbes(lab, 'admin'))
   const sh = (node: string, ...lines: string[]) => lab.exec(node, 'sh', '-ec', lines.join('\n'))
   // Docker's unit allows three starts a minute, and reset-failed clears that count.
-  const stopDocker = (node: string) => sh(node, 'systemctl reset-failed docker; systemctl stop docker.socket docker.service')
+  const stopDocker = (node: string) =>
+    sh(node, 'systemctl reset-failed docker; systemctl stop docker.socket docker.service')
 
   it('pass on a healthy server and report correct details', async () => {
     const { facts, findings } = await openProbes().inspect('node1')
@@ -207,11 +208,7 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
   it('give a cloned server a new engine ID', async () => {
     await stopDocker('node1')
     const engineId = (await sh('node2', 'cat /var/lib/docker/engine-id')).trim()
-    await sh(
-      'node1',
-      `printf ${engineId} >/var/lib/docker/engine-id`,
-      'systemctl start docker',
-    )
+    await sh('node1', `printf ${engineId} >/var/lib/docker/engine-id`, 'systemctl start docker')
     openProbes()
     const checkIdentity = async () => {
       const checks = await Promise.all(['node1', 'node2'].map((node) => probes.check(node)))
