@@ -1,6 +1,7 @@
 // Drains a node and waits until it is empty. Can start extra tasks on other nodes first to avoid downtime.
 import { AppError } from '../../../shared/errors.ts'
 import { watchDrain } from '../../core/actions/watchDrain.ts'
+import type { Host } from '../../core/hosts/host.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
@@ -121,6 +122,8 @@ export interface NodeOperationStatus {
   summary: string
   /** True if Swarmdeck could not ask the node to leave the swarm. */
   leaveSkipped?: boolean
+  /** The server that left the swarm. It has no node ID anymore, so `nodeHost` would reject it. */
+  formerHost?: Host
   /** The node's address now belongs to another server, or the server rejoined as a new node. */
   replaced?: boolean
   /** The node was demoted and is still in the swarm. */

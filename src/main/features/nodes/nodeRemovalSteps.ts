@@ -8,6 +8,7 @@ import type { ProgressPoller, PollStatus } from '../../core/actions/progressPoll
 import { leaveSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import type { Host } from '../../core/hosts/host.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { changeNode } from './nodeRequests.ts'
@@ -99,10 +100,10 @@ export function leaveStep(
           const host = await links.nodeHost(id, AbortSignal.any([signal, timeoutSignal]))
           const nodeEngine = await host.engine(AbortSignal.any([signal, timeoutSignal]))
           const { state, nodeId, manager } = await readMembership(nodeEngine, timeoutSignal)
-          if (state === 'inactive') return markLeft('The node had already left the swarm')
+          if (state === 'inactive') return markLeft(host, 'The node had already left the swarm')
           if (nodeId === id && (wasDown || !manager)) {
             await leaveSwarm(nodeEngine, { force: wasDown }, timeoutSignal)
-            return markLeft('The node left the swarm')
+            return markLeft(host, 'The node left the swarm')
           }
           status.replaced = nodeId !== null && nodeId !== id
           lastMessage =
@@ -135,7 +136,8 @@ export function leaveStep(
     },
   }
 
-  function markLeft(detail: string): Outcome {
+  function markLeft(host: Host, detail: string): Outcome {
+    status.formerHost = host
     status.summary = `${hostname} has left the swarm but is still in the node list`
     status.demoted = false
     return { state: 'done', detail }

@@ -52,7 +52,7 @@ export async function removeNode(
     ...(plan.leave === 'told'
       ? [
           leaveStep(node, tools, action.force, status),
-          ...(mayHaveRules ? [removeRulesStep(node, tools)] : []),
+          ...(mayHaveRules ? [removeRulesStep(node, status)] : []),
           waitUntilDownStep(node, status),
         ]
       : []),

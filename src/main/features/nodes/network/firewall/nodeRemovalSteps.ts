@@ -46,14 +46,16 @@ export async function mayHaveFirewallRules(
  * Removes the firewall rules from the server. If they stayed, they would block the nodes of the next swarm
  * that the server joins.
  */
-export const removeRulesStep = (node: SwarmNode, tools: NodeHosts): Step => ({
+export const removeRulesStep = (node: SwarmNode, status: NodeOperationStatus): Step => ({
   title: `Remove the swarm port rules from ${node.hostname}`,
   async *run() {
+    const { formerHost } = status
+    if (formerHost === undefined) return { state: 'skipped', detail: 'The node has not left the swarm' }
     yield { detail: 'Removing the rules' }
     let detail = 'No rules were removed'
     const [failure] = await runOnNodes(
       [node],
-      (id, signal) => tools.nodeHost(id, signal),
+      async () => formerHost,
       async (host, signal) => {
         if (await removeRulesAfterLeave(host, signal)) detail = 'The firewall rules were removed'
       },
