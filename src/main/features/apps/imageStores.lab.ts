@@ -20,6 +20,9 @@ const passphrase = 'open sesame'
 const PUSH_BASE = `id=$(docker create registry.lab:5000/web:1.0)
 docker export $id | gzip -1 | docker import -c 'CMD ["httpd","-f","-h","/www"]' - ${BASE}
 docker rm $id; docker push -q ${BASE}`
+const EXPORT_WITHOUT_LAYERS = `cd $(mktemp -d)
+docker save $(tar -C /etc -c passwd | docker import -) | tar -x
+rm $(grep -o 'blobs/sha256/[0-9a-f]*' manifest.json); tar -c * | base64 -w0`
 
 describe.skipIf(!canStartLab)('a swarm with both image stores', () => {
   let hosts: FreshLab
@@ -76,7 +79,7 @@ describe.skipIf(!canStartLab)('a swarm with both image stores', () => {
     await succeed(check)
 
     // Earlier releases stored this export.
-    const incomplete = await sh('node1', `docker save ${await imageOf('site')} | tee /root/site.tar | base64`)
+    const incomplete = await sh('node1', `docker save ${await imageOf('site')} | base64`)
     await writeFile(
       join(folder, saved?.images[0] ?? ''),
       encrypt(chunksToStream(Buffer.from(incomplete, 'base64')), passphrase, lab.context.signal),
@@ -104,8 +107,12 @@ describe.skipIf(!canStartLab)('a swarm with both image stores', () => {
   })
 
   it('backs up a volume on a node whose smallest image has no layers', async () => {
-    const archive = await sh('node1', 'base64 -w0 /root/site.tar')
-    await sh('node2', `echo ${archive} | base64 -d | docker load`)
+    const archive = await sh('node2', EXPORT_WITHOUT_LAYERS)
+    await sh(
+      'node1',
+      `echo ${archive} | base64 -d | docker load
+      docker service create -q --name files --constraint node.hostname==node1 --mount source=files,target=/www registry.lab:5000/web:1.0`,
+    )
     await succeed({ kind: 'backup.create', sources: [], destination })
   })
 })
