@@ -19,9 +19,9 @@ const POLL_INTERVAL_MS = 200
 
 /**
  * Several restarts may be needed. The node must be unlocked after each Docker restart, and unlocking can
- * trigger the bug again (seen in 2 of 5 unlocks).
+ * trigger the bug again (seen in 6 of 10 unlocks on a busy host).
  */
-export const MAX_DOCKER_RESTARTS = 6
+export const MAX_DOCKER_RESTARTS = 15
 
 const peersRecord = z.object({ Peers: list(z.unknown()) })
 
