@@ -18,7 +18,7 @@ export interface LabInstance {
   readonly context: HandlerContext
   readonly logged: readonly string[]
   /** Trusts the host keys of all running nodes, saves a connection to the given node, and returns its ID. */
-  connect(node: string): Promise<string>
+  connect(node: string, user?: 'root' | 'admin'): Promise<string>
   preview(connectionId: string, input: ActionInput): ReturnType<App['handlers']['actions']['preview']>
   run(connectionId: string, input: ActionInput): Promise<Operation>
   until(operation: Operation, done: (now: Operation) => boolean, timeoutMs?: number): Promise<Operation>
@@ -73,10 +73,10 @@ export async function startLabInstance(
     app,
     context,
     logged,
-    connect: async (node) => {
+    connect: async (node, user) => {
       await trust()
       const saved = (await connections.list(undefined, context)).find(({ name }) => name === node)
-      const draft = { name: node, readOnly: false, endpoint: lab.ssh(node) }
+      const draft = { name: node, readOnly: false, endpoint: lab.ssh(node, user) }
       return (saved ?? (await connections.add(draft, context))).id
     },
     preview: (connectionId, input) => actions.preview({ connectionId, action: action.parse(input) }, context),

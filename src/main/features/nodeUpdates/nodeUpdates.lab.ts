@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'
@@ -13,6 +13,7 @@ import {
 const NODES = ['node1', 'node2', 'node3']
 const BOOT_ID_PATH = '/proc/sys/kernel/random/boot_id'
 const TIMEOUT_MS = 900_000
+const CREATE_SERVICE = 'docker service create -q --stop-grace-period 1s --restart-delay 1s'
 const WAIT = { timeout: 180_000, interval: 500 }
 
 /** Adds a package to the host's own apt repository. */
@@ -23,6 +24,15 @@ printf '#!/bin/sh\n${postinst}\n' >DEBIAN/postinst; chmod 755 DEBIAN DEBIAN/post
 file=${name}_${version}.deb; dpkg-deb -b . /srv/apt/$file; cd /srv/apt
 { cat /tmp/package/DEBIAN/control; echo "Filename: ./$file"; echo "Size: $(stat -c %s $file)"; echo "SHA256: $(sha256sum $file | cut -c1-64)"; echo; } >>Packages
 `
+
+/**
+ * Rejects the sixth SSH connection in 30 seconds. After a reboot, sshd starts late, so that the firewall also
+ * counts the attempts to reconnect.
+ */
+const limitSsh = `ufw limit 22/tcp
+mkdir -p /etc/systemd/system/ssh.service.d
+printf '[Service]\nExecStartPre=sleep 10\n' >/etc/systemd/system/ssh.service.d/late.conf`
+const countRejectedConnections = `iptables -nvxL ufw-user-limit | awk '/REJECT/ { print $1 }'`
 
 describe.skipIf(!canStartLab)('updating three managers with autolock', { timeout: TIMEOUT_MS }, () => {
   let lab: FreshLab
@@ -41,25 +51,23 @@ describe.skipIf(!canStartLab)('updating three managers with autolock', { timeout
 
   beforeAll(async () => {
     folder = freshFolder()
-    lab = await freshLab({ hosts: 3, managers: 3 })
+    lab = await freshLab({ hosts: 3, system: 'server', managers: 3 })
     const bootIds = [readFileSync(BOOT_ID_PATH, 'utf8').trim(), ...(await onAll(`cat ${BOOT_ID_PATH}`))]
     if (new Set(bootIds).size !== 4) throw new Error('The hosts are not isolated from this computer.')
-    await onAll(`grep -q reboot-requested "$(command -v reboot)"
-rm -f /etc/apt/sources.list.d/* /etc/apt/apt.conf.d/*packagekit /etc/apt/apt.conf.d/*appstream
+    await onAll(`${limitSsh}
 echo 'deb [trusted=yes] file:/srv/apt ./' >/etc/apt/sources.list
 ${publish('sample', '1')}${publish('moby-engine', '20.10')}
 dpkg -i /srv/apt/*.deb
 ${publish('sample', '2', 'touch /run/reboot-required')}${publish('moby-engine', '99.0')}`)
-    const create = 'docker service create -q --stop-grace-period 1s --restart-delay 1s'
     await sh(
       'node1',
       `docker swarm update --autolock
-${create} --name web --replicas 2 --mount type=bind,source=/var/run/docker.sock,target=/docker.sock --publish mode=host,published=8080,target=80 registry.lab:5000/web:1.0 &
-${create} --name db --constraint node.hostname==node2 --mount source=data,target=/data registry.lab:5000/web:1.0
+${CREATE_SERVICE} --name web --replicas 2 --mount type=bind,source=/var/run/docker.sock,target=/docker.sock --publish mode=host,published=8080,target=80 registry.lab:5000/web:1.0 &
+${CREATE_SERVICE} --name db --constraint node.hostname==node2 --mount source=data,target=/data registry.lab:5000/web:1.0
 wait; docker service update -d --constraint-rm node.hostname==node2 db`,
     )
     instance = await startLabInstance(lab, folder)
-    connectionId = await instance.connect('node1')
+    connectionId = await instance.connect('node1', 'admin')
   }, TIMEOUT_MS)
 
   afterAll(async () => {
@@ -110,6 +118,7 @@ wait; docker service update -d --constraint-rm node.hostname==node2 db`,
 
     expect(operation.state, formatOperation(operation)).toBe('converged')
     expect(outages).toEqual([])
+    expect(await onAll(countRejectedConnections)).toEqual(['0', '0', '0'])
     expect(await readVersions('sample')).toEqual(['2', '2', '2'])
     expect(await readVersions('moby-engine')).toEqual(['20.10', '20.10', '20.10'])
     expect(new Set([...bootIds, ...(await onAll(`cat ${BOOT_ID_PATH}`))]).size).toBe(6)
@@ -122,7 +131,7 @@ wait; docker service update -d --constraint-rm node.hostname==node2 db`,
   })
 
   test('stops at a failed upgrade, and continues after the repair', async () => {
-    await onAll(publish('sample', '3', 'test -e /repaired || { service docker restart; exit 1; }'))
+    await onAll(publish('sample', '3', 'test -e /repaired || { systemctl restart docker; exit 1; }'))
 
     const failed = await instance.runToEnd(connectionId, { kind: 'node.update' }, TIMEOUT_MS)
 
@@ -130,7 +139,8 @@ wait; docker service update -d --constraint-rm node.hostname==node2 db`,
       failed.steps.map(({ state }) => state),
       formatOperation(failed),
     ).toEqual(['failed', 'skipped', 'skipped'])
-    const [, node = ''] = /apt exited with code 100 on (node\d)\. \1 is drained/.exec(failed.detail) ?? []
+    const [, node = ''] =
+      /apt exited with code 100 on (node\d): .*dpkg.*\. \1 is drained/.exec(failed.detail) ?? []
     expect(await readVersions('sample')).toEqual(NODES.map((each) => (each === node ? '3' : '2')))
     expect(await readAvailability()).toContain('drain:active')
     expect(await sh(node, `docker info -f '{{.Swarm.LocalNodeState}}'`)).toBe('active')
@@ -142,20 +152,56 @@ wait; docker service update -d --constraint-rm node.hostname==node2 db`,
     expect(await readAvailability()).toBe('active active active')
   })
 
-  test('waits for the lock on the package lists, and fails before the drain if a download fails', async () => {
+  test('waits for apt’s locks, and fails before the drain if a download fails', async () => {
     await sh(
       'node2',
       `${publish('sample', '3.1')}rm $file
 apt-get update -o 'APT::Update::Pre-Invoke::=touch /locked; sleep 8' </dev/null >/dev/null 2>&1 &
-until [ -e /locked ]; do sleep 0.1; done`,
+until [ -e /locked ]; do sleep 0.1; done
+systemd-run -u download python3 -c 'import fcntl, signal; f = open("/var/cache/apt/archives/lock", "w"); fcntl.lockf(f, fcntl.LOCK_EX); open("/downloading", "w"); signal.pause()'
+until [ -e /downloading ]; do sleep 0.1; done`,
     )
-    const { error } = await instance.runToEnd(
+    const running = await instance.run(connectionId, { kind: 'node.update', nodes: ['node2'] })
+    await instance.until(running, ({ detail }) => /^Waiting for apt.*Unable to lock/.test(detail))
+    await sh('node2', 'systemctl stop download')
+    const { error } = await instance.until(running, ({ state }) => state === 'failed')
+    expect(error?.message).toContain('Failed to fetch')
+    expect(error?.hint).toContain('No package was changed')
+    expect(await readAvailability()).toBe('active active active')
+  })
+
+  test.each([
+    {
+      cause: 'the other nodes reject a task',
+      prepare: `mkdir /only-here
+${CREATE_SERVICE} --name local --constraint node.hostname==node2 --mount type=bind,source=/only-here,target=/data,readonly registry.lab:5000/web:1.0
+docker service update -d --constraint-rm node.hostname==node2 local`,
+      cleanUp: 'docker service rm local',
+      message: /local cannot start on another node: .*only-here/,
+      services: ['db', 'local'],
+    },
+    {
+      cause: 'apt fails before it changes a package',
+      prepare: `echo 'DPkg::Pre-Invoke { "false"; };' >/etc/apt/apt.conf.d/fail`,
+      cleanUp: 'rm /etc/apt/apt.conf.d/fail',
+      message: /apt exited with code 100 on node2: .*Pre-Invoke/,
+      services: ['db'],
+    },
+  ])('puts the node back into service if $cause', async ({ prepare, cleanUp, message, services }) => {
+    await sh('node2', `[ -e /srv/apt/sample_3.2.deb ] || {${publish('sample', '3.2')}}\n${prepare}`)
+    onTestFinished(async () => void (await sh('node2', cleanUp)))
+
+    const failed = await instance.runToEnd(
       connectionId,
       { kind: 'node.update', nodes: ['node2'] },
       TIMEOUT_MS,
     )
-    expect(error?.hint).toContain('No package was changed')
+
+    expect(failed.detail, formatOperation(failed)).toMatch(message)
+    expect(failed.detail, formatOperation(failed)).toContain('node2 is unchanged and was set back to active')
     expect(await readAvailability()).toBe('active active active')
+    expect(await readDataNodes()).toBe('node2')
+    for (const name of services) expect(await sh('node2', `docker ps -q -f name=^${name}`)).not.toBe('')
   })
 
   test('apt keeps running if SSH disconnects, and the next update restores a paused node', async () => {
