@@ -1,31 +1,28 @@
 // Tests the always-on host (Swarmdeck running as a service on a server): connecting to it, moving a cluster to
 // it, and reconnecting after an outage.
-import { join } from 'node:path'
-import { killService, removeService, startService } from '../../src/testing/lab/fakeSystemdService.ts'
-import { expect, test } from '../fixtures/swarmdeck.ts'
+import { expect, test } from '../fixtures/machines.ts'
+import { installService } from '../lab/swarmdeckService.ts'
 import { AddressDialog } from '../pages/addressDialog.ts'
 import { HostKeyDialog } from '../pages/hostKeyDialog.ts'
 import { ConnectionStatus } from '../pages/connectionStatus.ts'
 
-const start = startService(join(import.meta.dirname, '../../out/main/headless.js'))
+test.use({ hosts: { hosts: 2, system: 'server', managers: 1 } })
 
-test.afterEach(async ({ lab }) => void (await lab.exec('node2', 'sh', '-c', removeService)))
-
-test('the window can switch to the always-on host', { tag: '@lab' }, async ({ lab, swarmdeck }) => {
+test('the window can switch to the always-on host', { tag: '@lab' }, async ({ machines, swarmdeck }) => {
   test.slow()
-  await lab.exec('node2', 'sh', '-c', start)
-  await swarmdeck.save({ name: 'lab', endpoint: lab.ssh() })
+  await installService(machines, 'node2')
+  await swarmdeck.save({ name: 'lab', endpoint: machines.ssh('node1', 'admin') })
   const page = await swarmdeck.open('/settings')
   const button = (name: string) => page.getByRole('button', { name, exact: true })
   const bar = page.getByRole('region', { name: 'Swarmdeck instance' })
 
   await button('Choose…').click()
   await expect(bar).toBeHidden()
-  const login = { host: lab.address('node2'), user: 'root', keyPath: lab.key() }
+  const login = { host: machines.address('node2'), user: 'admin', keyPath: machines.key }
   await new AddressDialog(page.getByRole('dialog')).ssh(login)
   await button('Connect').click()
   const contact = new HostKeyDialog(page)
-  await contact.paste(lab.fingerprint('node2'))
+  await contact.paste(machines.fingerprint('node2'))
   await contact.accept()
   await expect(bar).toContainText('Swarmdeck on this computer')
   await button('Move clusters and rules to host…').click()
@@ -41,11 +38,11 @@ test('the window can switch to the always-on host', { tag: '@lab' }, async ({ la
   const rule = page.getByRole('row', { name: /Clean up nodes low on disk space/ })
   await expect(rule).toBeVisible()
 
-  await lab.exec('node2', 'sh', '-c', killService)
+  await machines.exec('node2', 'systemctl', 'stop', 'swarmdeck')
   await expect(new ConnectionStatus(page).banner).toContainText('node2')
   await page.reload()
   await expect(page.getByRole('alert')).toContainText('sudo systemctl start swarmdeck')
-  await lab.exec('node2', 'sh', '-c', start)
+  await machines.exec('node2', 'systemctl', 'start', 'swarmdeck')
   await expect(rule).toBeVisible()
 
   // Switching back to this computer reopens its last page. The rule was created on the always-on host, so

@@ -6,10 +6,9 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { labNet } from '../lab/labMachines.ts'
 
 /** @param credentials the credentials that clients must send, as `USER:TOKEN` */
-export async function startGitServer(credentials: string) {
+export async function startGitServer(host: string, credentials: string) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-served-'))
   const git = (...args: string[]): void =>
     void execFileSync('git', ['-C', folder, '-c', 'user.name=mia', '-c', 'user.email=mia@localhost', ...args])
@@ -30,11 +29,11 @@ export async function startGitServer(credentials: string) {
     request.pipe(child.stdin)
     void buffer(child.stdout).then((output) => response.end(output))
   })
-  await once(server.listen(0, `${labNet}.1`), 'listening')
+  await once(server.listen(0, host), 'listening')
   const address = server.address()
   return {
     folder,
-    url: `http://${labNet}.1:${typeof address === 'object' ? address?.port : ''}/shop.git`,
+    url: `http://${host}:${typeof address === 'object' ? address?.port : ''}/shop.git`,
     commit: (files: Readonly<Record<string, string>>): void => {
       for (const [path, text] of Object.entries(files)) writeFileSync(join(folder, path), text)
       git('add', '.')

@@ -1,22 +1,23 @@
-// Tests moving a cluster from the desktop app to a remote Swarmdeck over SSH. The move includes the
-// cluster's password, key and rules.
-import { mkdtempSync, rmSync } from 'node:fs'
+// Tests `swarmdeck service` on a server with systemd, and moving a cluster to that service over SSH. The move
+// includes the cluster's password, key and rules.
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { installService, runAsAdmin, SERVICE_PORT } from '../../../../e2e/lab/swarmdeckService.ts'
+import { ensureBuilt } from '../../../../scripts/ensureBuilt.ts'
 import { contract, type Client } from '../../../shared/contract/index.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import { keychain } from '../../../testing/appFixture.ts'
-import { addressOfNode, hasLab, labNet, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
-import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
-import { removeStack } from '../../../testing/lab/labStack.ts'
+import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
+import type { AppDeps } from '../../core/deps.ts'
 import { version } from '../../core/version.ts'
 import { startGitServer } from '../../../testing/alwaysOnHost/gitServerFixture.ts'
 import { waitForEnd } from '../../../testing/alwaysOnHost/hostFixture.ts'
-import { removeService, startService } from '../../../testing/lab/fakeSystemdService.ts'
+
+const WAIT = { timeout: 180_000, interval: 1000 }
 
 /** Moves the cluster to the always-on host, and returns the problems that were reported. */
 async function move(client: Client, connectionId: string): Promise<string[]> {
@@ -25,34 +26,63 @@ async function move(client: Client, connectionId: string): Promise<string[]> {
   return steps.flatMap(({ state, detail }) => (state === 'done' && detail === '' ? [] : detail))
 }
 
-describe.skipIf(!hasLab)('an always-on host', () => {
+describe.skipIf(!canStartLab)('an always-on host', () => {
+  let servers: FreshLab
   let lab: LabApp
-  const stopHost = (): void => void tryOn(2, 'sh', '-c', removeService)
-  beforeAll(async () => {
-    lab = await labApp([1, 2, 3], false, { version })
-    stopHost()
-    labScript('exec', 'node2', 'sh', '-c', startService(join(import.meta.dirname, '../../headless.ts')))
+  const sshTo = (node: string) => servers.ssh(node, 'admin')
+  const sshByPassword = () => ({
+    ...servers.ssh('node1', 'ops'),
+    auth: { kind: 'password', password: 'swarm' } as const,
   })
+  const onHost = (script: string) => runAsAdmin(servers, 'node2', script)
+  const printAndReset = () => servers.exec('node2', 'node', '-e', printAndResetScript)
+  const readHostKey = (node: string) => ({
+    host: servers.address(node),
+    port: 22,
+    key: readFileSync(join(servers.folder, node, 'host_key.pub'), 'utf8')
+      .split(' ', 2)
+      .join(' '),
+  })
+  const startApp = (deps: Partial<AppDeps>) =>
+    connectTestApp(
+      () => sshTo('node1'),
+      () => ['node1', 'node2'].map(readHostKey),
+      false,
+      deps,
+    )
+
+  beforeAll(async () => {
+    await ensureBuilt()
+    // The always-on host, node2, is outside the swarm and has no Docker.
+    servers = await freshLab({ hosts: 1, system: 'server', more: { node2: 'bare' } })
+    await servers.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', servers.address('node1'))
+    await servers.lab('uplink', 'on')
+    await onHost(
+      'sudo apt-get -qq update; sudo NEEDRESTART_SUSPEND=1 apt-get -qq install --no-install-recommends git',
+    )
+    await servers.lab('uplink', 'off')
+    await installService(servers, 'node2')
+    lab = await startApp({ version })
+  }, 900_000)
   afterAll(async () => {
-    stopHost()
-    await lab.close()
+    await lab?.close()
+    await servers?.down()
   })
 
   it.each(['password', 'key'] as const)(
     'takes over a cluster with %s authentication and runs its rules',
     async (kind) => {
       const client = localClient(contract, lab.app.handlers, lab.context.caller)
-      const byPassword = sshTo(1, { user: 'ops', auth: { kind: 'password', password: 'swarm' } })
       const connectionId =
         kind === 'key'
           ? lab.connectionId
-          : (await client.connections.add({ name: 'by password', endpoint: byPassword })).id
+          : (await client.connections.add({ name: 'by password', endpoint: sshByPassword() })).id
       const schedule = await client.automation.readSchedule({ schedule: 'daily at 3', timeZone: 'UTC' })
       const when = { kind: 'schedule', ...schedule } as const
       const actions = [{ kind: 'service.restart' as const, service: 'web' }]
       await client.automation.add({ connectionId, name: `By ${kind}`, on: true, when, actions })
 
-      const host = await client.alwaysOn.attach({ endpoint: endpoint.parse(sshTo(2)) })
+      const host = await client.alwaysOn.attach({ endpoint: endpoint.parse(sshTo('node2')) })
       expect(host).toMatchObject({ name: 'node2', running: { version: expect.any(String) } })
       const plan = async () =>
         (await client.alwaysOn.plan()).find((each) => each.connectionId === connectionId)
@@ -60,12 +90,12 @@ describe.skipIf(!hasLab)('an always-on host', () => {
         isThere: false,
         rules: [`By ${kind}`],
         passwords: kind === 'password',
-        logins: kind === 'key' ? [`root@${sshTo(1).host}`] : [],
+        logins: kind === 'key' ? [`admin@${servers.address('node1')}`] : [],
         obstacle: null,
       })
       expect(await move(client, connectionId)).toEqual([])
       expect(await plan()).toMatchObject({ isThere: true, rules: [] })
-      expect(tryOn(2, process.execPath, '-e', printAndResetScript)).toBe(`By ${kind}\n3 nodes\n`)
+      expect(await printAndReset()).toBe(`By ${kind}\nnodes: 1\n`)
       if (kind === 'password') await client.connections.remove({ id: connectionId })
     },
   )
@@ -75,9 +105,8 @@ describe.skipIf(!hasLab)('an always-on host', () => {
     const { connectionId } = lab
     const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-backups-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))
-    const login = sshTo(3, { user: 'ops', auth: { kind: 'password', password: 'swarm' } })
     const places = {
-      vault: { kind: 'ssh', endpoint: login, path: '~' },
+      vault: { kind: 'ssh', endpoint: sshByPassword(), path: '~' },
       disk: { kind: 'folder', path: folder },
     } as const
     const schedule = await client.automation.readSchedule({ schedule: 'daily at 3', timeZone: 'UTC' })
@@ -92,16 +121,15 @@ describe.skipIf(!hasLab)('an always-on host', () => {
     ])
     expect(await move(client, connectionId)).toEqual([])
     expect(await client.alwaysOn.plan()).toMatchObject([{ rules: [], staying: [{ name: 'To disk' }] }])
-    expect(tryOn(2, process.execPath, '-e', printAndResetScript)).toBe('To vault\n3 nodes\n')
+    expect(await printAndReset()).toBe('To vault\nnodes: 1\n')
   })
 
   it('takes over stacks and their credentials, and follows their branch while this computer is off', async () => {
-    const desktop = await labApp([1, 2, 3], false, { secrets: keychain, version })
-    const server = await startGitServer('mia:git-token-4711')
+    const desktop = await startApp({ secrets: keychain, version })
+    const server = await startGitServer(`${servers.net}.1`, 'mia:git-token-4711')
     onTestFinished(async () => {
       await desktop.close()
       server.close()
-      for (const stack of ['shop', 'blog', 'wiki']) await removeStack(stack)
     })
     const client = localClient(contract, desktop.app.handlers, desktop.context.caller)
     const { connectionId } = desktop
@@ -112,11 +140,11 @@ secrets: { key: { file: key.txt } }
 `
     server.commit({ 'compose.yml': file('1.0'), 'key.txt': 'secret-file-4711' })
     await client.apps.saveLogin({ url: server.url, username: 'mia', token: 'git-token-4711' })
-    await client.apps.saveLogin({ url: `http://${labNet}.1:9`, username: 'mia', token: 'not used' })
+    await client.apps.saveLogin({ url: `http://${servers.net}.1:9`, username: 'mia', token: 'not used' })
     await client.registries.logIn({ connectionId, server: registry, username: 'mia', password: 'pull-4711' })
     // The always-on host cannot read two of the three sources. `blog` is in a local folder, and `wiki` is on
     // an SSH server that has not authorized the host's key.
-    const bySsh = `ops@${addressOfNode(3)}:wiki.git`
+    const bySsh = `ops@${servers.address('node1')}:wiki.git`
     for (const [stack, url] of Object.entries({ shop: server.url, blog: server.folder, wiki: bySsh })) {
       const { git, ...read } = await client.stacks.readGit({ url: server.url, ref: '', path: '' })
       const source = { ...read, git: git && { ...git, url }, env: { KEY: 'variable-4711' } }
@@ -131,7 +159,7 @@ secrets: { key: { file: key.txt } }
       await client.automation.add({ connectionId, name: stack, on: true, when: { kind: 'commit' }, actions })
     }
 
-    await client.alwaysOn.attach({ endpoint: endpoint.parse(sshTo(2)) })
+    await client.alwaysOn.attach({ endpoint: endpoint.parse(sshTo('node2')) })
     const plan = await client.alwaysOn.plan()
     expect(plan).toMatchObject([
       {
@@ -160,41 +188,59 @@ secrets: { key: { file: key.txt } }
     server.commit({ 'compose.yml': file('2.0') })
     const format =
       '{{with .Spec.TaskTemplate.ContainerSpec}}{{.Image}} {{.Env}} {{(index .Secrets 0).SecretName}}{{end}}'
-    await eventually(async () => {
-      await pause(1000, desktop.context.signal)
-      expect(dockerOn(1, 'service', 'inspect', '--format', format, 'shop_web')).toMatch(
-        /web:2\.0\S* \[KEY=variable-4711\] shop_key$/,
-      )
-    }, 180_000)
-    const filesWithSecrets = tryOn(
-      2,
-      'grep',
-      '-rl',
-      ...secrets.flatMap((each) => ['-e', each]),
-      '/var/lib/swarmdeck',
+    await expect
+      .poll(() => servers.exec('node1', 'docker', 'service', 'inspect', '--format', format, 'shop_web'), WAIT)
+      .toMatch(/web:2\.0\S* \[KEY=variable-4711\] shop_key$/m)
+    const filesWithSecrets = await onHost(
+      `sudo grep -rlE '${secrets.join('|')}' /var/lib/swarmdeck || [ $? = 1 ]`,
     )
     expect(filesWithSecrets).toBe('')
-    expect(tryOn(2, process.execPath, '-e', printAndResetScript)).toBe('shop\n3 nodes\n')
+    expect(await printAndReset()).toBe('shop\nnodes: 1\n')
   }, 600_000)
 
   it('cannot be opened from a different Swarmdeck version', async () => {
-    const other = await labApp([1, 2], false, { version: '9.9.9' })
+    const other = await startApp({ version: '9.9.9' })
     onTestFinished(async () => void (await other.close()))
     const client = localClient(contract, other.app.handlers, other.context.caller)
-    const { name } = await client.alwaysOn.attach({ endpoint: endpoint.parse(sshTo(2)) })
+    const { name } = await client.alwaysOn.attach({ endpoint: endpoint.parse(sshTo('node2')) })
     await expect(client.alwaysOn.wire({ name })[Symbol.asyncIterator]().next()).rejects.toMatchObject({
       code: 'host.otherVersion',
     })
+  })
+
+  it('installs on a manager, starts after a reboot, and uninstalls without deleting its data', async () => {
+    const run = (script: string) => runAsAdmin(servers, 'node1', script)
+    const readBootId = () => run('cat /proc/sys/kernel/random/boot_id')
+    const address = `http://127.0.0.1:${SERVICE_PORT}/`
+    expect(await installService(servers, 'node1')).toContain(
+      `:127.0.0.1:${SERVICE_PORT} admin@${servers.address('node1')}\n`,
+    )
+
+    const bootId = await readBootId()
+    // The reboot may close the connection before the command returns.
+    await run('sudo reboot').catch(() => {})
+    await expect.poll(readBootId, WAIT).not.toBe(bootId)
+    await expect.poll(() => run(`curl -fsS ${address}`), WAIT).toContain('Swarmdeck')
+    expect(await run('swarmdeck service status')).toContain(`running at ${address}`)
+
+    await run('sudo swarmdeck service uninstall')
+    await expect(run('swarmdeck service status')).rejects.toMatchObject({
+      code: 3,
+      stdout: expect.stringContaining('not installed'),
+    })
+    expect(await run(`ss -Hltn sport = ${SERVICE_PORT}`)).toBe('')
+    expect(await run('ls /usr/local/lib')).not.toContain('swarmdeck')
+    expect(await run('sudo ls /var/lib/swarmdeck')).toBe('data\nkey\ntoken\n')
   })
 })
 
 /** Prints the host's rules and node count, then removes its connection. */
 const printAndResetScript = `const token = require('fs').readFileSync('/var/lib/swarmdeck/token', 'utf8').trim()
 const ask = async (path, method = 'GET') =>
-  (await fetch('http://127.0.0.1:7781/api/' + path, { method, headers: { authorization: 'Bearer ' + token } })).json()
+  (await fetch('http://127.0.0.1:${SERVICE_PORT}/api/' + path, { method, headers: { authorization: 'Bearer ' + token } })).json()
 void (async () => {
   const [{ id }] = (await ask('connections')).data
   console.log((await ask('automation')).data.map(({ name }) => name).join())
-  console.log((await ask('swarm/nodes')).count + ' nodes')
+  console.log('nodes: ' + (await ask('swarm/nodes')).count)
   await ask('connections/' + id, 'DELETE')
 })()`
