@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -33,6 +35,20 @@ const limitSsh = `ufw limit 22/tcp
 mkdir -p /etc/systemd/system/ssh.service.d
 printf '[Service]\nExecStartPre=sleep 10\n' >/etc/systemd/system/ssh.service.d/late.conf`
 const countRejectedConnections = `iptables -nvxL ufw-user-limit | awk '/REJECT/ { print $1 }'`
+
+/** Connects from outside, because a `lab.exec` during a shutdown can keep the host from rebooting. */
+async function isListening(host: string, port: number): Promise<boolean> {
+  const socket = connect({ host, port, timeout: 10_000 })
+  socket.on('timeout', () => socket.destroy(new Error('Timed out.')))
+  try {
+    await once(socket, 'connect')
+    return true
+  } catch {
+    return false
+  } finally {
+    socket.destroy()
+  }
+}
 
 describe.skipIf(!canStartLab)('updating three managers with autolock', { timeout: TIMEOUT_MS }, () => {
   let lab: FreshLab
@@ -103,9 +119,7 @@ wait; docker service update -d --constraint-rm node.hostname==node2 db`,
           ),
         ).catch(() => outages.push('web'))
         // A manager listens on the Raft port only while it is running and unlocked.
-        const listeners = await Promise.all(
-          NODES.map((node) => sh(node, 'ss -Hltn sport = 2377').catch(() => '')),
-        )
+        const listeners = await Promise.all(NODES.map((node) => isListening(lab.address(node), 2377)))
         if (listeners.filter(Boolean).length < 2) outages.push('quorum')
         await pause(500, finished.signal)
       }
