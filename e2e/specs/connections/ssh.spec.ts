@@ -170,11 +170,11 @@ test.describe('with an SSH agent', () => {
  * is logged to /run/codes.
  */
 const codeServer = `set -e
-ln -sf /usr/sbin/sshd /usr/sbin/sshd-code # PAM selects its configuration by program name
+ln -sf /usr/sbin/sshd /usr/sbin/sshd-code
 printf '%s\\n' '#!/bin/sh' 'echo asked >>/run/codes' '[ "$(tr -d "\\000")" = 424242 ]' >/usr/local/bin/check-code
 chmod +x /usr/local/bin/check-code
 printf '%s\\n' 'auth required pam_exec.so expose_authtok quiet /usr/local/bin/check-code' 'auth required pam_permit.so' \
   'account required pam_permit.so' 'session required pam_permit.so' >/etc/pam.d/sshd-code
-/usr/sbin/sshd-code -f /dev/null -o ListenAddress="$1" -o HostKey=/etc/ssh/ssh_host_ed25519_key -o PermitRootLogin=yes \
+/usr/sbin/sshd-code -f /dev/null -o PAMServiceName=sshd-code -o ListenAddress="$1" -o HostKey=/etc/ssh/ssh_host_ed25519_key -o PermitRootLogin=yes \
   -o UsePAM=yes -o KbdInteractiveAuthentication=yes -o AuthenticationMethods=publickey,keyboard-interactive \
   -o PidFile=/run/sshd-code.pid`
