@@ -7,7 +7,7 @@
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
-import { filesTagged, isSpec } from './testParts.ts'
+import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
 import { type LabEnvironment, TestRun } from './testRun.ts'
 import { check, failure, type Outcome, playwright, skipped, type SpecHosts, vitest } from './testRunners.ts'
 
@@ -21,8 +21,11 @@ const part = async (name: PartName, work: () => Promise<Outcome>): Promise<void>
 }
 
 const prepared = only.has('lab') || only.has('e2e') ? run.installPackages() : Promise.resolve()
-const onLab = (work: (env: LabEnvironment) => Promise<Outcome>): Promise<Outcome> =>
-  run.withLab(async (env) => ('SWARMDECK_NO_LAB' in env ? skipped : await work(env)))
+const bases = new Set(filesTagged('core').flatMap((file) => requirementsOf(file, readSource(file)).bases))
+async function onLab(work: (env: LabEnvironment) => Promise<Outcome>): Promise<Outcome> {
+  await run.makeBases(['sid', ...bases])
+  return await run.withLab(async (env) => ('SWARMDECK_NO_LAB' in env ? skipped : await work(env)))
+}
 
 // Tests on a real swarm spend most of their time waiting, so they run in parallel with the other checks.
 const files = filesTagged('core').filter((file) => !isSpec(file))

@@ -71,7 +71,7 @@ export interface Requirements {
 
 export function requirementsOf(file: string, source: string): Requirements {
   const bases = Object.entries({
-    bare: /(system:|node\d:|'base',) 'bare'/,
+    bare: /(system|node\d): 'bare'/,
     server: /(system|node\d): 'server'/,
     trixie: /(system|node\d): 'trixie'/,
     databases: /\('databases'\)/,

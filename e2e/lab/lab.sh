@@ -77,7 +77,8 @@ require_host() { [[ ${1:-} =~ ^node[1-9][0-9]?$ ]] && [ -d "$LAB/$1" ] || fail "
 on() {
   local node=$1 init; shift
   powered "$node" && init=$(init_pid "$node") && [ -d "/proc/$init/root/.machine" ] || { echo "lab: $node is not running" >&2; return 1; }
-  nsenter -t "$init" -m -u -i -n -p -w -- env -i HOME=/root USER=root TERM="${TERM:-dumb}" LANG=C.UTF-8 GOGC=$GO_GC \
+  # The shell forks instead of nsenter, which stops itself when systemd stops its child, and would then block a reboot.
+  nsenter -t "$init" -m -u -i -n -p -w --no-fork -- /bin/sh -c '/usr/bin/env "$@"; exit' sh -i HOME=/root USER=root TERM="${TERM:-dumb}" LANG=C.UTF-8 GOGC=$GO_GC \
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
 }
 

@@ -21,10 +21,11 @@ base() {
   local root mirror suite packages; root=$(base_of "$1")
   case $1 in
     local) return 0 ;;
-    sid|sid-overlay2) suite=sid packages=$DOCKER_PACKAGES ;;
+    sid|sid-overlay2) suite=sid packages=$DOCKER_PACKAGES,curl,zstd ;;
     trixie) suite=trixie packages=$DOCKER_PACKAGES ;;
     server) suite=sid packages=$DOCKER_PACKAGES,$SERVER_PACKAGES ;;
     bare) suite=trixie packages=$SERVER_PACKAGES ;;
+    app-images) suite=bookworm packages=netbase ;;
     databases) suite=bookworm packages=$DATABASE_PACKAGES ;;
     databases-newer) suite=trixie packages=$DATABASE_PACKAGES ;;
     *) fail "unknown system '$1'; use sid, sid-overlay2, trixie, local, server or bare" ;;

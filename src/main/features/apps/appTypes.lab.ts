@@ -416,7 +416,7 @@ words = { path = "../words" }
 describe.skipIf(!hasLab)('an app on the lab', () => {
   let lab: LabApp
   beforeAll(async () => {
-    labScript('base', 'bare')
+    labScript('base', 'app-images')
     labScript('uplink', 'on')
     // Use only one node, because these images are large. apps.lab.ts tests delivery to other nodes.
     for (const node of [2, 3]) dockerOn(node, 'swarm', 'leave')
@@ -485,7 +485,10 @@ function importImage(tarArgs: string, name: string): void {
 function importBaseImages(): void {
   const npm = dirname(findProgramFolder('npm'))
   importImage(`-hC /etc/ssl certs -C ${dirname(process.execPath)} node -C ${dirname(npm)} npm`, 'tools')
-  importImage(`-C /var/tmp/lab-base-bare --exclude=./var/cache/apt --exclude=./usr/share/locale .`, 'debian')
+  importImage(
+    `-C /var/tmp/lab-base-app-images --exclude=./var/cache/apt --exclude=./usr/share/locale .`,
+    'debian',
+  )
 }
 
 function makeImage(name: string): void {

@@ -1,5 +1,6 @@
 // Tests the built-in registry on the lab swarm. The registry's two images are built from the Debian packages
 // docker-registry and nginx.
+import { execFileSync } from 'node:child_process'
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -21,19 +22,21 @@ import { dockerOn, labApp, formatOperation, type LabApp } from '../../../../test
 import { labRepository } from '../../../../testing/lab/labRepository.ts'
 import { passwordFile, relayImage, storeFolder, storeImage } from './registryStackFiles.ts'
 
-/** Arguments: $1 is the program, $2 its name in the image, $3 the image name and $4 the image's command. */
-const makeImageScript = `set -e
+/** Arguments: $1 is a program on this computer, and $2 its name in the image. Prints the image's files as a tar archive. */
+const makeImageScript = `set -e; PATH=$PATH:/usr/sbin
 root=$(mktemp -d); cd "$root"; mkdir -p bin etc tmp run var/log/nginx var/lib/nginx
 cp "$(command -v "$1")" "bin/$2"; cp /bin/busybox bin/
 for library in $(ldd "bin/$2" | grep -o '/[^ ]*'); do cp --parents -L "$library" .; done
 for applet in $(busybox --list); do [ -e "bin/$applet" ] || ln -s busybox "bin/$applet"; done
 grep -E '^(root|nobody):' /etc/passwd >etc/passwd; grep -E '^(root|nogroup):' /etc/group >etc/group
-tar -c . | docker import -c "CMD $4" - "$3"; rm -r "$root"`
+tar -c .; rm -r "$root"`
 
 /** Builds the images locally, because the lab cannot pull from Docker Hub. */
 function installImages(node: number): void {
-  const make = (...args: string[]) =>
-    labScript('exec', `node${node}`, 'sh', '-c', makeImageScript, 'sh', ...args)
+  const make = (program: string, name: string, image: string, command: string) => {
+    const tar = execFileSync('sh', ['-c', makeImageScript, 'sh', program, name], { maxBuffer: 2 ** 28 })
+    labInput(tar, 'exec', `node${node}`, 'docker', 'import', '-c', `CMD ${command}`, '-', image)
+  }
   make('docker-registry', 'registry', storeImage, '["/etc/distribution/config.yml"]')
   make('nginx', 'nginx', relayImage, '["nginx"]')
 }
@@ -108,9 +111,9 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
     labScript('add', 'node4')
     // Docker enables docker-proxy by default, but the test swarm disables it. Enable it on this node so that
     // the test covers both configurations.
-    const initialRestoreOptions = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
+    const enableProxy = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
       until docker info; do sleep 1; done`
-    labInput(initialRestoreOptions, 'exec', 'node4', 'timeout', '120', 'sh')
+    labInput(enableProxy, 'exec', 'node4', 'timeout', '120', 'sh')
     installImages(4)
     const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
     dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)
