@@ -58,33 +58,29 @@ test.describe('three servers, one without Docker and one that needs a password',
 test.describe('two servers from ~/.ssh/config', () => {
   test.use({ hosts: { hosts: 2, system: 'server' } })
 
-  test(
-    'become a swarm with 5 clicks at most',
-    { tag: ['@lab', '@core'] },
-    async ({ machines, swarmdeck, cli }) => {
-      test.setTimeout(300_000)
-      const nodes = ['node1', 'node2'] as const
-      trustHosts(swarmdeck, machines, ...nodes)
-      writeFileSync(
-        join(swarmdeck.home, '.ssh', 'config'),
-        nodes
-          .map(
-            (node) =>
-              `Host ${node}\n  HostName ${machines.address(node)}\n  User admin\n  IdentityFile ${machines.key}\n`,
-          )
-          .join(''),
-      )
-      const page = await swarmdeck.open()
-      const clicks = await countClicks(page)
-      const setup = new SetupPages(page)
-      await setup.open()
-      for (const node of nodes) await page.getByRole('checkbox', { name: node, exact: true }).click()
-      await page.getByRole('button', { name: 'Check 2 servers' }).click()
-      await setup.setTestImage(testImage)
-      await setup.run()
-      await setup.expectReady()
-      expect(await clicks()).toBeLessThanOrEqual(5)
-      expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
-    },
-  )
+  test('become a swarm with 5 clicks at most', { tag: '@lab' }, async ({ machines, swarmdeck, cli }) => {
+    test.setTimeout(300_000)
+    const nodes = ['node1', 'node2'] as const
+    trustHosts(swarmdeck, machines, ...nodes)
+    writeFileSync(
+      join(swarmdeck.home, '.ssh', 'config'),
+      nodes
+        .map(
+          (node) =>
+            `Host ${node}\n  HostName ${machines.address(node)}\n  User admin\n  IdentityFile ${machines.key}\n`,
+        )
+        .join(''),
+    )
+    const page = await swarmdeck.open()
+    const clicks = await countClicks(page)
+    const setup = new SetupPages(page)
+    await setup.open()
+    for (const node of nodes) await page.getByRole('checkbox', { name: node, exact: true }).click()
+    await page.getByRole('button', { name: 'Check 2 servers' }).click()
+    await setup.setTestImage(testImage)
+    await setup.run()
+    await setup.expectReady()
+    expect(await clicks()).toBeLessThanOrEqual(5)
+    expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
+  })
 })
