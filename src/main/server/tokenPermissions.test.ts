@@ -88,6 +88,7 @@ describe('a viewer', () => {
       if ((await callForCode(client, name, {})) === 'access.denied') denied.push(name)
     expect(denied).toMatchInlineSnapshot(`
       [
+        "connections.testWithProgress",
         "connections.found",
         "connections.configuredUsers",
         "connections.keyFiles",

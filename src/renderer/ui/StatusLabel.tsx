@@ -10,13 +10,17 @@ export interface StatusLabelProps {
   readonly size?: number
   /** If true, the label is colored even for the `ok` status, for example next to a heading. */
   readonly strong?: boolean
+  /** If true, a long label wraps instead of being truncated. */
+  readonly wrap?: boolean
 }
 
-export function StatusLabel({ status, children, size = 14, strong = false }: StatusLabelProps) {
+export function StatusLabel({ status, children, size = 14, strong = false, wrap = false }: StatusLabelProps) {
   return (
     <span className={classes.word} data-status={status} data-strong={strong || undefined}>
       <StatusGlyph status={status} size={size} />
-      <span className={classes.text}>{children}</span>
+      <span className={classes.text} data-wrap={wrap || undefined}>
+        {children}
+      </span>
     </span>
   )
 }

@@ -51,10 +51,17 @@ export const connectionsContract = {
     admin,
   ),
   remove: command(byId, z.void(), admin),
-  /** Tests a saved connection (`id`) or a draft without changing anything. Times out after 10 s. */
+  /** Tests a saved connection (`id`) or a draft without changing anything. */
   test: command(z.union([byId, connectionDraft]), connectionTest, {
     needs: (input) => ('id' in input ? { clusters: [input.id] } : admin),
   }),
+  /** Like `test`, but reports why the test is waiting, if it is. The last item has the result. */
+  testWithProgress: stream(
+    'latest',
+    connectionDraft,
+    z.object({ waiting: z.string().nullable(), result: connectionTest.nullable() }),
+    admin,
+  ),
   connect: command(byId, z.void(), { ...connectionAccess, stacks: stackIndependent }),
   /** Connects all disconnected clusters, a few at a time. Resolves once each has been tried. */
   connectAll: command(z.void(), z.void(), { clusters: 'none', stacks: stackIndependent }),

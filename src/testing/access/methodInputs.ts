@@ -83,6 +83,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       update: 'adminOnly',
       remove: 'adminOnly',
       test: [{ id: connectionId }, { id: app.sshId }],
+      testWithProgress: 'adminOnly',
       connect: [{ id: connectionId }],
       connectAll: [undefined],
       disconnect: [{ id: app.sshId }],

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionTest, Endpoint } from '../../../shared/model/connection.ts'
-import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
+import type { Attempt, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openEngineTransport } from './openEngineTransport.ts'
 import { toAppError } from './toAppError.ts'
@@ -30,11 +30,12 @@ export async function testConnection(
   secrets: EndpointSecrets,
   deps: TransportDeps,
   signal: AbortSignal,
+  onStep: Attempt['onStep'] = () => {},
 ): Promise<ConnectionTest> {
   getSshPool(deps).retryNow(endpoint)
   const link = await openEngineTransport(endpoint, secrets, deps, {
     signal,
-    onStep: () => {},
+    onStep,
     ask: null,
     isTest: true,
   })

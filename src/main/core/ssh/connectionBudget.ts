@@ -117,7 +117,7 @@ export class ConnectionBudget {
     if (refusals.length < REFUSALS_BEFORE_PAUSE && this.#failures.length < FAILURES_BEFORE_PAUSE) return cause
     const error = new AppError(
       cause.code,
-      `${cause.message} Swarmdeck pauses for ${PAUSE_MS / 1000} s, so that a rate limit such as ufw limit can expire.`,
+      `${cause.message} Retries are paused for ${PAUSE_MS / 1000} s, in case a rate limit (such as ufw limit) is blocking this computer.`,
       { cause, hint: cause.hint, details: { ...cause.details, paused: true } },
     )
     this.#hold = { since: at, ms: PAUSE_MS, error }

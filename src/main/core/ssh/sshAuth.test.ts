@@ -1,15 +1,16 @@
-// Tests which keys Swarmdeck offers to the server when the SSH agent holds many keys.
+// Tests which keys Swarmdeck offers to the server from the SSH agent and the SSH config.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import ssh2 from 'ssh2'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
 import { endpointAt, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
+import type { Attempt } from '../dockerEndpoints/transportDeps.ts'
 
 let home = ''
 const cleanUp: Array<() => unknown> = []
@@ -30,11 +31,17 @@ const parseKey = (pair: { readonly private: string }) => {
 }
 const publicOf = (line: string): string => line.split(' ')[1] ?? ''
 
-async function startAgent(pairs: ReadonlyArray<{ readonly private: string }>): Promise<string> {
+async function startAgent(
+  pairs: ReadonlyArray<{ readonly private: string }>,
+  beforeListing = (): void => {},
+): Promise<string> {
   const keys = pairs.map(parseKey)
   const server = net.createServer((socket) => {
     const agent = new ssh2.AgentProtocol(false)
-    agent.on('identities', (request) => agent.getIdentitiesReply(request, keys))
+    agent.on('identities', (request) => {
+      beforeListing()
+      agent.getIdentitiesReply(request, keys)
+    })
     agent.on('sign', (request, wanted, data) => {
       const key = keys.find((each) => each.getPublicSSH().equals(wanted.getPublicSSH()))
       if (key === undefined) agent.failureReply(request)
@@ -53,6 +60,7 @@ async function startAgent(pairs: ReadonlyArray<{ readonly private: string }>): P
 async function getOfferedKeys(
   accepted: { readonly public: string },
   agent: string,
+  onStep?: Attempt['onStep'],
 ): Promise<readonly string[]> {
   const seen: string[] = []
   const server = await startSshServer({
@@ -74,7 +82,7 @@ async function getOfferedKeys(
     log: () => {},
     startDemo: () => Promise.reject(new Error('no demo')),
   }
-  await testConnection(target, { hops: [] }, deps, new AbortController().signal)
+  await testConnection(target, { hops: [] }, deps, new AbortController().signal, onStep)
   return seen
 }
 
@@ -83,6 +91,18 @@ const mine = keyPair()
 
 it('offers all agent keys by default', async () => {
   expect(await getOfferedKeys(mine, await startAgent([...others, mine]))).toHaveLength(8)
+})
+
+it('waits for an agent that takes 45 s to list its keys, and reports the wait', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'], shouldAdvanceTime: true })
+  const unlock = vi.fn<() => void>(() => void vi.advanceTimersByTime(45_000))
+  const onStep = vi.fn<Attempt['onStep']>()
+  cleanUp.push(() => vi.useRealTimers())
+  expect(await getOfferedKeys(mine, await startAgent([mine], unlock), onStep)).toEqual([
+    publicOf(mine.public),
+  ])
+  expect(unlock).toHaveBeenCalledOnce()
+  expect(onStep).toHaveBeenCalledWith(expect.stringContaining('Waiting for your SSH agent'), 'agent')
 })
 
 it('offers configured keys first, whether or not the agent holds them', async () => {

@@ -17,7 +17,7 @@ import { ConnectionList, type ConnectionPatch } from './connectionList.ts'
 import { addressOf } from '../dockerEndpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
-import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
+import type { Attempt, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { testConnection } from '../docker/testConnection.ts'
 import type { FallbackManager } from '../nodeConnections/nodeConnections.ts'
 import type { CurrentRoute } from '../nodeConnections/nodeRoutes.ts'
@@ -329,8 +329,12 @@ export class Clusters {
     return this.#list.savedAs(endpoint)
   }
 
-  /** Tests a draft or a saved connection without saving anything. Takes at most 10 s. */
-  async test(target: { id: string } | ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest> {
+  /** Tests a draft or a saved connection without saving anything. */
+  async test(
+    target: { id: string } | ConnectionDraft,
+    signal: AbortSignal,
+    onStep?: Attempt['onStep'],
+  ): Promise<ConnectionTest> {
     if ('id' in target) {
       const saved = this.#list.get(target.id)
       const result = await testConnection(
@@ -338,13 +342,14 @@ export class Clusters {
         this.#list.secretsOf(saved),
         this.#transportDeps,
         signal,
+        onStep,
       )
       const open = this.#open.get(target.id)
       if (open?.state.state === 'failed' && !this.#disconnected.has(target.id)) open.link.retryNow()
       return result
     }
     const { endpoint, hops } = splitEndpoint(target.endpoint)
-    const result = await testConnection(endpoint, { hops }, this.#transportDeps, signal)
+    const result = await testConnection(endpoint, { hops }, this.#transportDeps, signal, onStep)
     const { swarmId } = result
     const duplicate = this.#list.all().find(({ id }) => swarmId !== null && this.#swarms.get(id) === swarmId)
     return duplicate === undefined ? result : { ...result, savedAs: duplicate.id }

@@ -4,6 +4,7 @@ import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { UnhealthySince } from '../alerts/index.ts'
+import { withProgress } from '../../core/actions/withProgress.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { summarizeCluster as glanceAt, type LiveSummary } from '../../core/state/health/clusterSummary.ts'
@@ -87,6 +88,15 @@ export function connectionsHandlers({
       recordAudit(caller, 'connection.remove', removed, removed.name, `removed ${removed.address}`)
     },
     test: (what, { signal }) => clusters.test(what, signal),
+    testWithProgress: async function* (draft, { signal }) {
+      const progress = withProgress((report) =>
+        clusters.test(draft, signal, (step, wait) => report(wait ? step : '')),
+      )
+      let next = await progress.next()
+      for (; !next.done; next = await progress.next())
+        yield { waiting: next.value.detail || null, result: null }
+      yield { waiting: null, result: next.value }
+    },
     connect: async ({ id }) => clusters.connect(id),
     connectAll: (_, { caller: { access } }) =>
       clusters.connectIncludingDisconnected((id) => access === undefined || canSeeCluster(access, id)),

@@ -47,6 +47,7 @@ export function ConnectionFormDialog({ connection, discovered = null, onClose }:
   const secretsNote = useSecretStorageNote()
   const [request, setRequest] = useState<'save' | 'test'>('save')
   const [testResult, setTestResult] = useState<ConnectionTest | null>(null)
+  const [waitMessage, setWaitMessage] = useState<string | null>(null)
   /** The saved connection that leads to the same swarm as the entered address, if there is one. */
   const [duplicate, setDuplicate] = useState<Connection | null>(null)
   const connections = (useConnections().list ?? []).map((each) => each.connection)
@@ -69,10 +70,13 @@ export function ConnectionFormDialog({ connection, discovered = null, onClose }:
     setDuplicate(null)
   }
 
-  const submit = (kind: typeof request, send: (draft: ConnectionDraft) => Promise<void>) => {
+  const submit = (
+    kind: typeof request,
+    send: (draft: ConnectionDraft, signal: AbortSignal) => Promise<void>,
+  ) => {
     setRequest(kind)
     setTestResult(null)
-    form.submit((draft) => send(draft).catch(promptForSshKey))
+    form.submit((draft, signal) => send(draft, signal).catch(promptForSshKey))
   }
   const promptForSshKey = (thrown: unknown) => {
     const error = errorData(thrown)
@@ -81,21 +85,37 @@ export function ConnectionFormDialog({ connection, discovered = null, onClose }:
     form.set(keyPrompt.form)
     form.setErrors({ [keyPrompt.field]: `${error.message} ${error.hint}` })
   }
+  const runTest = async (draft: ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest | null> => {
+    try {
+      for await (const { waiting, result } of client.connections.testWithProgress(draft, { signal })) {
+        if (result !== null) return result
+        setWaitMessage(waiting)
+      }
+      return null
+    } catch (error) {
+      // An always-on host may run an older release.
+      if (errorData(error).code !== 'rpc.unknownMethod') throw error
+      return await client.connections.test(draft, { signal })
+    } finally {
+      setWaitMessage(null)
+    }
+  }
   /**
    * Finds a saved connection to the same swarm as `draft`. Returns null if the draft's address is
    * unreachable, so that the user can still save the connection.
    */
-  const findSavedSwarm = async (draft: ConnectionDraft): Promise<Connection | null> => {
+  const findSavedSwarm = async (draft: ConnectionDraft, signal: AbortSignal): Promise<Connection | null> => {
     if (!connections.some(({ swarmId }) => swarmId !== undefined)) return null
-    const found = testResult ?? (await client.connections.test(draft).catch(() => null))
+    const found = testResult ?? (await runTest(draft, signal).catch(() => null))
     return connections.find(({ id }) => id === found?.savedAs) ?? null
   }
-  const test = () => submit('test', async (draft) => setTestResult(await client.connections.test(draft)))
+  const test = () => submit('test', async (draft, signal) => setTestResult(await runTest(draft, signal)))
   const save = (event: FormEvent) => {
     event.preventDefault()
-    submit('save', async (draft) => {
+    submit('save', async (draft, signal) => {
       if (isNew) {
-        const savedConnection = duplicate === null ? await findSavedSwarm(draft) : null
+        const savedConnection = duplicate === null ? await findSavedSwarm(draft, signal) : null
+        if (signal.aborted) return
         if (savedConnection !== null) return setDuplicate(savedConnection)
         const added = await client.connections.add(draft)
         onClose()
@@ -154,6 +174,13 @@ export function ConnectionFormDialog({ connection, discovered = null, onClose }:
           checked={values.readOnly}
           onChange={(event) => change({ readOnly: event.currentTarget.checked })}
         />
+        {waitMessage !== null && (
+          <div role="status">
+            <StatusLabel status="busy" wrap>
+              {waitMessage}
+            </StatusLabel>
+          </div>
+        )}
         {testResult !== null && <TestResult result={testResult} />}
         {duplicate !== null && (
           <div className={dialog.found} data-status="warn" role="status">

@@ -167,6 +167,13 @@ function CardError({ saved, error }: CardErrorProps) {
   const { connection, glance } = saved
   const { link, overall } = glance
   if (link.state !== 'failed' && link.state !== 'reconnecting') return null
+  // The error is from the previous attempt.
+  if (link.waiting !== undefined)
+    return (
+      <div className={classes.summary}>
+        <StatusLabel status="busy">{link.waiting}</StatusLabel>
+      </div>
+    )
   const { status, word } = linkStatus(link)
   const lastSeen = link.lastLiveAt === null || overall === null ? '' : `, last seen ${overall}`
   return (
@@ -178,8 +185,8 @@ function CardError({ saved, error }: CardErrorProps) {
         </StatusLabel>
       </div>
       <p className={classes.problem}>
-        <b>{error.message}</b> {link.waiting ?? error.hint}
-        {link.nextTryAt !== null && link.waiting === undefined && (
+        <b>{error.message}</b> {error.hint}
+        {link.nextTryAt !== null && (
           <>
             {' '}
             Retrying <Countdown until={link.nextTryAt} />.

@@ -156,7 +156,7 @@ export class MachineChecker {
       const host = this.#deps.host(machineId)
       const onStep = (step: string): void => update({ step })
       host.retryNow?.()
-      unsubscribe = host.onLoginStep?.((text, wait) => wait && onStep(text))
+      unsubscribe = host.onLoginStep?.((text, wait) => onStep(wait ? text : 'Logging in'))
       const { facts, findings } = await this.#deps.probes.machine({ machineId, host, onStep }, job.signal)
       update({ state: 'done', step: '', at: now(), facts, findings: [...findings] })
     } catch (error) {

@@ -125,7 +125,9 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
   if (state.isChecking)
     return (
       <>
-        <StatusLabel status="busy">{state.check?.step || 'Checking'}</StatusLabel>
+        <StatusLabel status="busy" wrap>
+          {state.check?.step || 'Checking'}
+        </StatusLabel>
         <span className={classes.skeleton} aria-hidden />
         <span className={classes.skeleton} aria-hidden />
       </>
