@@ -47,8 +47,8 @@ has() { command -v "$1" >/dev/null; }
 part() { printf '\n=== %s\n' "$1"; }
 ${extraSections}
 for tool in ${iptablesTools.join(' ')}; do
-  # If iptables uses the legacy backend, both tools list the same rules.
-  case $tool in *-legacy) if iptables -V | grep -q legacy; then continue; fi;; esac
+  # If iptables-save uses the legacy backend, both tools list the same rules.
+  case $tool in *-legacy) if iptables-save -V | grep -q legacy; then continue; fi;; esac
   part $tool; if has $tool-save; then $tool-save -c; fi
 done
 part nft; if has nft; then nft -a list ruleset; fi
