@@ -70,6 +70,10 @@ export function checkManager(rawInfo: unknown): void {
         swarm.LocalNodeState === 'pending'
           ? `${name} is still ${swarm.ControlAvailable ? 'starting as a manager of' : 'joining'} its swarm${message === '' ? '' : `: ${message}`}.`
           : `The swarm on ${name} is not running: ${message === '' ? 'Docker gave no reason' : message}.`,
+        // Docker keeps this state after its swarm component has recovered.
+        swarm.LocalNodeState === 'error' && message === ''
+          ? { hint: 'Restart Docker on that node: sudo systemctl restart docker' }
+          : {},
       )
     case 'active':
       if (!swarm.ControlAvailable) {
