@@ -9,7 +9,7 @@ import { Logs } from '../pages/logs.ts'
 import { SetupPages } from '../pages/setupPages.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
 
-const nodes = ['node1', 'node2']
+const nodes = ['node1', 'node2'] as const
 const longTimeout = { timeout: 120_000 }
 
 const stackFile = `services:
@@ -62,8 +62,12 @@ test(
     const expectLogs = async () => {
       await screen.goTo('services/shop_chat/logs')
       const { lines } = new Logs(page)
-      for (const node of ['node1', 'node2'] as const)
-        await expect(lines).toContainText(new RegExp(`from ${await cli(node, 'ps', '-q')}\\b`), longTimeout)
+      for (const node of nodes)
+        await expect(async () => {
+          const container = await cli(node, 'ps', '-q')
+          expect(container).not.toBe('')
+          expect(await lines.textContent()).toContain(`from ${container}`)
+        }).toPass(longTimeout)
     }
 
     await test.step('deploy a stack', async () => {

@@ -22,7 +22,7 @@ export async function captureSetup({ page, machines, camera }: LabContext): Prom
   await setup.compareKeys(4)
   await setup.server('node1').waitFor(longWait)
   await camera.take(page, 'setup-checking')
-  await page.getByRole('checkbox', { name: /^Open 4789\/udp/ }).waitFor(longWait)
+  await page.getByRole('checkbox', { name: /^Open the swarm ports on node2/ }).waitFor(longWait)
   await page.getByLabel('Name', { exact: true }).fill('prod-eu')
   // Remove the focus ring from the input.
   await setup.headline.click()
