@@ -18,9 +18,9 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
-      # Skip `package`, which has its own job, and `traefik`, which fails without TRAEFIK_PATH.
+      # Skip `package`, which has its own job.
       - id: list
-        run: echo "names=$(npm run --silent test:all -- --list | grep -vxE 'package|traefik' | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+        run: echo "names=$(npm run --silent test:all -- --list | grep -vx package | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
 
   package:
     runs-on: ubuntu-24.04
@@ -89,7 +89,7 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
-      # The S3 tests install SeaweedFS from conda-forge.
+      # The tests install SeaweedFS and Traefik from conda-forge.
       - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with: { init-shell: none, generate-run-shell: false }
       - run: npm run test:all -- "$PART"

@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { proxyDraft } from '../../shared/apps/proxyService.ts'
 import { labInput } from '../lab/labMachines.ts'
+import { obtainTraefik } from './traefikBinary.ts'
 
 /** The ACME directory URLs of the test CAs that replace Let's Encrypt's staging and production servers. */
 export interface Authorities {
@@ -22,7 +23,8 @@ export interface Authorities {
 }
 
 /** Builds a Traefik image on node1. If `authorities` is null, Traefik's certificate requests always fail. */
-export function makeTraefikImage(program: string, authorities: Authorities | null): void {
+export async function makeTraefikImage(authorities: Authorities | null): Promise<void> {
+  const program = await obtainTraefik()
   const { image } = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' })
   const folder = mkdtempSync(join(tmpdir(), 'traefik-'))
   copyFileSync(program, join(folder, 'traefik'))

@@ -1,5 +1,4 @@
-// Tests an app behind a real Traefik. The Traefik service that Swarmdeck creates runs the binary from
-// TRAEFIK_PATH.
+// Tests an app behind a real Traefik.
 import { readFileSync } from 'node:fs'
 import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
@@ -12,9 +11,9 @@ import { addressOfNode, hasLab, labInput, labScript, tryOn } from '../../../test
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
 import { verifiedTraefikLabels } from '../../../testing/apps/verifiedTraefikLabels.ts'
+import { hasTraefik } from '../../../testing/apps/traefikBinary.ts'
 import { makeTraefikImage, type Authorities } from '../../../testing/apps/traefikImage.ts'
 
-const traefik = process.env['TRAEFIK_PATH'] ?? ''
 /** Pebble is Let's Encrypt's test certificate authority. */
 const pebble = process.env['PEBBLE_PATH'] ?? ''
 const shop = 'shop.example.com'
@@ -23,11 +22,11 @@ const settings = { kind: 'app.proxy', node: 'node1', email: 'ops@lab.test' } as 
 // The test swarm has no DNS server, so resolve every domain to node1.
 const siteChecks = { resolve: async () => ({ address: addressOfNode(1) }) }
 
-describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', () => {
+describe.skipIf(!hasLab || !hasTraefik)('an app behind Traefik, on the lab', () => {
   let lab: LabApp
   const { git, commit, write, deploy, remove } = labRepository('shop', () => lab)
   beforeAll(async () => {
-    makeTraefikImage(traefik, pebble === '' ? null : startAuthorities(pebble))
+    await makeTraefikImage(pebble === '' ? null : startAuthorities(pebble))
     lab = await labApp([1, 2, 3], false, { siteChecks })
     tryOn(1, 'docker', 'service', 'rm', 'shop', 'shop-next', 'traefik')
     // Delete ACME accounts from earlier test runs, which the new certificate authorities would reject.

@@ -1,6 +1,7 @@
-// Site checks against a real Traefik (TRAEFIK_PATH), with a shortened interval.
+// Site checks against a real Traefik, with a shortened interval.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { proxyImage } from '../../../../shared/apps/proxyService.ts'
+import { hasTraefik } from '../../../../testing/apps/traefikBinary.ts'
 import { makeTraefikImage } from '../../../../testing/apps/traefikImage.ts'
 import {
   connectTestApp,
@@ -12,7 +13,6 @@ import {
 import { addressOfNode, hasLab, hostKeyOfNode, labInput, sshTo } from '../../../../testing/lab/labMachines.ts'
 import { labRepository } from '../../../../testing/lab/labRepository.ts'
 
-const traefik = process.env['TRAEFIK_PATH'] ?? ''
 const waitFor = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 180_000, interval: 500 })
 const onNode1 = (script: string) => labInput(script, 'exec', 'node1', 'sh', '-e')
 const listSites = ({ app, connectionId, context }: LabApp) =>
@@ -36,7 +36,7 @@ CMD busybox chmod +x /site/cgi-bin/index.cgi && exec httpd -f -p 80 -h /site
 `,
 })
 
-describe.skipIf(!hasLab || traefik === '')('site checks, on the lab', { timeout: 600_000 }, () => {
+describe.skipIf(!hasLab || !hasTraefik)('site checks, on the lab', { timeout: 600_000 }, () => {
   let lab: LabApp
   const { commit, deploy, deployAction, remove } = labRepository('shop', () => lab)
   const settings = { port: 80, healthCheck: '', replicas: 1 }
@@ -54,7 +54,7 @@ describe.skipIf(!hasLab || traefik === '')('site checks, on the lab', { timeout:
   }
 
   beforeAll(async () => {
-    makeTraefikImage(traefik, null)
+    await makeTraefikImage(null)
     installCertificate(60)
     onNode1(`echo '${addressOfNode(1)} shop.lab.test blog.lab.test' >>/etc/hosts
 docker network create -d overlay edge
