@@ -36,6 +36,8 @@ const rotateFields = {
   data: objectData,
   /** The number of old versions to keep. Older versions are removed if they are unused. */
   keep: z.number().int().min(0).max(50).default(1),
+  /** Unless this is false, the stacks' saved files are changed to use the new version. */
+  stackFile: z.boolean().optional(),
   acceptDataLoss,
 }
 const references = z.array(reference).min(1).max(500)

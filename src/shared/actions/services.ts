@@ -195,7 +195,13 @@ export const restartService = describeAction(
 )
 
 export const rollBackService = describeAction(
-  z.object({ kind: z.literal('service.rollback'), service: reference, acceptDataLoss }),
+  z.object({
+    kind: z.literal('service.rollback'),
+    service: reference,
+    /** Unless this is false, the version that is rolled back is also taken out of the stack's files. */
+    stackFile,
+    acceptDataLoss,
+  }),
   {
     offers: [
       {

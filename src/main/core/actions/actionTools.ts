@@ -1,3 +1,4 @@
+import type { AppError } from '../../../shared/errors.ts'
 import type { Json } from '../../../shared/util/json.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
@@ -120,6 +121,30 @@ export interface StackFileTools {
     request: StackFileRequest,
     change: (spec: RawSpec) => RawSpec,
   ): Promise<(specs: SpecPair) => Promise<StackFileResult>>
+  previewRotation(
+    context: ActionContext,
+    rotation: StackFileRotation,
+    stack: string,
+    body: PreviewBody,
+    stale: StaleFileWarning,
+  ): Promise<PreviewBody>
+  /**
+   * Call after the stack's services have switched to the new version.
+   * @returns the changed file's path, null if no change is needed, or the reason why the file cannot be changed
+   */
+  saveRotation(
+    context: ActionContext,
+    rotation: StackFileRotation,
+    stack: string,
+  ): Promise<string | AppError | null>
+}
+
+export interface StackFileRotation {
+  readonly kind: 'secret' | 'config'
+  /** The names of the replaced versions. */
+  readonly from: readonly string[]
+  readonly to: string
+  readonly stackFile: boolean
 }
 
 export interface StackFileRequest {
@@ -127,6 +152,8 @@ export interface StackFileRequest {
   readonly stackFile?: boolean | undefined
   /** The previous spec, if the service has already changed. */
   readonly before?: RawSpec
+  /** A rollback changes the files only if they have the version that it removes. */
+  readonly isRollback?: boolean
 }
 
 export type SpecPair = readonly [before: RawSpec, after: RawSpec]

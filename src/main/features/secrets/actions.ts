@@ -1,5 +1,6 @@
 import { commandLine } from '../../../shared/actions/index.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
+import { joinStackFilePreviews } from '../../core/actions/stackFilePreviews.ts'
 import { summarizeSpec, getSpec } from '../services/index.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
@@ -10,8 +11,8 @@ import { createObjectPreview, labelObjectPreview, removeObjectsPreview } from '.
 import { resolveObjects, removeSecretsOrConfigs } from './removeSecretsOrConfigs.ts'
 import { rotateSecretOrConfig } from './rotateSecretOrConfig.ts'
 import { rotationCommands } from './rotationCommands.ts'
-import { planRotation } from './rotationPlan.ts'
-import { rotationPreview } from './rotationPreview.ts'
+import { listStacks, planRotation, toFileRotation } from './rotationPlan.ts'
+import { describeStaleFile, rotationPreview } from './rotationPreview.ts'
 
 const create = defineAction<'secret.create' | 'config.create'>({
   preview: async (action, { engine, signal }) =>
@@ -23,16 +24,22 @@ const create = defineAction<'secret.create' | 'config.create'>({
 })
 
 const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
-  preview: async (action, { engine, tools, signal }) => {
+  preview: async (action, context) => {
+    const { engine, tools, signal } = context
     const { services } = await tools.clusterState(signal)
     const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
     const plan = planRotation(action, await listObjects(engine, kind, signal))
     const ids = plan.affected.map(({ id }) => id)
     const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
     const facts = new Map(raw.map((each) => [normalizeService(each).id, summarizeSpec(getSpec(each))]))
-    return { ...rotationPreview(plan, { services, facts }), commands: rotationCommands(plan) }
+    const body = { ...rotationPreview(plan, { services, facts }), commands: rotationCommands(plan) }
+    const rotation = toFileRotation(plan, action.stackFile ?? true)
+    const previews = listStacks(plan).map((stack) =>
+      tools.stackFile.previewRotation(context, rotation, stack, body, () => describeStaleFile(plan, stack)),
+    )
+    return joinStackFilePreviews(body, await Promise.all(previews))
   },
-  run: (action, { engine, signal }) => rotateSecretOrConfig(engine, action, signal),
+  run: rotateSecretOrConfig,
 })
 
 const label = defineAction<'secret.labels' | 'config.labels'>({

@@ -4,6 +4,7 @@ import { afterEach, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { rotateSecretOrConfig } from './rotateSecretOrConfig.ts'
 import type { RotateAction } from './rotationPlan.ts'
@@ -72,7 +73,7 @@ async function rotate(
   })
   const { engine, requests } = fake
   const action: RotateAction = { kind: 'secret.rotate', secret: 'db', data, keep }
-  const { follow, undo } = await rotateSecretOrConfig(engine, action, signal)
+  const { follow, undo } = await rotateSecretOrConfig(action, { engine, tools: toolsWith({}), signal })
   if (follow.kind !== 'steps') throw new Error('no steps')
   const tools = { engine: async () => engine, state: () => emptyClusterState({ state: 'idle' }) }
   let last: StepStatus | undefined

@@ -5,6 +5,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
@@ -28,7 +29,9 @@ import {
   versionOfLabel,
   getOriginalName,
   getInheritedLabels,
+  listStacks,
   planRotation,
+  toFileRotation,
   type RotateAction,
   type RotationPlan,
 } from './rotationPlan.ts'
@@ -39,10 +42,10 @@ import {
  * on.
  */
 export async function rotateSecretOrConfig(
-  engine: Engine,
   action: RotateAction,
-  signal: AbortSignal,
+  context: ActionContext,
 ): Promise<AcceptedAction> {
+  const { engine, signal } = context
   const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
   const plan = planRotation(action, await listObjects(engine, kind, signal))
   const { from, to, existing, affected, pruned } = plan
@@ -52,6 +55,9 @@ export async function rotateSecretOrConfig(
   const move: VersionChange = { kind, oldIds, to: { id, name: to } }
   const steps = [
     ...affected.map((service) => moveServiceStep(move, service, () => updatedServiceIds.add(service.id))),
+    ...(action.stackFile === false
+      ? []
+      : listStacks(plan).map((stack) => stackFileStep(plan, stack, context))),
     ...pruned.map((object) => pruneStep(plan, object)),
   ]
   const name = from.name
@@ -63,7 +69,7 @@ export async function rotateSecretOrConfig(
       run: (tools, stop) => runSteps(steps, createSummary(plan, updatedServiceIds), tools, stop),
     },
     warnings: [],
-    undo: createUndoAction(plan),
+    undo: createUndoAction(plan, action),
     action:
       action.kind === 'secret.rotate' ? { ...action, secret: name, data } : { ...action, config: name, data },
     commands: rotationCommands(plan),
@@ -115,6 +121,20 @@ function createSummary({ to, affected }: RotationPlan, updatedServiceIds: Readon
   }
 }
 
+function stackFileStep(plan: RotationPlan, stack: string, { tools }: ActionContext): Step {
+  return {
+    title: `Update the stack file of ${stack}`,
+    async *run(cluster: StepTools, stop: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const saved = yield* retryRequest(cluster, stop, (engine, signal) =>
+        tools.stackFile.saveRotation({ engine, tools, signal }, toFileRotation(plan, true), stack),
+      )
+      if (saved === null) return { state: 'stopped' }
+      if (saved.value instanceof AppError) return { state: 'skipped', detail: saved.value.message }
+      return { state: 'done', detail: saved.value === null ? 'No change is needed' : `Saved ${saved.value}` }
+    },
+  }
+}
+
 function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
   return {
     title: `Remove ${object.name}`,
@@ -141,7 +161,10 @@ function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
  * - The rotation keeps that version.
  * - No other service already used the new version. An undo would wrongly switch that service too.
  */
-function createUndoAction({ kind, to, existing, affected, kept }: RotationPlan): AcceptedAction['undo'] {
+function createUndoAction(
+  { kind, to, existing, affected, kept }: RotationPlan,
+  { stackFile }: RotateAction,
+): AcceptedAction['undo'] {
   if (existing !== null && existing.users.length > 0) return null
   const previousNames = [...new Set(affected.flatMap(({ uses }) => uses.map((each) => each.from)))]
   const [previousName] = previousNames
@@ -151,7 +174,11 @@ function createUndoAction({ kind, to, existing, affected, kept }: RotationPlan):
     !kept.some(({ name }) => name === previousName)
   )
     return null
-  const undoFields = { data: { from: 'version' as const, name: previousName }, keep: 50 }
+  const undoFields = {
+    data: { from: 'version' as const, name: previousName },
+    keep: 50,
+    ...(stackFile === false && { stackFile }),
+  }
   return kind === 'secret'
     ? { kind: 'secret.rotate', secret: to, ...undoFields }
     : { kind: 'config.rotate', config: to, ...undoFields }

@@ -4,6 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ObjectKind, ObjectUser, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
 import { byVersion, nextVersionName } from '../../../shared/swarm/secretAndConfigVersions.ts'
+import type { StackFileRotation } from '../../core/actions/actionTools.ts'
 import { stackLabel } from '../../core/docker/fieldSchemas.ts'
 
 export type RotateAction = ActionOf<'secret.rotate' | 'config.rotate'>
@@ -110,6 +111,21 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
     unrelated: rest.filter((each) => !oldVersions.includes(each) && each.users.length > 0),
   }
 }
+
+/** Includes the stacks that an earlier, stopped rotation already switched. */
+export const listStacks = ({ affected, existing }: RotationPlan): string[] => [
+  ...new Set([...affected, ...(existing?.users ?? [])].flatMap(({ stack }) => stack ?? [])),
+]
+
+export const toFileRotation = (
+  { kind, kept, pruned, to }: RotationPlan,
+  stackFile: boolean,
+): StackFileRotation => ({
+  kind,
+  from: [...kept, ...pruned].map(({ name }) => name),
+  to,
+  stackFile,
+})
 
 function findAffectedServices(versions: readonly SwarmObject[], to: SwarmObject | null): AffectedService[] {
   const affected = new Map<string, AffectedService>()

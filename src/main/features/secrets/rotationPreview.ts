@@ -17,7 +17,6 @@ const MAX_LISTED_SERVICES = 12
 export function rotationPreview(plan: RotationPlan, context: RotationContext): PreviewBody {
   const { from, to, existing, affected, kept, pruned, unrelated } = plan
   const unlistedCount = affected.length - MAX_LISTED_SERVICES
-  const stacks = [...new Set(affected.flatMap(({ stack }) => stack ?? []))]
   return {
     subject: from.name,
     title: existing === null ? `Rotate ${from.base}?` : `Switch every service to ${to}?`,
@@ -71,7 +70,6 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
               'A version will be removed only after all services have stopped using it. You cannot roll back to a removed version.',
             ),
           ]),
-      ...stacks.map((stack) => stackFileWarning(plan, stack)),
     ],
     confirm: existing === null ? `Rotate ${from.base}` : `Switch to ${to}`,
     destructive: pruned.length > 0,
@@ -84,14 +82,13 @@ const describeLabels = ({ from }: RotationPlan): string =>
   getInheritedLabels(from).length === 0 ? '' : ` and the labels of ${from.name}`
 
 /** Tells the user how to refer to the new version in the stack file. */
-const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): Consequence =>
-  consequence(
-    'warn',
+export const describeStaleFile = ({ kind, to, existing }: RotationPlan, stack: string) =>
+  [
     `Update the ${stack} stack file to use ${to}.`,
     existing?.stack === stack
       ? `Set “name: ${to}” on this ${kind}, without “external: true”. The ${kind} belongs to the stack and will be removed with the stack.`
       : `Set “external: true” and “name: ${to}” on this ${kind}. Otherwise, the next deploy will switch the services back to the old version. The ${kind} will be kept if the stack is removed.`,
-  )
+  ] as const
 
 /**
  * A database reads its password file only when it is first initialized, so rotating the secret does not

@@ -8,7 +8,7 @@ import { replaceReferences } from './rotateSecretOrConfig.ts'
 import { removeObjectsPreview } from './secretAndConfigPreviews.ts'
 import { rotationCommands } from './rotationCommands.ts'
 import { versionOfLabel, planRotation, type RotateAction } from './rotationPlan.ts'
-import { rotationPreview } from './rotationPreview.ts'
+import { describeStaleFile, rotationPreview } from './rotationPreview.ts'
 
 const user = (service: string, overrides: Partial<ObjectUser> = {}): ObjectUser => ({
   serviceId: `id-${service}`,
@@ -179,11 +179,10 @@ describe('a rotation', () => {
       'shop_db_v2 will be created.',
       'shop_api will switch from shop_db to shop_db_v2.',
       'shop_db will be removed.',
-      'Update the shop stack file to use shop_db_v2.',
     ])
     expect(preview.consequences[0]?.detail).toBe('It will contain the new value.')
     expect(preview.consequences[1]?.detail).toContain('/run/secrets/pw')
-    expect(preview.consequences.at(-1)?.detail).toContain('“external: true” and “name: shop_db_v2”')
+    expect(describeStaleFile(plan, 'shop')[1]).toContain('“external: true” and “name: shop_db_v2”')
     expect(preview.destructive).toBe(true)
   })
 
@@ -198,8 +197,9 @@ describe('a rotation', () => {
     const createCommand = rotationCommands(planRotation(rotate('shop_db'), all))[0]
     expect(createCommand).toBe('docker secret create --label team=blue shop_db_v3 -')
     const back = planRotation({ ...rotate('shop_db_v2'), data: { from: 'version', name: 'shop_db' } }, all)
-    const { consequences } = rotationPreview(back, { services: new Map(), facts: new Map() })
-    expect(consequences.at(-1)?.detail).toContain('“name: shop_db” on this secret, without “external: true”')
+    expect(describeStaleFile(back, 'shop')[1]).toContain(
+      '“name: shop_db” on this secret, without “external: true”',
+    )
   })
 })
 

@@ -3,6 +3,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { SpecPair, StackFileRequest } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, text } from '../../core/docker/fieldSchemas.ts'
 import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
@@ -16,9 +17,16 @@ import { serviceFields } from './serviceFields.ts'
 import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec, type ChangePolicy } from './specSummary.ts'
-import { readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 
 export type RollbackAction = ActionOf<'service.rollback'>
+
+/** Returns the specs before and after a rollback. Throws if the service cannot be rolled back. */
+function getRollbackSpecs({ Spec: current, PreviousSpec: previous }: RawService): SpecPair {
+  if (!previous) throw noPreviousSpecError(current.Name)
+  assertSafeRollback(current, previous)
+  return [current, previous]
+}
 
 /** Throws AppError `input.invalid` if Docker has no previous spec for the service. */
 export async function rollbackService(
@@ -28,8 +36,8 @@ export async function rollbackService(
 ): Promise<AcceptedAction> {
   // Managers crash if a rollback removes the service's Placement field (see updateServiceSpec.ts). If
   // Docker's built-in rollback would do that, send the previous spec as a regular update instead.
-  const { Spec: current, PreviousSpec: previousSpec } = await readService(engine, action.service, signal)
-  const canUseNativeRollback = !previousSpec || !losesPlacement(current, previousSpec)
+  const specs = getRollbackSpecs(await readService(engine, action.service, signal))
+  const canUseNativeRollback = !losesPlacement(...specs)
   const { before, warnings } = await updateServiceSpec(
     engine,
     action.service,
@@ -37,11 +45,7 @@ export async function rollbackService(
       ...(canUseNativeRollback ? { query: { rollback: 'previous' } } : {}),
       // For a built-in rollback, Docker uses the previous spec that it has stored. The request still needs a
       // body, so send the current spec, as the Docker CLI does.
-      apply: ({ Spec: spec, PreviousSpec: previous }) => {
-        if (!previous) throw noPreviousSpecError(spec.Name)
-        assertSafeRollback(spec, previous)
-        return canUseNativeRollback ? spec : previous
-      },
+      apply: (service) => getRollbackSpecs(service)[canUseNativeRollback ? 0 : 1],
     },
     signal,
   )
@@ -105,9 +109,7 @@ export function rollbackPreview(
   missing: readonly string[] = [],
 ): PreviewBody {
   const { name } = context.service
-  const { Spec: current, PreviousSpec: previous } = context.raw
-  if (!previous) throw noPreviousSpecError(name)
-  assertSafeRollback(current, previous)
+  const [current, previous] = getRollbackSpecs(context.raw)
   const [currentFields, previousFields] = [current, previous].map((spec) =>
     serviceFields(canonicalizeSpec(spec, networks)),
   )
@@ -156,13 +158,35 @@ export function rollbackPreview(
 
 const rollbackPolicy = (spec: RawSpec): ChangePolicy => summarizeSpec(spec).rollback
 
+const toFileRequest = ({ service, stackFile = true }: RollbackAction): StackFileRequest => ({
+  service,
+  stackFile,
+  isRollback: true,
+})
+
 export const rollBack = defineAction<'service.rollback'>({
   preview: (action, context) =>
     previewServiceAction(action, context, async (details) => {
       const { networks } = await context.tools.clusterState(context.signal)
       const names = new Map([...networks].map(([id, { name }]) => [id, name]))
-      const missing = await findMissingObjects(context.engine, details.raw.PreviousSpec, context.signal)
-      return rollbackPreview(details, names, missing)
+      const specs = getRollbackSpecs(details.raw)
+      const missing = await findMissingObjects(context.engine, specs[1], context.signal)
+      const body = rollbackPreview(details, names, missing)
+      return context.tools.stackFile.preview(context, toFileRequest(action), specs, body)
     }),
-  run: (action, { engine, signal }) => rollbackService(engine, action, signal),
+  run: async (action, context) => {
+    const { engine, tools, signal } = context
+    const specs = getRollbackSpecs(await readService(engine, action.service, signal))
+    const request = { ...toFileRequest(action), before: specs[0] }
+    const saveFile = await tools.stackFile.prepareWrite(context, request, () => specs[1])
+    const accepted = await rollbackService(engine, action, signal)
+    const saved = await saveFile(specs)
+    return {
+      ...accepted,
+      ...saved,
+      warnings: [...accepted.warnings, ...saved.warnings],
+      // An undo must not save a version that the files never had.
+      undo: { kind: 'service.rollback', service: specs[0].Name, ...(!saved.onEnd && { stackFile: false }) },
+    }
+  },
 })

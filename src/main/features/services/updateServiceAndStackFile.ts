@@ -3,12 +3,19 @@
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
-import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { imageLabel } from '../../core/compose/convert/conversionContext.ts'
+import {
+  imageOf,
+  readService,
+  replicasOf,
+  type RawService,
+  type RawSpec,
+} from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { updateServiceSpec } from './updateServiceSpec.ts'
 import { checkFloatingDatabase, ensureSameMajor } from './databaseVersionGuard.ts'
 import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
+import { recordOf, stableStringify } from '../../../shared/util/json.ts'
 
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
 
@@ -37,7 +44,10 @@ export async function updateServiceAndStackFile(
   change: Change,
 ): Promise<AcceptedAction> {
   const { image } = change
-  const apply = (spec: RawSpec): RawSpec => ensureSameMajor(spec, change.apply(spec))
+  const apply = (spec: RawSpec): RawSpec => {
+    const changed = ensureSameMajor(spec, change.apply(spec))
+    return action.stackFile === true ? withImageLabel(spec, changed) : changed
+  }
   const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
   // Automation rules skip an update that changes nothing. Docker would still overwrite PreviousSpec, and the
   // service could no longer roll back to its earlier version. Image updates have their own check.
@@ -86,6 +96,15 @@ export async function updateServiceAndStackFile(
     undo: change.undo(before.Spec, after),
     action: change.toRecordedAction(before.Spec),
   }
+}
+
+/** A deploy records the file's image in a label. If the label were outdated, the next deploy would not be empty. */
+function withImageLabel(before: RawSpec, after: RawSpec): RawSpec {
+  const labels = recordOf(after['Labels'])
+  const [previous, next] = [before, after].map((spec) => imageOf(spec).replace(/(:[^/@]+)@.*/, '$1'))
+  return previous === next || !(imageLabel in labels)
+    ? after
+    : { ...after, Labels: { ...labels, [imageLabel]: next } }
 }
 
 export const previewServiceAndStackFile = (

@@ -94,7 +94,7 @@ export async function planSource(
       isSameSecret: (id, data) =>
         request.matchingIds?.has(id) === true || matchesFingerprint(fingerprints, id, data),
       findings: [
-        ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history)),
+        ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history, stacks)),
         ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),
       ],
     },
@@ -165,8 +165,12 @@ const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding 
   place,
 })
 
-/** Warns if the files are identical to an older revision, because deploying them would undo newer changes. */
-function findOutdatedFiles(source: StackSource, history: readonly StoredRevision[]): PlanFinding[] {
+/** Warns if the files were just rolled back, or if they match an older revision and would undo newer changes. */
+function findOutdatedFiles(
+  source: StackSource,
+  history: readonly StoredRevision[],
+  { variables }: StackTools,
+): PlanFinding[] {
   const [newest, ...older] = history
   const key = (stackSource: StackSource): string =>
     stableStringify([
@@ -174,7 +178,14 @@ function findOutdatedFiles(source: StackSource, history: readonly StoredRevision
       stackSource.profiles,
       [...stackSource.files].sort((a, b) => (a.path < b.path ? -1 : 1)).map(({ path, text }) => [path, text]),
     ])
-  if (newest === undefined || key(newest.document.source) === key(source)) return []
+  if (newest === undefined) return []
+  if (key(newest.document.source) === key(source)) {
+    const { id, number, outcome, detail } = newest.revision
+    const env = variables.get(id, newest.document.variables)
+    if (outcome !== 'rolledBack' || stableStringify(env) !== stableStringify(source.env)) return []
+    const message = `These files were deployed as revision ${number}, which was rolled back.`
+    return [{ severity: 'warning', code: 'plan.rolledBack', message, hint: detail, item: null, place: null }]
+  }
   const matchingRevision = older.find(({ document }) => key(document.source) === key(source))
   if (matchingRevision === undefined) return []
   return [

@@ -4,11 +4,12 @@ import { isAlias, isMap, isScalar, isSeq, Scalar, YAMLMap, type Node } from 'yam
 import { AppError } from '../../../shared/errors.ts'
 import { getPath, listOf, textOf as stringOf } from '../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import type { StackRevision, StackSource } from '../../../shared/model/stack.ts'
+import type { StackSource } from '../../../shared/model/stack.ts'
 import { readSpecPairs } from '../../../shared/services/serviceSettings.ts'
 import { passwordVariable } from '../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { SpecPair } from '../../core/actions/actionTools.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { YamlFile } from '../../core/compose/adaptToSwarm/yamlFile.ts'
@@ -31,11 +32,18 @@ import { stripStackPrefix } from '../../core/compose/export/stackFileKeys.ts'
 import { readLiveStack } from '../../core/compose/export/readLiveStack.ts'
 import { labelMap, stackOf } from '../../core/docker/fieldSchemas.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { canonicalizeSpec, digestsOf, diffFields, serviceFields, type Fields } from '../services/index.ts'
+import {
+  canonicalizeSpec,
+  digestsOf,
+  diffFields,
+  serviceFields,
+  type FieldDigests,
+  type Fields,
+} from '../services/index.ts'
 import { loadStackRequests } from './compareRevisions.ts'
 import { getRevisionSource } from './planRollback.ts'
 import { addRevision, outcomeOf } from './recordDeploy.ts'
-import type { StoredRevision } from './revisionTable.ts'
+import type { RevisionDocument, StoredRevision } from './revisionTable.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
 export interface FileChange {
@@ -52,22 +60,34 @@ interface SourceChange extends FileChange {
   readonly env: Readonly<Record<string, string>>
 }
 
-interface PreparedChange extends SourceChange {
-  /** The revision that the files come from. */
-  readonly from: StoredRevision
+export interface SavedStack {
   readonly swarmId: string
-  readonly networks: ReadonlyMap<string, string>
+  readonly stack: string
+  readonly live: LiveStack
 }
+
+export interface PreparedChange extends SourceChange, SavedStack {
+  /** The revision that the files come from. A rollback may return to a revision before the newest. */
+  readonly from: StoredRevision
+  readonly isRestore?: boolean
+}
+
+type Stacks = StackActionTools['stacks']
 
 const imageLabel = 'deploy.labels.com.docker.stack.image'
 
 /** Applies a service change to a copy of the last deploy's files. If that is not possible, returns an error. */
-export async function prepareStackFileChange(
+export const prepareStackFileChange = (
   context: ActionContext<StackActionTools>,
-  specs: readonly [RawSpec, RawSpec],
-): Promise<PreparedChange | AppError> {
+  specs: SpecPair,
+): Promise<PreparedChange | AppError> =>
+  catchFileUnchanged(async () =>
+    editNewestRevision(context.tools.stacks, await readSavedStack(context, stackOfSpec(specs[0])), specs),
+  )
+
+export async function catchFileUnchanged<T>(prepare: () => Promise<T>): Promise<T | AppError> {
   try {
-    return await prepareChange(context, specs)
+    return await prepare()
   } catch (error) {
     if (error instanceof AppError && error.code === 'stack.fileUnchanged') return error
     if (error instanceof RangeError)
@@ -76,30 +96,72 @@ export async function prepareStackFileChange(
   }
 }
 
-async function prepareChange(
+export const stackOfSpec = (spec: RawSpec): string | null => stackOf(labelMap.parse(spec['Labels']))
+
+export async function readSavedStack(
   { engine, tools, signal }: ActionContext<StackActionTools>,
-  [before, after]: readonly [RawSpec, RawSpec],
-): Promise<PreparedChange> {
-  const stack = stackOf(labelMap.parse(before['Labels']))
-  if (stack === null) throw fileUnchangedError(`${before.Name} is not part of a stack.`)
+  stack: string | null,
+): Promise<SavedStack> {
+  if (stack === null) throw fileUnchangedError('The service is not part of a stack.')
   const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
-  const [from] = tools.stacks.revisions.list(swarmId, stack)
-  if (from === undefined)
-    throw fileUnchangedError(
-      `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
-    )
-  const { number, outcome } = from.revision
-  // After a failed stack deploy, the files do not match the running stack, so do not edit them. This check
-  // skips revisions from a single service update, which have no `plan`.
-  if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
-    throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
-  const source = getRevisionSource(from, tools.stacks)
-  if (source === null)
-    throw fileUnchangedError(`The variables of revision ${number} of ${stack} are no longer available.`)
-  const live = await readLiveStack(engine, { stack }, signal)
-  const networks = new Map(live.networks.map(({ Id, Name }) => [Id, Name]))
-  return { ...applyChangeToFile(source, live, [before, after]), from, swarmId, networks }
+  getNewestRevision(tools.stacks, { swarmId, stack })
+  return { swarmId, stack, live: await readLiveStack(engine, { stack }, signal) }
 }
+
+export function getNewestRevision(
+  { revisions }: Stacks,
+  { swarmId, stack }: Omit<SavedStack, 'live'>,
+): StoredRevision {
+  const [newest] = revisions.list(swarmId, stack)
+  if (newest !== undefined) return newest
+  throw fileUnchangedError(
+    `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
+  )
+}
+
+export function getSavedSource(from: StoredRevision, stacks: Stacks): StackSource {
+  const source = getRevisionSource(from, stacks)
+  if (source !== null) return source
+  const { number, stack } = from.revision
+  throw fileUnchangedError(`The variables of revision ${number} of ${stack} are no longer available.`)
+}
+
+/**
+ * After a failed stack deploy, the files do not match the running stack, so they must not be edited. This check
+ * skips revisions from a single service update, which have no `plan`.
+ */
+export function assertDeployed({ document, revision: { number, stack, outcome } }: StoredRevision): void {
+  if (document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
+    throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
+}
+
+function editNewestRevision(stacks: Stacks, saved: SavedStack, specs: SpecPair): PreparedChange {
+  const from = getNewestRevision(stacks, saved)
+  assertDeployed(from)
+  return { ...applyChangeToFile(getSavedSource(from, stacks), saved.live, specs), ...saved, from }
+}
+
+export const digestSpec = (
+  spec: Readonly<Record<string, unknown>>,
+  { networks }: LiveStack,
+): ServiceDigests =>
+  digestsOf(serviceFields(canonicalizeSpec(spec, new Map(networks.map(({ Id, Name }) => [Id, Name])))))
+
+export type ServiceDigests = FieldDigests[string]
+
+export const findChangedFields = (one: ServiceDigests = {}, other: ServiceDigests = {}): string[] =>
+  Object.keys({ ...one, ...other }).filter((field) => field !== 'force_update' && one[field] !== other[field])
+
+/** Copies only the given fields, so that earlier manual changes to other fields still count as drift. */
+export const copyDigests = (
+  fields: readonly string[],
+  from: ServiceDigests,
+  to: ServiceDigests = {},
+): ServiceDigests =>
+  Object.fromEntries([
+    ...Object.entries(to).filter(([field]) => !fields.includes(field)),
+    ...Object.entries(from).filter(([field]) => fields.includes(field)),
+  ])
 
 /**
  * If an edit adds a network share, the stack file gets a variable in place of the share's password. Returns
@@ -133,26 +195,28 @@ function getSharePasswordVariables(
  * Saves the changed files as a new revision. The returned `onEnd` callback records the result of the service
  * update as the revision's outcome.
  */
-export async function saveChangedFile(
-  { from, swarmId, networks, env, path, after: text }: PreparedChange,
-  { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
-  [before, after]: readonly [RawSpec, RawSpec],
+export function saveChangedFile(
+  change: PreparedChange,
+  tools: Pick<StackActionTools, 'stacks' | 'caller'>,
+  [before, after]: SpecPair,
 ): Promise<Required<Pick<AcceptedAction, 'onEnd'>>> {
-  const { document, revision } = from
-  const [previous, next] = [before, after].map((spec) =>
-    digestsOf(serviceFields(canonicalizeSpec(spec, networks))),
-  )
-  const fieldDigests = new Map(Object.entries(document.digests[after.Name] ?? {}))
-  // Update only the hashes of the changed fields, so that earlier manual changes to other fields still count
-  // as drift.
-  for (const field of new Set([...Object.keys(previous ?? {}), ...Object.keys(next ?? {})])) {
-    const now = next?.[field]
-    if (now === previous?.[field]) continue
-    if (now === undefined) fieldDigests.delete(field)
-    else fieldDigests.set(field, now)
-  }
+  const { digests, images } = change.from.document
+  const next = digestSpec(after, change.live)
+  const fields = findChangedFields(digestSpec(before, change.live), next)
+  return saveRevision(change, tools, {
+    digests: { ...digests, [after.Name]: copyDigests(fields, next, digests[after.Name]) },
+    images: { ...images, [after.Name]: imageOf(after) },
+    updated: 1,
+  })
+}
+
+export async function saveRevision(
+  { from: { document, revision }, swarmId, env, path, after: text }: PreparedChange,
+  { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
+  services: Pick<RevisionDocument, 'digests' | 'images' | 'updated'>,
+): Promise<Required<Pick<AcceptedAction, 'onEnd'>>> {
   const files = document.source.files.map((file) => (file.path === path ? { ...file, text } : file))
-  const added: StackRevision = await addRevision(
+  const added = await addRevision(
     stacks,
     swarmId,
     {
@@ -161,13 +225,11 @@ export async function saveChangedFile(
       via: caller.via,
       document: {
         ...document,
+        ...services,
         source: { ...document.source, files },
         variables: Object.keys(env),
         plan: null,
-        digests: { ...document.digests, [after.Name]: Object.fromEntries(fieldDigests) },
-        images: { ...document.images, [after.Name]: imageOf(after) },
         created: 0,
-        updated: 1,
         removed: 0,
       },
     },
@@ -181,7 +243,7 @@ export async function saveChangedFile(
 export function applyChangeToFile(
   source: StackSource,
   live: LiveStack,
-  [before, after]: readonly [RawSpec, RawSpec],
+  [before, after]: SpecPair,
 ): SourceChange {
   const name = stripStackPrefix(live.stack, before.Name) ?? before.Name
   const previousEnv = new Map(readSpecPairs(before, 'env'))
@@ -215,11 +277,7 @@ export function applyChangeToFile(
         setKey(ensureMap(file.root, section), keyOf(key), isNode(value) ? value : new Scalar(null))
       }
     }
-    const change = {
-      path,
-      now: text,
-      after: restoreSpacing(text, new YamlFile(path, text).text(), file.text()),
-    }
+    const change = { path, now: text, after: printEditedFile(file, text) }
     const env = { ...source.env, ...getSharePasswordVariables(live.stack ?? '', after, change) }
     assertExactChange({ ...source, env }, change, live, [before, after])
     return { ...change, env }
@@ -229,17 +287,18 @@ export function applyChangeToFile(
 
 /**
  * The YAML library normalizes spacing when it prints a file. This restores the spacing of unchanged lines.
- * @param reformatted the file as the YAML library prints it without any change
+ * @param text the file before the edit
  */
-function restoreSpacing(text: string, reformatted: string, after: string): string {
-  const [previous, next] = [text.split('\n'), reformatted.split('\n')]
+export function printEditedFile(file: YamlFile, text: string): string {
+  const [previous, next] = [text.split('\n'), new YamlFile('', text).text().split('\n')]
   const indent = (line: string): number => line.length - line.trimStart().length
   const lines = new Map<string, string>()
   for (const [index, line] of previous.entries()) {
     const rendered = next[index] ?? ''
     if (previous.length === next.length && indent(line) === indent(rendered)) lines.set(rendered, line)
   }
-  return after
+  return file
+    .text()
     .split('\n')
     .map((line) => lines.get(line) ?? line)
     .join('\n')
@@ -260,7 +319,7 @@ const isSame = (one: unknown, other: unknown): boolean =>
  * Returns the value of a key. A value that comes from a YAML alias or merge key is first copied into the
  * mapping, so that editing it does not affect other services.
  */
-function inlineValue(file: YamlFile, map: YAMLMap, key: string): unknown {
+export function inlineValue(file: YamlFile, map: YAMLMap, key: string): unknown {
   const pair = pairOf(map, key)
   if (pair !== undefined) {
     if (isAlias(pair.value)) pair.value = file.expand(pair.value)
@@ -355,7 +414,7 @@ function applyListDiff(
  * Throws if the value refers to a variable. The reference must not be overwritten, because the variable may
  * hold a password or be used elsewhere in the file.
  */
-function assertNoVariable(key: string, node: unknown): void {
+export function assertNoVariable(key: string, node: unknown): void {
   const [, name = ''] = /(?<!\$)(?:\$\$)*\$\{?([A-Za-z_]\w*)/.exec(JSON.stringify(plainOf(node)) ?? '') ?? []
   if (name !== '')
     throw fileUnchangedError(`In the file, ${key} comes from the variable ${name}.`, variableHint)
@@ -366,7 +425,7 @@ function assertExactChange(
   source: StackSource,
   { path, after: text }: FileChange,
   live: LiveStack,
-  specs: readonly [RawSpec, RawSpec],
+  specs: SpecPair,
 ): void {
   const names = new Map(live.networks.map(({ Id, Name }) => [Id, Name]))
   const fieldsOf = (spec: Readonly<Record<string, unknown>>): Fields => {
@@ -412,5 +471,5 @@ function assertExactChange(
     throw fileUnchangedError(`The change would also alter ${formatList(unintendedFields)}.`)
 }
 
-const fileUnchangedError = (reason: string, hint?: string): AppError =>
+export const fileUnchangedError = (reason: string, hint?: string): AppError =>
   new AppError('stack.fileUnchanged', reason, hint === undefined ? {} : { hint })

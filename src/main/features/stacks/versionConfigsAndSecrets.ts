@@ -116,7 +116,7 @@ async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, 
  * The `name` key requires Compose file version 3.5, so change any version from 3.0 through 3.4 to 3.5. A file
  * that is valid in those versions is also valid in 3.5.
  */
-const withNameSupport = (source: StackSource): StackSource => ({
+export const withNameSupport = (source: StackSource): StackSource => ({
   ...source,
   files: source.files.map((file) =>
     source.compose.includes(file.path)

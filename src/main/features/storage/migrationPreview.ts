@@ -3,6 +3,7 @@ import { commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import { joinStackFilePreviews } from '../../core/actions/stackFilePreviews.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
 import { movedSpec } from './switchVolume.ts'
@@ -136,15 +137,7 @@ export async function withStackFiles(
       context.tools.stackFile.preview(context, { service: id, stackFile }, specs, body, getOutdatedWarning),
     ),
   )
-  const consequences = [body, ...previews].flatMap((each) => each.consequences)
-  const files = previews.flatMap((each) => each.stackFile ?? [])
-  const joined = (key: 'now' | 'after'): string => files.map((file) => file[key]).join('\n')
-  const path = formatList([...new Set(files.map((file) => file.path))])
-  return {
-    ...body,
-    consequences: [...new Map(consequences.map((each) => [JSON.stringify(each), each])).values()],
-    ...(files.length > 0 && { stackFile: { path, now: joined('now'), after: joined('after') } }),
-  }
+  return joinStackFilePreviews(body, previews)
 }
 
 function describeCopies(

@@ -226,7 +226,10 @@ export function ActionForm(props: ActionFormProps) {
 const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
   'service.scale',
   'service.image',
+  'service.rollback',
   'service.move',
+  'secret.rotate',
+  'config.rotate',
   'backup.restore',
   'volume.migrate',
   'volume.mount',
