@@ -129,6 +129,19 @@ export const crashLoop = z.object({
 })
 export type CrashLoop = z.infer<typeof crashLoop>
 
+/** The settings that decide how Traefik reads the labels of services. */
+export const traefikSettings = z.object({
+  /** Traefik 2 reads services with its Docker provider. Null if Traefik does not read services at all. */
+  provider: z.enum(['swarm', 'docker']).nullable(),
+  readsContainerLabels: z.boolean(),
+  exposedByDefault: z.boolean(),
+  network: z.string(),
+  constraints: z.string(),
+  entryPointNames: z.array(z.string()),
+  ruleSyntax: z.enum(['v2', 'v3']),
+})
+export type TraefikSettings = z.infer<typeof traefikSettings>
+
 export const service = z.object({
   id: z.string(),
   version: z.number().int(),
@@ -179,6 +192,10 @@ export const service = z.object({
   entryPoints: z
     .array(z.object({ name: z.string(), port: z.number(), hasTls: z.boolean(), isDefault: z.boolean() }))
     .optional(),
+  /** Set only for Traefik, unless it may read its settings from a file. */
+  traefik: traefikSettings.optional(),
+  /** Whether the container's labels, as opposed to the service's, define Traefik routers. */
+  hasContainerRouters: z.boolean().optional(),
   mountsDockerSocket: z.boolean().optional(),
   /**
    * The names of environment variables that hold a plain-text password. A variable is listed only if the

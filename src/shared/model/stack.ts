@@ -1,5 +1,6 @@
 // Stack files, deploy plans and revisions.
 import { z } from 'zod'
+import { serviceEdit } from './serviceEdit.ts'
 import { dataRisk } from './dataRisk.ts'
 import { templateAnswers } from './template.ts'
 
@@ -326,6 +327,10 @@ export const planFinding = z.object({
   newName: newObjectName.optional(),
   /** Set if the problem can be fixed by removing these published ports from the stack files. */
   unpublish: servicePorts.optional(),
+  /** The service label at fault, or the start of its key. */
+  label: z.string().optional(),
+  /** Set if the problem can be fixed by this edit of the service in the stack files. */
+  edit: serviceEdit.optional(),
   /**
    * Set if the problem can be fixed with `endpoint_mode: dnsrr`. Lists the services to change, by their keys
    * in the stack files.

@@ -2,12 +2,11 @@
 import { readProxySettings } from '../apps/proxyService.ts'
 import type { Service } from '../model/service.ts'
 import { findRoutePort, type ProxyPorts } from './traefikRouterPort.ts'
-import { findRuleAddresses } from './traefikRule.ts'
+import { findRuleAddresses, MAX_RULE_LENGTH } from './traefikRule.ts'
 
 /** A service label that lists additional URLs to monitor. The value `false` turns off all its URL checks. */
 export const CHECK_LABEL = 'swarmdeck.check'
 const MAX_URL_LENGTH = 2000
-const MAX_RULE_LENGTH = 10_000
 
 type Labeled = Pick<Service, 'name' | 'labels'>
 

@@ -1,5 +1,4 @@
-// Finds the addresses that a Traefik 2 or 3 rule matches. Syntax errors are tolerated, so that a site check
-// can report that Traefik rejected the rule.
+// Reads the rules of Traefik 2 and 3 routers.
 
 export interface RuleAddress {
   readonly host: string
@@ -23,11 +22,15 @@ type Alternatives = Matcher[][]
 const MAX_ALTERNATIVES = 100
 const MAX_MATCHERS = 100
 const MAX_DEPTH = 50
+export const MAX_RULE_LENGTH = 10_000
 
 const STRING = /`[^`]*`|"(?:[^"\\]|\\.)*"/g
 const TOKEN = new RegExp(String.raw`\b(\w+)\s*\(((?:${STRING.source}|[\s,])*)\)|&&|\|\||[!()]`, 'g')
 
-/** Returns one address for each host in each top-level `||` operand. */
+/**
+ * Returns one address for each host in each top-level `||` operand. Syntax errors are tolerated, so that a site
+ * check can report that Traefik rejected the rule.
+ */
 export function findRuleAddresses(rule: string): RuleAddress[] {
   return parseRule(rule).flatMap((alternatives) =>
     [...Map.groupBy(alternatives.flatMap(toAddress), ({ host }) => host).values()].flatMap(
@@ -104,4 +107,58 @@ function matchesGet({ name, value }: Matcher, host: string, path: string): boole
   if (name === 'path' && value.startsWith('/')) return path === value
   if (name === 'pathprefix' && value.startsWith('/')) return path.startsWith(value)
   return /^(?:clientip|(?:host|path)regexp|(?:headers?|query)(?:regexp)?)$/.test(name) ? false : null
+}
+
+const COMMON_MATCHERS = 'ClientIP Method Host HostRegexp Path PathPrefix Query HostSNI HostSNIRegexp ALPN'
+const MATCHERS = {
+  v2: `${COMMON_MATCHERS} HostHeader Headers HeadersRegexp`.toLowerCase().split(' '),
+  v3: `${COMMON_MATCHERS} PathRegexp Header HeaderRegexp QueryRegexp`.toLowerCase().split(' '),
+}
+const takesOneValue = (name: string): boolean => !/^(?:header|query)/i.test(name)
+
+/**
+ * Returns the reason why Traefik rejects a rule, or null.
+ * @param syntax null to accept the syntax of both versions
+ */
+export function findRuleError(rule: string, syntax: keyof typeof MATCHERS | null): string | null {
+  const unparsed = rule.replaceAll(TOKEN, '').trim()
+  if (/['‘’“”]/.test(unparsed)) return 'values must be in backticks'
+  if (unparsed !== '') return 'it is not of the form Host(`example.com`) && PathPrefix(`/path`)'
+  const known = syntax === null ? [...MATCHERS.v2, ...MATCHERS.v3] : MATCHERS[syntax]
+  let depth = 0
+  let needsOperand = true
+  for (const [token, name, args = ''] of rule.matchAll(TOKEN)) {
+    const isOperator = token === '&&' || token === '||'
+    if (needsOperand === (isOperator || token === ')'))
+      return needsOperand ? 'a matcher is missing' : 'matchers must be joined with && or ||'
+    needsOperand = name === undefined && token !== ')'
+    depth += Number(token === '(') - Number(token === ')')
+    if (depth < 0) break
+    if (name === undefined) continue
+    if (!known.includes(name.toLowerCase()))
+      return `Traefik${syntax === null ? '' : ` ${syntax.slice(1)}`} has no matcher ${name}`
+    const values = args.match(STRING) ?? []
+    if (values.length === 0 || values.some(({ length }) => length === 2)) return `${name} has an empty value`
+    if (syntax === 'v3' && values.length > 1 && takesOneValue(name))
+      return `${name} takes only one value in Traefik 3`
+  }
+  if (depth !== 0) return 'its parentheses do not match'
+  return needsOperand ? 'a matcher is missing' : null
+}
+
+/** Corrects the quotes in a rule and, for Traefik 3, splits lists of values. Variables are preserved. */
+export function repairRule(rule: string, syntax: keyof typeof MATCHERS | null): string {
+  const quoted = rule
+    .replace(/^(["'])(.*)\1$/s, '$2')
+    .replaceAll(/`[^`]*`|['‘“]([^'’”`]*)['’”]/g, (text, value?: string) =>
+      value === undefined ? text : `\`${value}\``,
+    )
+    .replaceAll(/\b(Host|Path|PathPrefix)\(([\w./${}:?-]+)\)/g, '$1(`$2`)')
+  if (syntax !== 'v3') return quoted
+  return quoted.replaceAll(TOKEN, (token, name?: string, args?: string) => {
+    const values = args?.match(STRING) ?? []
+    if (name === undefined || values.length < 2 || !takesOneValue(name)) return token
+    const alternatives = values.map((value) => `${name}(${value})`).join(' || ')
+    return token === quoted.trim() ? alternatives : `(${alternatives})`
+  })
 }

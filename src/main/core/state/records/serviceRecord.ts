@@ -22,6 +22,7 @@ import { readEntryPoints } from './traefikEntryPoints.ts'
 import { getServiceData, mountsRecord } from './mountsRecord.ts'
 import { requirementsRecord } from './placementRequirementsRecord.ts'
 import { readExposureFacts } from '../../../../shared/services/serviceExposure.ts'
+import { readRouteFacts } from '../../../../shared/network/traefikSettings.ts'
 import { getPath, recordOf } from '../../../../shared/util/json.ts'
 
 const portRecord = z.object({
@@ -164,6 +165,7 @@ export function normalizeService(raw: unknown): Service {
     data: getServiceData(template?.ContainerSpec?.Mounts ?? []),
     ...parseDatabase(record, raw),
     ...readExposureFacts(recordOf(getPath(raw, 'Spec'))),
+    ...readRouteFacts(recordOf(getPath(raw, 'Spec'))),
     ...(isTraefik(template?.ContainerSpec?.Image ?? '') && {
       entryPoints: readEntryPoints(getPath(raw, 'Spec', 'TaskTemplate', 'ContainerSpec')),
     }),

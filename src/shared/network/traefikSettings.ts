@@ -1,0 +1,63 @@
+// Reads the facts that the route checks need from a service spec.
+import { isTraefik } from '../apps/proxyService.ts'
+import { getConfigPaths, parseTraefikArgs, parseTraefikEnv } from '../apps/traefikOptions.ts'
+import type { Service, TraefikSettings } from '../model/service.ts'
+import { getPath, listOf, recordOf, textOf, type Json } from '../util/json.ts'
+import { parseBoolean } from './traefikDefinitions.ts'
+
+export function readRouteFacts(spec: Json): Pick<Service, 'traefik' | 'hasContainerRouters'> {
+  const container = recordOf(getPath(spec, 'TaskTemplate', 'ContainerSpec'))
+  const traefik = isTraefik(textOf(container['Image'])) ? readSettings(container) : null
+  const labels = recordOf(container['Labels'])
+  const hasContainerRouters =
+    parseBoolean(textOf(labels['traefik.enable'])) !== false &&
+    Object.keys(labels).some((key) => /^traefik\.\w+\.routers\./i.test(key))
+  return { ...(traefik !== null && { traefik }), ...(hasContainerRouters && { hasContainerRouters }) }
+}
+
+/** Returns null if Traefik may read a configuration file, because it then ignores its arguments. */
+export function readTraefikOptions(container: Json): ReadonlyMap<string, string> | null {
+  const args = parseTraefikArgs(argsOf(container))
+  const options = args.size > 0 ? args : parseTraefikEnv(listOf(container['Env']).map(textOf))
+  return options.has('configfile') || mayMountConfigFile(container) ? null : options
+}
+
+const argsOf = (container: Json): string[] =>
+  [...listOf(container['Command']), ...listOf(container['Args'])].map(textOf)
+
+function mayMountConfigFile(container: Json): boolean {
+  const toAbsolute = (path: string): string => `/${path.replace(/^\.?\//, '')}/`.replace(/\/\/$/, '/')
+  const fileName = (each: unknown): string => textOf(getPath(each, 'File', 'Name'))
+  const targets = [
+    ...listOf(container['Mounts']).map((mount) => textOf(getPath(mount, 'Target'))),
+    ...listOf(container['Configs']).map(fileName),
+    ...listOf(container['Secrets']).map(fileName),
+  ].map(toAbsolute)
+  return getConfigPaths([], [])
+    .map((path) => toAbsolute(path.replace(/^\./, () => textOf(container['Dir']))))
+    .some((path) => targets.some((target) => path.startsWith(target)))
+}
+
+function readSettings(container: Json): TraefikSettings | null {
+  const options = readTraefikOptions(container)
+  if (options === null) return null
+  const keys = [...options.keys()]
+  // Without any provider, the settings must come from elsewhere, such as a script or a file in the image.
+  if (!keys.some((key) => key.startsWith('providers.'))) return null
+  const isOn = (name: string): boolean =>
+    parseBoolean(options.get(name)) ?? keys.some((key) => key.startsWith(`${name}.`))
+  const provider = isOn('providers.swarm') ? 'swarm' : isOn('providers.docker.swarmmode') ? 'docker' : null
+  // Names in arguments keep their case, and labels must match it.
+  const namesInArgs = argsOf(container).flatMap((arg) => /^--?entrypoints\.([^.=]+)/i.exec(arg)?.[1] ?? [])
+  const names =
+    namesInArgs.length > 0 ? namesInArgs : keys.flatMap((key) => /^entrypoints\.([^.]+)/.exec(key)?.[1] ?? [])
+  return {
+    provider,
+    readsContainerLabels: provider !== 'docker' && isOn('providers.docker'),
+    exposedByDefault: parseBoolean(options.get(`providers.${provider}.exposedbydefault`)) ?? true,
+    network: options.get(`providers.${provider}.network`) ?? '',
+    constraints: options.get(`providers.${provider}.constraints`) ?? '',
+    entryPointNames: names.length > 0 ? [...new Set(names)] : ['http'],
+    ruleSyntax: provider === 'docker' || options.get('core.defaultrulesyntax') === 'v2' ? 'v2' : 'v3',
+  }
+}
