@@ -37,7 +37,7 @@ test('the deployment plan offers to remove a published database port', async ({ 
   await stack.plan()
   const warning = demo.page.getByText('blog_db publishes database port 5432.')
   await expect(warning).toBeVisible()
-  await demo.button('Do not publish: db').click()
+  await demo.button('Do not publish: blog_db').click()
   await expect(warning).toBeHidden()
   await expect(demo.button('Deploy blog')).toBeEnabled()
   await expect(demo.page.getByText('5432')).toHaveCount(0)

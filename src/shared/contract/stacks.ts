@@ -1,6 +1,7 @@
 // The API for live stacks and their files, plans and revisions. A stack is the set of services that share a
 // com.docker.stack.namespace label.
 import { z } from 'zod'
+import { serviceEdit } from '../model/serviceEdit.ts'
 import { toSources } from '../access/access.ts'
 import { repositoryCommit } from '../model/app.ts'
 import { service, serviceHealth } from '../model/service.ts'
@@ -12,7 +13,6 @@ import {
   planItem,
   resolveImage,
   serviceDrift,
-  servicePorts,
   stackCheck,
   stackName,
   stackPlan,
@@ -78,11 +78,15 @@ export const stacksContract = {
     }),
     { clusters: 'none', needs: needsVariables, stacks: { about: variablesIn } },
   ),
-  /** Returns a copy of the stack files with the given published ports removed. Nothing is saved. */
-  unpublishPorts: query(z.object({ source: stackSource, ports: servicePorts }), stackSource, {
-    clusters: 'none',
-    stacks: stackIndependent,
-  }),
+  /** Returns a copy of the stack files with a finding's edit applied. Nothing is saved. */
+  editService: query(
+    z.object({ source: stackSource, stack: stackName, service: z.string().max(255), edit: serviceEdit }),
+    stackSource,
+    {
+      clusters: 'none',
+      stacks: stackIndependent,
+    },
+  ),
   /**
    * Compares the files with the running stack without changing anything. The main process keeps the plan for
    * an hour, for use by `stack.deploy`.

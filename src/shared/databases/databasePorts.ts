@@ -10,7 +10,7 @@ type ImageAndLabels = Pick<Service, 'image' | 'labels'>
  * special backup support.
  */
 const OTHER_IMAGES =
-  /(?:^|\/)(?:memcached|keydb|dragonfly|elasticsearch|opensearch|cassandra|clickhouse-server|couchdb|etcd|mssql\/server)(?:[:@][^/]*)?$/
+  /(?:^|\/)(?:memcached|keydb|dragonfly|elasticsearch|opensearch|cassandra|scylla|clickhouse(?:-server)?|couchdb|influxdb|neo4j|arangodb|cockroach|etcd|mssql\/server)(?:[:@][^/]*)?$/
 /** SQL Server, MySQL, PostgreSQL, Redis, Memcached and MongoDB. */
 const STANDARD_PORTS = new Set([1433, 3306, 5432, 6379, 11_211, 27_017])
 

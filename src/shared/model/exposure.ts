@@ -11,6 +11,7 @@ export const exposureFinding = z.object({
   kind: z.enum([
     'dockerTcp',
     'databasePort',
+    'traefikApi',
     'swarmPorts',
     'dockerSocket',
     'unencryptedOverlay',

@@ -197,6 +197,8 @@ export const service = z.object({
   /** Whether the container's labels, as opposed to the service's, define Traefik routers. */
   hasContainerRouters: z.boolean().optional(),
   mountsDockerSocket: z.boolean().optional(),
+  /** The container port on which Traefik serves its API without a login. */
+  openApiPort: z.number().optional(),
   /**
    * The names of environment variables that hold a plain-text password. A variable is listed only if the
    * image can read the password from a secret instead.

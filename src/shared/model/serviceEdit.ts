@@ -11,5 +11,8 @@ export const serviceEdit = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('joinNetwork'), network: text }),
   /** `prefix` is the start of a definition's labels, such as `traefik.http.routers.web`. */
   z.object({ kind: z.literal('renameRoutes'), names: z.array(z.object({ prefix: text, name: text })) }),
+  /** `targets` are container ports. */
+  z.object({ kind: z.literal('unpublish'), targets: z.array(z.number().int()).max(65_535) }),
+  z.object({ kind: z.literal('stopFirst') }),
 ])
 export type ServiceEdit = z.infer<typeof serviceEdit>

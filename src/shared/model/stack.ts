@@ -305,11 +305,10 @@ export type NewObjectName = z.infer<typeof newObjectName>
 /**
  * Selects ports of a service. `service` is its key in the Compose file, and `targets` are container ports.
  */
-export const servicePorts = z.object({
+const servicePorts = z.object({
   service: z.string().max(255),
   targets: z.array(z.number().int().min(1).max(65_535)).max(65_535),
 })
-export type ServicePorts = z.infer<typeof servicePorts>
 
 /** A problem that blocks a deploy, or something the user should know before deploying. */
 export const planFinding = z.object({

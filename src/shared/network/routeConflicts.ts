@@ -70,7 +70,8 @@ function listEntries({ name: service, definitions, routers }: LoadedService): En
     .map((router) => ({ ...router, options: new Map([...router.options, ['service', router.target ?? '']]) }))
   return [...linked, ...definitions.filter(({ section }) => section !== 'routers')].map((definition) => {
     const { protocol, section, name } = definition
-    const rules = users.get(idOf(protocol, section, name))?.map(({ options }) => options.get('rule') ?? '') ?? []
+    const rules =
+      users.get(idOf(protocol, section, name))?.map(({ options }) => options.get('rule') ?? '') ?? []
     return { service, definition, settings: normalize(definition), rules: [...new Set(rules)].sort().join() }
   })
 }

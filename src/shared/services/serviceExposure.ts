@@ -4,10 +4,12 @@ import { isTraefik } from '../apps/proxyService.ts'
 import { DATABASE_PORT_FIX, DATABASE_PORT_RISK, isDatabasePort } from '../databases/databasePorts.ts'
 import type { ExposureFinding } from '../model/exposure.ts'
 import type { Service } from '../model/service.ts'
-import { getPath, listOf, textOf, type Json } from '../util/json.ts'
+import { parseBoolean } from '../network/traefikDefinitions.ts'
+import { readTraefikOptions } from '../network/traefikSettings.ts'
+import { getPath, listOf, recordOf, textOf, type Json } from '../util/json.ts'
 import { readPorts, readSpecPairs } from './serviceSettings.ts'
 
-type ExposureFacts = Pick<Service, 'mountsDockerSocket' | 'plainPasswords'>
+type ExposureFacts = Pick<Service, 'mountsDockerSocket' | 'openApiPort' | 'plainPasswords'>
 export type ExposedService = Pick<Service, 'name' | 'image' | 'labels' | 'ports'> & ExposureFacts
 
 export interface Exposure extends Pick<ExposureFinding, 'kind' | 'serious' | 'title' | 'reason' | 'fix'> {
@@ -29,8 +31,9 @@ const FILE_VARIABLES = new Map([
 /** Matches an official image on Docker Hub or a mirror. Other vendors' images may not read `_FILE` variables. */
 const OFFICIAL_IMAGE = /^(?:[^/.:]*[.:][^/]*\/)?(?:library\/)?(\w+)(?:[:@][^/]*)?$/
 
-export const containsDockerSocket = (source: string): boolean =>
-  /\/docker\.sock$|^(?:\/var)?\/run\/?$/.test(source)
+/** Ignores a read-only mount of `/`, which monitoring agents use without running as root. */
+export const containsDockerSocket = (source: string, isReadOnly: boolean): boolean =>
+  /\/docker\.sock$|^(?:\/var)?\/run\/?$/.test(source) || (source === '/' && !isReadOnly)
 
 export function readExposureFacts(spec: Json): ExposureFacts {
   const container = getPath(spec, 'TaskTemplate', 'ContainerSpec')
@@ -39,12 +42,20 @@ export function readExposureFacts(spec: Json): ExposureFacts {
     readSpecPairs(spec, 'env').some(([name, value]) => name === variable && value !== ''),
   )
   const mountsDockerSocket = listOf(getPath(container, 'Mounts')).some((mount) =>
-    containsDockerSocket(textOf(getPath(mount, 'Source'))),
+    containsDockerSocket(textOf(getPath(mount, 'Source')), getPath(mount, 'ReadOnly') === true),
   )
+  const openApiPort = readOpenApiPort(recordOf(container))
   return {
+    ...(openApiPort !== null && { openApiPort }),
     ...(mountsDockerSocket && { mountsDockerSocket }),
     ...(plainPasswords.length > 0 && { plainPasswords }),
   }
+}
+
+function readOpenApiPort(container: Json): number | null {
+  const options = isTraefik(textOf(container['Image'])) ? readTraefikOptions(container) : null
+  if (parseBoolean(options?.get('api.insecure')) !== true) return null
+  return Number(/:(\d+)(?:\/tcp)?$/.exec(options?.get('entrypoints.traefik.address') ?? '')?.[1] ?? 8080)
 }
 
 /** Builds the input for the checks from a spec, so that a service can be checked before it is deployed. */
@@ -57,7 +68,33 @@ export const toExposedService = (name: string, spec: Json): ExposedService => ({
 })
 
 export const findServiceExposures = (service: ExposedService): Exposure[] =>
-  [findDatabasePorts, findDockerSocket, findPlainPasswords].flatMap((find) => find(service) ?? [])
+  [findDatabasePorts, findOpenApi, findDockerSocket, findPlainPasswords].flatMap(
+    (find) => find(service) ?? [],
+  )
+
+/** Returns the container ports that must not be published. Empty if that is not the fix for this kind. */
+export const listExposedTargets = (service: ExposedService, kind: Exposure['kind']): number[] =>
+  service.ports
+    .map(({ target }) => target)
+    .filter((target) =>
+      kind === 'databasePort'
+        ? isDatabasePort(service, target)
+        : kind === 'traefikApi' && target === service.openApiPort,
+    )
+
+function findOpenApi({ name, ports, openApiPort }: ExposedService): Exposure | null {
+  const port = ports.find(({ target, protocol }) => target === openApiPort && protocol === 'tcp')
+  if (port === undefined) return null
+  return {
+    kind: 'traefikApi',
+    serious: true,
+    title: `${name} serves Traefik’s API without a login on port ${port.published ?? port.target}`,
+    reason:
+      'Anyone who can reach a node can read all routes, including the password hashes for basic authentication.',
+    fix: 'Do not publish the port, or remove the option api.insecure.',
+    subjects: [`${port.published}:${port.target} ${port.mode}`],
+  }
+}
 
 function findDatabasePorts(service: ExposedService): Exposure | null {
   const ports = service.ports.filter(({ target }) => isDatabasePort(service, target))
@@ -96,7 +133,7 @@ function findDockerSocket({
       'Anyone who takes over this service has root access to its node. If that node is a manager, they control the whole swarm. A read-only mount does not prevent this.',
     fix: isProxy
       ? 'Traefik reads its routes from Docker. Keep Traefik up to date, or connect it to Docker through a read-only socket proxy.'
-      : 'Remove the Docker socket mount. Alternatively, remove the service’s published ports and domains, and access the service through SSH.',
+      : 'Remove the mount that contains the Docker socket. Alternatively, remove the service’s published ports and domains, and access the service through SSH.',
     subjects: [...ports.map(({ target }) => String(target)), ...(isRouted ? ['route'] : [])],
   }
 }

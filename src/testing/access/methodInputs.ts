@@ -157,8 +157,13 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       get: [target],
       check: withVariables,
       adapt: withVariables,
-      unpublishPorts: [
-        { source: { ...app.plainSource, variablesOf: revision }, ports: { service: 'web', targets: [80] } },
+      editService: [
+        {
+          source: { ...app.plainSource, variablesOf: revision },
+          stack: 'shop',
+          service: 'shop_web',
+          edit: { kind: 'stopFirst' },
+        },
       ],
       plan: [...withVariables, { ...target, source: readsHostFolder }],
       planRevision: [{ ...target, revision }],

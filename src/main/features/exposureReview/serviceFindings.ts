@@ -1,8 +1,7 @@
-// Builds the security findings for running services. A finding about a published database port includes an
+// Builds the security findings for running services. A finding about a published port includes an
 // action that unpublishes the port.
-import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { findServiceExposures } from '../../../shared/services/serviceExposure.ts'
+import { findServiceExposures, listExposedTargets } from '../../../shared/services/serviceExposure.ts'
 import { readPorts } from '../../../shared/services/serviceSettings.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -23,18 +22,22 @@ export async function findInServices(
   signal: AbortSignal,
 ): Promise<Finding[]> {
   const found = [...services].flatMap((service) =>
-    findServiceExposures(service).map((exposure) => ({ service, exposure })),
+    findServiceExposures(service).map((exposure) => ({
+      service,
+      exposure,
+      targets: listExposedTargets(service, exposure.kind),
+    })),
   )
-  await forEachConcurrent(found, MAX_CONCURRENT_REQUESTS, async ({ service, exposure }) => {
-    if (exposure.kind !== 'databasePort' || actionCache.has(service)) return
+  await forEachConcurrent(found, MAX_CONCURRENT_REQUESTS, async ({ service, targets }) => {
+    if (targets.length === 0 || actionCache.has(service)) return
     // If the spec cannot be read, the open port is still reported, but without the action that unpublishes it.
-    const action = await createUnpublishAction(service, engine, signal).catch(() => null)
+    const action = await createUnpublishAction(service, targets, engine, signal).catch(() => null)
     if (action !== null) actionCache.set(service, action)
   })
-  return found.map(({ service, exposure }) =>
+  return found.map(({ service, exposure, targets }) =>
     Object.assign(exposure, {
       id: `${exposure.kind}:${service.id}`,
-      action: exposure.kind === 'databasePort' ? (actionCache.get(service) ?? null) : null,
+      action: targets.length > 0 ? (actionCache.get(service) ?? null) : null,
       service: { id: service.id, name: service.name },
       nodes: [],
     }),
@@ -47,12 +50,13 @@ export async function findInServices(
  */
 async function createUnpublishAction(
   service: Service,
+  targets: readonly number[],
   engine: Engine,
   signal: AbortSignal,
 ): Promise<Finding['action']> {
   const raw = await requestJson(engine, { path: `/services/${service.id}`, about: service.name }, signal)
   const from = readPorts(recordOf(getPath(raw, 'Spec')))
-  const to = from.filter(({ target }) => !isDatabasePort(service, target))
+  const to = from.filter(({ target }) => !targets.includes(target))
   return {
     label: 'Do not publish…',
     action: {

@@ -149,9 +149,7 @@ test.each<[string, Json, Record<string, Json>]>([
 
 test('reads a Traefik that is deployed with the service, on a new network', () => {
   const proxy = spec({}, { Image: 'traefik:v3.7', Args: ARGS }, ['new'])
-  expect(
-    check({ proxy, web: routed({}, ['new']), api: routed(MISTAKES, ['new']) }, {}),
-  ).toMatchObject([
+  expect(check({ proxy, web: routed({}, ['new']), api: routed(MISTAKES, ['new']) }, {})).toMatchObject([
     { item: 'api', code: 'plan.routeNotEnabled' },
     { item: 'api', code: 'plan.routeEntryPointUnknown' },
   ])

@@ -254,7 +254,7 @@ export function createPreview(
       ...describeExposure({
         ...draft,
         mountsDockerSocket: draft.mounts.some(
-          (mount) => mount.type === 'bind' && containsDockerSocket(mount.source),
+          (mount) => mount.type === 'bind' && containsDockerSocket(mount.source, mount.readOnly),
         ),
       }),
       ...checkNetworks(draft, state),

@@ -9,12 +9,9 @@ import { readStackFolder } from './files/readStackFolder.ts'
 import type { RevisionStores } from './inheritedVariables.ts'
 import { withVisibleVariables } from './viewerSource.ts'
 import type { ShareProfiles } from '../storage/index.ts'
-import { unpublishPorts } from './checkServiceExposure.ts'
+import { applyServiceEdit } from './applyServiceEdit.ts'
 
-export type StackFileHandlers = Pick<
-  Handlers['stacks'],
-  'adapt' | 'unpublishPorts' | 'readFolder' | 'readGit'
->
+export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'editService' | 'readFolder' | 'readGit'>
 
 export function stackFileHandlers(
   git: GitDeps,
@@ -26,7 +23,7 @@ export function stackFileHandlers(
       const env = redactEnv(withVisibleVariables(source, stacks, caller).env, source.env)
       return adaptStack(source, stack, choices, env, shares.list(), nodes, managers)
     },
-    unpublishPorts: async ({ source, ports }) => unpublishPorts(source, ports),
+    editService: async ({ source, stack, service, edit }) => applyServiceEdit(source, stack, service, edit),
     readFolder: ({ path }, { signal }) => readStackFolder(path, signal),
     readGit: async (location, { signal }) => (await readRepository(location, git, signal)).source,
   }

@@ -13,6 +13,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { findDeclaration } from './findDeclaration.ts'
+import { createFindingLocator } from './locateFinding.ts'
 import { maskItems, findSecretValues } from './maskVariables.ts'
 import { assertNoLostVariables, type LostVariables } from './inheritedVariables.ts'
 import type { PendingPlan } from './pendingPlans.ts'
@@ -119,7 +120,9 @@ export async function planSource(
     plan: {
       ...pending.plan,
       items: maskItems(findSecretValues([source, ...previousSources]), pending.plan.items),
-      findings: pending.plan.findings.map((each) => ({ ...each, place: locate(each) })),
+      findings: pending.plan.findings
+        .map(createFindingLocator(request.source, request.stack))
+        .map((each) => ({ ...each, place: locate(each) })),
     },
   }
   stacks.plans.add(result)

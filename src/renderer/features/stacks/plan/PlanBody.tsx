@@ -34,6 +34,7 @@ export function PlanBody({ plan, onShow, files }: PlanBodyProps) {
             <PlanFindings
               findings={plan.findings}
               files={files}
+              stack={plan.stack}
               {...(onShow === undefined ? {} : { onShow })}
             />
           </div>

@@ -11,7 +11,7 @@ import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
-import { UnpublishPortsButton } from './UnpublishPortsButton.tsx'
+import { EditServiceButton } from './EditServiceButton.tsx'
 import { setDnsrr } from '../../../../shared/compose/setDnsrr.ts'
 import classes from './Plan.module.css'
 
@@ -20,6 +20,7 @@ export interface PlanFindingsProps {
   /** Opens the editor at a problem's location. Omit this prop if the files cannot be edited. */
   readonly onShow?: (place: ComposeLocation) => void
   readonly files?: EditableFiles | undefined
+  readonly stack?: string
 }
 
 const severityOrder: readonly PlanFinding['severity'][] = ['error', 'warning', 'note']
@@ -30,7 +31,7 @@ export const severityStatus: Readonly<Record<PlanFinding['severity'], Status>> =
 }
 const severityLabels = { error: 'Error', warning: 'Warning', note: 'Note' } as const
 
-export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
+export function PlanFindings({ findings, onShow, files, stack = '' }: PlanFindingsProps) {
   const sorted = [...findings].sort(
     (a, b) => severityOrder.indexOf(a.severity) - severityOrder.indexOf(b.severity),
   )
@@ -52,8 +53,14 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
                   {finding.place.file}, line {finding.place.line}
                 </p>
               )}
-              {finding.unpublish !== undefined && files !== undefined && (
-                <UnpublishPortsButton key={finding.item} files={files} ports={finding.unpublish} />
+              {finding.edit !== undefined && finding.item !== null && files !== undefined && (
+                <EditServiceButton
+                  key={finding.message}
+                  files={files}
+                  stack={stack}
+                  service={finding.item}
+                  edit={finding.edit}
+                />
               )}
               {finding.dnsrrServices !== undefined && files !== undefined && (
                 <DnsrrButton files={files} services={finding.dnsrrServices} />
