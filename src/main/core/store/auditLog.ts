@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { auditEntry, type AuditEntry } from '../../../shared/model/audit.ts'
 import type { Log } from '../deps.ts'
 import { withStoreErrors } from './database.ts'
+import { createInstanceId, hasInstanceExited } from './processInstance.ts'
 
 export interface AuditLog {
   /**
@@ -24,7 +25,7 @@ export interface AuditLog {
    * on the same target has finished.
    */
   failed(connectionId: string, since: string): AuditEntry[]
-  /** Marks all `running` entries as `detached`. Called at startup, to close out actions that were interrupted. */
+  /** Marks the `running` entries of processes that have exited as `detached`. Called at startup. */
   detachInterrupted(): void
 }
 
@@ -50,8 +51,11 @@ const row = z
   }))
   .pipe(auditEntry)
 
+const runningRow = z.object({ id: z.number(), at: z.string(), program: z.string().nullable() })
+
 /** Reads throw AppError `store.failed` on SQLite errors. */
 export function auditLog(database: DatabaseSync, log: Log): AuditLog {
+  const instanceId = createInstanceId()
   const write = (subject: string, work: () => number): number => {
     try {
       return work()
@@ -66,8 +70,8 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
         const { lastInsertRowid } = database
           .prepare(
             `INSERT INTO audit
-               (at, connection_id, connection_name, who, via, what, target, text, command, outcome, detail)
-             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+               (at, connection_id, connection_name, who, via, what, target, text, command, outcome, detail, program)
+             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
           )
           .run(
             new Date().toISOString(),
@@ -81,6 +85,7 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
             entry.command,
             entry.outcome,
             entry.detail,
+            instanceId,
           )
         return Number(lastInsertRowid)
       }),
@@ -125,12 +130,16 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
       ),
     detachInterrupted: () =>
       withStoreErrors('write the audit log', () => {
-        database
-          .prepare(
-            `UPDATE audit SET outcome = 'detached', detail = 'Swarmdeck exited before the action finished'
-             WHERE outcome = 'running'`,
-          )
-          .run()
+        const detach = database.prepare(
+          `UPDATE audit SET outcome = 'detached', detail = 'Swarmdeck exited before the action finished'
+           WHERE id = ? AND outcome = 'running'`,
+        )
+        for (const each of database
+          .prepare(`SELECT id, at, program FROM audit WHERE outcome = 'running'`)
+          .all()) {
+          const { id, at, program } = runningRow.parse(each)
+          if (program === null || hasInstanceExited({ program, at }, instanceId)) detach.run(id)
+        }
       }),
   }
 }

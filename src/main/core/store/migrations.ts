@@ -354,6 +354,10 @@ const steps: readonly string[] = [
   DROP TABLE cluster_alerts;
   CREATE INDEX alerts_of_a_cluster ON alerts (connection_id, ended_at);
   `,
+  // Records which process runs an action, so that other processes can tell whether it was interrupted.
+  `
+  ALTER TABLE audit ADD COLUMN program TEXT;
+  `,
 ]
 
 /** The version this release writes. */

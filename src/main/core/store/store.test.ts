@@ -194,20 +194,21 @@ test('rejects a corrupt database without modifying it', async () => {
   expect(readFileSync(path).equals(before)).toBe(true)
 })
 
+const entry = {
+  connectionId: 'a',
+  connectionName: 'prod',
+  who: 'ana',
+  via: 'desktop',
+  what: 'service.scale',
+  target: 'web',
+  text: 'scale to 5 replicas',
+  command: 'docker service scale web=5',
+  outcome: 'running',
+  detail: '',
+} as const
+
 test('the audit log lists entries newest first, with filtering and paging', async () => {
   const store = await open()
-  const entry = {
-    connectionId: 'a',
-    connectionName: 'prod',
-    who: 'ana',
-    via: 'desktop',
-    what: 'service.scale',
-    target: 'web',
-    text: 'scale to 5 replicas',
-    command: 'docker service scale web=5',
-    outcome: 'running',
-    detail: '',
-  } as const
   const first = store.audit.add(entry)
   const second = store.audit.add({ ...entry, connectionId: 'b' })
   const third = store.audit.add(entry)
@@ -217,10 +218,23 @@ test('the audit log lists entries newest first, with filtering and paging', asyn
     { id: first, outcome: 'converged', detail: 'converged' },
   ])
   store.close()
+})
 
-  const again = await open()
-  expect(again.audit.list({ limit: 1 })).toMatchObject([{ id: third, outcome: 'detached' }])
-  again.close()
+test('at startup, detaches the running audit entries of exited processes only', async () => {
+  const first = await open()
+  const setProgram = first.database.prepare('UPDATE audit SET program = ? WHERE id = ?')
+  first.audit.add({ ...entry, target: 'exited' })
+  setProgram.run(null, first.audit.add({ ...entry, target: 'older release' }))
+  setProgram.run(`${process.ppid} other`, first.audit.add({ ...entry, target: 'alive' }))
+  first.close()
+
+  const second = await open()
+  expect(second.audit.list({ limit: 10 })).toMatchObject([
+    { target: 'alive', outcome: 'running' },
+    { target: 'older release', outcome: 'detached' },
+    { target: 'exited', outcome: 'detached' },
+  ])
+  second.close()
 })
 
 test('can be shared by two processes, with a busy timeout for writers', async () => {
