@@ -91,7 +91,7 @@ export type RouteState = (typeof letters)[keyof typeof letters]
 
 /** `row` is the index of the sending node, and `column` is the index of the receiving node. */
 export function getRouteState(
-  { ways, nodes }: NetworkTest,
+  { ways, nodes }: Pick<NetworkTest, 'ways' | 'nodes'>,
   port: ReachPort,
   row: number,
   column: number,
@@ -113,5 +113,7 @@ export function countDirections(test: Pick<NetworkTest, 'ways' | 'broken'>): {
   let tried = 0
   for (let index = 0; index < longest; index += 1)
     if (lines.some((line) => line.charAt(index) === 'o' || line.charAt(index) === 'x')) tried += 1
-  return { tried, broken: new Set(test.broken.map(({ from, to }) => `${from} ${to}`)).size }
+  const broken = new Set(test.broken.map(({ from, to }) => `${from} ${to}`)).size
+  // A direction stays broken if its latest result is unclear.
+  return { tried: Math.max(tried, broken), broken }
 }

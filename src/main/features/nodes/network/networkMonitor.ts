@@ -21,7 +21,7 @@ import { pollChanges } from '../../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
 import type { StoredNetworkState, NetworkTestStore } from './networkTestStore.ts'
 import { runDemoNetworkTest } from './demoNetworkTest.ts'
-import { runNetworkTest, type NetworkTestOptions } from './runNetworkTest.ts'
+import { runNetworkTest, selectInconclusive, type NetworkTestOptions } from './runNetworkTest.ts'
 
 export interface NetworkMonitorDeps {
   readonly store: NetworkTestStore
@@ -224,11 +224,12 @@ export class NetworkMonitor {
 
 /**
  * Returns how soon broken routes should be tested again, or Infinity if there are none. A route is ignored
- * if one of its nodes could not take part in the last test.
+ * if the last test had no clear result for it.
  */
 function getRetestDelayMs(latest: NetworkTest | null): number {
-  const untestedIds = new Set(latest?.nodes.flatMap(({ id, untested }) => (untested === '' ? [] : [id])))
-  const broken = latest?.broken.filter(({ from, to }) => !untestedIds.has(from) && !untestedIds.has(to)) ?? []
+  if (latest === null) return Infinity
+  const inconclusive = new Set(selectInconclusive(latest, latest.broken))
+  const broken = latest.broken.filter((route) => !inconclusive.has(route))
   if (broken.some(({ tests }) => tests < CONFIRM_AFTER_TESTS)) return CONFIRM_DELAY_MS
   return broken.length > 0 ? BROKEN_INTERVAL_MS : Infinity
 }

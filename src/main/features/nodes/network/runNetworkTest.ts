@@ -76,7 +76,7 @@ export async function runNetworkTest(options: NetworkTestOptions, signal: AbortS
     )
     const results = new Map([...ports.results, ...esp.results])
     const causes = new Map([...ports.causes, ...esp.causes])
-    return {
+    const test = {
       at: new Date().toISOString(),
       tookMs: Math.round(performance.now() - startedAt),
       probes: [...results.values()].reduce((sum, { sent }) => sum + sent, 0),
@@ -88,8 +88,8 @@ export async function runNetworkTest(options: NetworkTestOptions, signal: AbortS
         untested: untested.get(id) ?? '',
       })),
       ...buildMatrices(options, results, previous),
-      broken: listBrokenRoutes(options, causes, results, untested),
     }
+    return { ...test, broken: listBrokenRoutes(test, previous, causes, results) }
   } finally {
     controller.abort(new Error('The network test has ended.'))
   }
@@ -197,10 +197,10 @@ function buildMatrices(
 }
 
 function listBrokenRoutes(
-  { nodes, previous }: NetworkTestOptions,
+  test: Pick<NetworkTest, 'nodes' | 'ways'>,
+  previous: NetworkTest | null,
   causes: ReadonlyMap<NamedRoute, PacketLossCause>,
   results: ReadonlyMap<NamedRoute, ProbeResult>,
-  untested: ReadonlyMap<string, string>,
 ): BrokenRoute[] {
   const previouslyBroken = new Map(
     previous?.broken.map((each) => [keyOf(each.from, each.to, each.port), each]),
@@ -228,13 +228,30 @@ function listBrokenRoutes(
       },
     ]
   })
-  // If a route was broken last time and one of its nodes could not be tested now, keep reporting it as
-  // broken.
-  const isInSwarm = (id: string): boolean => nodes.some((node) => node.id === id)
-  const untestedBroken = [...previouslyBroken.values()].filter(
-    ({ from, to }) => isInSwarm(from) && isInSwarm(to) && (untested.has(from) || untested.has(to)),
-  )
-  return [...currentlyBroken, ...untestedBroken].toSorted((one, other) =>
+  const notRetested = selectInconclusive(test, previous?.broken ?? [])
+  return [...currentlyBroken, ...notRetested].toSorted((one, other) =>
     keyOf(one.from, one.to, one.port).localeCompare(keyOf(other.from, other.to, other.port)),
   )
+}
+
+/**
+ * Selects the routes that the swarm still needs, but for which the test has no clear result. Such a route stays
+ * broken until a test shows that it works.
+ */
+export function selectInconclusive(
+  test: Pick<NetworkTest, 'nodes' | 'ways'>,
+  routes: readonly BrokenRoute[],
+): BrokenRoute[] {
+  const indexes = new Map(test.nodes.map(({ id }, index) => [id, index]))
+  return routes.filter(({ from, to, port }) => {
+    const [row = -1, column = -1] = [indexes.get(from), indexes.get(to)]
+    const [sender, receiver] = [test.nodes[row], test.nodes[column]]
+    if (sender === undefined || receiver === undefined || (port === 'manage' && !receiver.manager))
+      return false
+    return (
+      sender.untested !== '' ||
+      receiver.untested !== '' ||
+      getRouteState(test, port, row, column) === 'unknown'
+    )
+  })
 }
