@@ -253,6 +253,18 @@ describe('an external network share that exists on only some nodes', () => {
     expect(findingsFor(volumeOn('media', nfs, 'node1', 'node2', 'node10'))).toEqual([])
   })
 
+  it('causes a warning if the volume binds a folder', () => {
+    const bind = { driver: 'local', type: 'none', o: 'bind', device: '/srv/media' }
+    const [finding] = findingsFor(volumeOn('media', bind, 'node1'))
+    expect(finding).toMatchObject({
+      code: 'plan.shareMissing',
+      message: expect.stringContaining('bind mount of /srv/media on node1, but not on node2'),
+      hint: expect.stringContaining('node.hostname == node1'),
+    })
+    expect(finding?.newVolume).toBeUndefined()
+    expect(findingsFor(volumeOn('media', bind, 'node1', 'node2', 'node10'))).toEqual([])
+  })
+
   it('causes a warning if the other nodes could not be checked', () => {
     const onlyNode1 = new Map([...volumeOn('media', nfs, 'node1')].slice(0, 1))
     expect(findingsFor(onlyNode1)).toMatchObject([{ code: 'plan.shareMissing' }])

@@ -142,7 +142,7 @@ function planVolume(
       verb: isCreated ? 'create' : 'leave',
       fields,
       fieldCount: asked === null ? 0 : Object.keys(asked).length,
-      note: share === undefined ? describeLocations(locations, isCreated, kind) : shareNote(locations),
+      note: share === undefined ? describeLocations(locations, isCreated, kind) : shareNote(share, locations),
       volume: { asked: asked === null ? null : { ...asked }, nodes: locations },
     },
     findings: [
@@ -249,19 +249,24 @@ function findOptionMismatch(name: string, locations: readonly VolumeLocation[]):
   ]
 }
 
-const isShare = ({ options }: VolumeLocation): boolean =>
-  ['nfs', 'cifs'].includes(volumeKind(options['driver'] ?? 'local', options))
+const kindOf = ({ options }: VolumeLocation): string => volumeKind(options['driver'] ?? 'local', options)
 
-function shareNote(locations: readonly VolumeLocation[]): string {
+/** Whether the data is outside Docker's own folder: on a network share, or in a folder that the volume binds. */
+const isShare = (location: VolumeLocation): boolean => ['nfs', 'cifs', 'bind'].includes(kindOf(location))
+
+const describeShare = (location: VolumeLocation): string =>
+  kindOf(location) === 'bind' ? `bind mount of ${location.options['device']}` : 'network share'
+
+function shareNote(share: VolumeLocation, locations: readonly VolumeLocation[]): string {
   const names = (subset: readonly VolumeLocation[]): string =>
     formatList(subset.map(({ hostname }) => hostname))
   const absent = locations.filter(({ state }) => state === 'absent')
   const rest = absent.length === 0 ? '' : `; a task on ${names(absent)} will get an empty local volume`
-  return `Set up as a network share on ${names(locations.filter(isShare))}${rest}`
+  return `Set up as a ${describeShare(share)} on ${names(locations.filter(isShare))}${rest}`
 }
 
 /**
- * Warns if an external volume is a network share but is missing on some nodes. Docker would create an
+ * Warns if an external volume is a network share or a bind mount, but is missing on some nodes. Docker would create an
  * empty local volume on those nodes.
  */
 function findMissingShare(
@@ -285,17 +290,21 @@ function findMissingShare(
   if (nodesWithoutShare.length + uncheckedNodes.length === 0) return []
   const names = (subset: readonly SwarmNode[]): string => formatList(subset.map(({ hostname }) => hostname))
   const { driver = 'local', ...options } = share.options
-  // Do not offer to create a volume that needs a password, because only the masked password is available.
-  const canCreate = absent.length > 0 && extractPasswords(options).length === 0
+  // Do not offer to create a volume that needs a password, because only the masked password is available. A
+  // bound folder may be missing on the other nodes, or may hold other data there.
+  const isBind = kindOf(share) === 'bind'
+  const canCreate = !isBind && absent.length > 0 && extractPasswords(options).length === 0
   return [
     {
       severity: 'warning',
       code: 'plan.shareMissing',
       message:
         nodesWithoutShare.length === 0
-          ? `Swarmdeck could not check whether the external volume ${name} exists on ${names(uncheckedNodes)}. If the volume is missing, ${formatList(services)} will get an empty local volume instead of the network share that ${share.hostname} uses.`
-          : `The external volume ${name} is set up as a network share on ${share.hostname}, but not on ${names(nodesWithoutShare)}. There, ${formatList(services)} will get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
-      hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Go to Storage and create the volume on those nodes, or declare the volume with driver_opts in the Compose file.`,
+          ? `Swarmdeck could not check whether the external volume ${name} exists on ${names(uncheckedNodes)}. If the volume is missing, ${formatList(services)} will get an empty local volume instead of the ${describeShare(share)} that ${share.hostname} uses.`
+          : `The external volume ${name} is set up as a ${describeShare(share)} on ${share.hostname}, but not on ${names(nodesWithoutShare)}. There, ${formatList(services)} will get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
+      hint: isBind
+        ? `Add the constraint node.hostname == ${share.hostname}. If all nodes mount the same data at that path, declare the volume with driver_opts instead.`
+        : `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Create the volume on those nodes, or declare the volume with driver_opts in the Compose file.`,
       item: name,
       kind: 'volume',
       place: null,
