@@ -107,7 +107,7 @@ test(
       await page.getByRole('option', { name: /^node1/ }).click()
       await expect(dialog.button('Restore')).toBeEnabled(slow)
       await dialog.confirm('Restore')
-      await screen.operations.expectDone('Restoring node2’s data on another node', slow.timeout)
+      await screen.operations.expectDone('Restoring everything from node2', slow.timeout)
       expect(await readChecksum('node1')).toBe(checksum)
     })
   },

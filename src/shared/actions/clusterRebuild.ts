@@ -34,11 +34,7 @@ export const rebuildCluster = describeAction(
     verb: () => 'Restore',
     labels: ({ scope }) =>
       scope.kind === 'node'
-        ? labelsFor('node')(
-            scope.node,
-            `Restoring ${scope.node}’s data on another node`,
-            'restore on another node',
-          )
+        ? labelsFor('node')(scope.node, `Restoring everything from ${scope.node}`, 'restore on another node')
         : scope.kind === 'stack'
           ? labelsFor('stack')(
               scope.stack,

@@ -75,6 +75,10 @@ it('merges consecutive exits into one event, with the runtime of the last task',
     'failed 3 times in 2 min, last: exited with code 137 (killed) after 43 s on node1',
     'exited with code 137 (killed) after 43 s on node1',
   ])
+  expect(store.list('swarm', { limit: 10 })[0]?.attributes).toMatchObject({
+    summary: 'failed 3 times in 2 min',
+    last: 'exited with code 137 (killed) after 43 s on node1',
+  })
 })
 
 it('converts times to the local clock', () => {

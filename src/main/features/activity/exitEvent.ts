@@ -16,7 +16,7 @@ export function toExitEvent(exit: Exit, { service, at, node, series }: ExitEvent
   const times = Number(series?.attributes['times'] ?? 0) + 1
   const since = series?.attributes['since'] ?? new Date(at).toISOString()
   const description = describeExit(exit, node)
-  const prefix = `failed ${times} times in ${formatDuration(at - Date.parse(since))}, last: `
+  const summary = `failed ${times} times in ${formatDuration(at - Date.parse(since))}`
   return {
     id: series?.id ?? `exit-${exit.taskId}`,
     at: new Date(at).toISOString(),
@@ -24,9 +24,14 @@ export function toExitEvent(exit: Exit, { service, at, node, series }: ExitEvent
     action: 'exit',
     actorId: service.id,
     actorName: service.name,
-    text: times === 1 ? description : `${prefix}${description}`,
+    text: times === 1 ? description : `${summary}, last: ${description}`,
     tone: 'bad',
-    attributes: { since, times: String(times), task: exit.name },
+    attributes: {
+      since,
+      times: String(times),
+      task: exit.name,
+      ...(times > 1 && { summary, last: description }),
+    },
   }
 }
 

@@ -25,8 +25,6 @@ import {
  */
 export type RequiredAccess = Role | 'cluster'
 
-export const READ_ONLY_REASON = 'This connection is read-only'
-
 export function getRequiredAccess(actions: readonly ActionInput[]): RequiredAccess {
   const role = highestRole(actions.map(getRequiredRole))
   return role === 'operator' && getAffectedResources(actions) === null ? 'cluster' : role
@@ -66,6 +64,15 @@ export function useBlockedWithoutSwarm(): string | null {
   return transport.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
+/** Like `useDisabledReason`, for tests that change nothing and so are allowed on read-only connections. */
+export function useTestBlock(): string | null {
+  const transport = useTransportStatus()
+  const reason = useClusterSelect((state) =>
+    getBlockedReason({ ...state, connection: { ...state.connection, readOnly: false } }),
+  )
+  return transport.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
+}
+
 /** Like `useDisabledReason`, but takes a connection ID, because dialogs are rendered outside of ClusterContext. */
 export function useDialogBlock(connectionId: string, actions: readonly ActionInput[]): string | null {
   const transport = useTransportStatus()
@@ -101,7 +108,7 @@ export function getBlockedReason(
   if (connection.role !== undefined && !hasRequiredRole(connection.role, role))
     return formatRequiredRole(role)
   if (requiredAccess === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
-  if (connection.readOnly) return READ_ONLY_REASON
+  if (connection.readOnly) return 'This connection is read-only'
   switch (link.state) {
     case 'connected':
       return problem === null ? null : problem.message

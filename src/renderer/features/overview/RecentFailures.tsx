@@ -45,11 +45,11 @@ export function RecentFailures({ state, events }: RecentFailuresProps) {
       {items.length > 0 && (
         <ul className={classes.list} {...handlers}>
           {items.slice(0, MAX_ROWS).map(({ event, isResolved }) => {
-            const { type, actorId, actorName, text, at } = event
+            const { type, actorId, actorName, text, at, attributes } = event
             const isNode = type === 'node'
             const exists = (isNode ? nodesById : servicesById).has(actorId)
-            // The text for repeated failures has the form "<count>, last: <exit>". Show the parts on two lines.
-            const [headline = text, last] = text.split(', last: ')
+            // Only repeated failures have these attributes.
+            const { summary: headline = text, last } = type === 'task' ? attributes : {}
             const name = actorName || nodesById.get(actorId)?.hostname || actorId
             return (
               <li key={actorId} className={classes.item} data-solved={isResolved || undefined}>

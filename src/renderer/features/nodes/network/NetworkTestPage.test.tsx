@@ -4,6 +4,7 @@ import { expect, it } from 'vitest'
 import type { BrokenRoute, NetworkState, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import { sampleOperation } from '../../../../testing/shared/samples.ts'
 import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
+import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import { NetworkTestPage } from './NetworkTestPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'
@@ -91,4 +92,15 @@ it('shows no details panel for a healthy network until a cell is clicked', async
 it('shows an empty state before the first test', async () => {
   renderPage({})
   expect(await screen.findByRole('heading', { name: 'Not tested yet' })).toBeVisible()
+})
+
+it('can test a read-only connection, but only while it is connected', async () => {
+  const { setSnapshot } = renderPage({ latest: test })
+  setSnapshot({ connection: connection({ readOnly: true }) })
+  expect(await screen.findByRole('button', { name: 'Test again' })).not.toHaveAttribute(
+    'aria-disabled',
+    'true',
+  )
+  setSnapshot({ connection: connection({ readOnly: true }), link: { state: 'idle' } })
+  expect(screen.getByRole('button', { name: 'Test again' })).toHaveAttribute('aria-disabled', 'true')
 })

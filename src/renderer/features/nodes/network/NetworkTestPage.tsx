@@ -22,7 +22,7 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
-import { READ_ONLY_REASON, useDisabledReason } from '../../actions/useDisabledReason.ts'
+import { useTestBlock } from '../../actions/useDisabledReason.ts'
 import { notifyError } from '../../connections/notifyError.ts'
 import { AffectedServices } from './AffectedServices.tsx'
 import { cellsOf, describeRun, pairOf, ports, selectVisibleNodes, summarizeTest } from './networkMatrix.ts'
@@ -64,7 +64,7 @@ export function NetworkTestPage() {
 function Controls({ state: { everyMinutes, latest, running } }: { readonly state: NetworkState }) {
   const client = useClient()
   const connectionId = useConnectionId()
-  const blocked = useDisabledReason()
+  const blocked = useTestBlock()
   const [isRequested, setRequested] = useState(false)
   const test = () => {
     setRequested(true)
@@ -95,8 +95,7 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
           client.nodes.setNetworkInterval({ connectionId, minutes: Number(value) }).catch(notifyError)
         }}
       />
-      {/* The test changes nothing, so it is allowed on read-only connections. */}
-      <DisabledReason reason={blocked === READ_ONLY_REASON ? null : blocked}>
+      <DisabledReason reason={blocked}>
         <Button
           variant="default"
           loading={isRequested || running}
