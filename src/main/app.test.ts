@@ -108,6 +108,18 @@ test('connection names are unique, ignoring case', async () => {
   expect(what).toEqual(['connection.remove', 'connection.update', 'connection.add'])
 })
 
+test('the audit log has the removal of a connection by the time that the list changes', async () => {
+  const { connections, actions } = app.handlers
+  const { id } = await connections.add(draft(), context)
+  let removal: Promise<void> | undefined
+  for await (const list of connections.watch(undefined, context)) {
+    removal ??= connections.remove({ id }, context)
+    if (list.length === 0) break
+  }
+  expect(await actions.audit({ limit: 1 }, context)).toMatchObject([{ what: 'connection.remove' }])
+  await removal
+})
+
 test('an unreachable connection reports the reason and does not affect the others', async () => {
   const { id } = await app.handlers.connections.add(draft(), context)
   await expect(app.handlers.cluster.info({ connectionId: id }, context)).rejects.toMatchObject({

@@ -249,15 +249,18 @@ export class Clusters {
     return this.#describe(saved)
   }
 
-  /** Closes the connection and deletes it along with its secrets. */
-  async remove(id: string): Promise<void> {
+  /**
+   * Closes the connection and deletes it along with its secrets.
+   * @param onDeleted called before any listener can see the removal, so that it can write the audit log
+   */
+  async remove(id: string, onDeleted?: () => void): Promise<void> {
     this.#list.remove(id)
+    onDeleted?.()
     const open = this.#open.get(id)
     this.#open.delete(id)
     this.#disconnected.delete(id)
     if (open !== undefined) this.#trackClose(open.close())
     await Promise.all(this.#closing)
-    // Notify last, so that listeners find the removal in the audit log.
     this.#notifyListeners()
   }
 

@@ -83,9 +83,10 @@ export function connectionsHandlers({
       const removed = clusters.connection(id)
       operations.detachAll(id)
       await terminals.hangUpAll(id)
-      await clusters.remove(id)
+      await clusters.remove(id, () =>
+        recordAudit(caller, 'connection.remove', removed, removed.name, `removed ${removed.address}`),
+      )
       metrics.forget(id)
-      recordAudit(caller, 'connection.remove', removed, removed.name, `removed ${removed.address}`)
     },
     test: (what, { signal }) => clusters.test(what, signal),
     testWithProgress: async function* (draft, { signal }) {

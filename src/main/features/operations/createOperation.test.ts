@@ -15,6 +15,8 @@ const scaleDownFrom = (replicas: number) =>
 test('an undo is offered only if Swarmdeck accepts the previous value', () => {
   expect(operation.parse(scaleDownFrom(3)).undo).toEqual(scaleTo(3))
   expect(operation.parse(scaleDownFrom(1_000_001)).undo).toBeNull()
+  expect(scaleDownFrom(3).log).toHaveLength(1)
+  expect(scaleDownFrom(1_000_001).log.at(-1)?.text).toContain('cannot be undone')
 })
 
 test('the stored action omits the consent to data loss and any rejected values from Docker', () => {

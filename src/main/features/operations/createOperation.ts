@@ -29,6 +29,10 @@ export function createOperation(
   const applied = withoutSecrets(accepted)
   const action = withoutConsent(isValidAction(applied) ? applied : withoutSecrets(requested))
   const detail = next.kind === 'steps' ? 'Started' : 'Accepted by Docker'
+  const canUndo = undo === null || isValidAction(undo)
+  const undoNotes = canUndo
+    ? []
+    : ['This change cannot be undone here, because Swarmdeck does not accept the previous value']
   return {
     id: randomUUID(),
     connectionId,
@@ -44,7 +48,7 @@ export function createOperation(
     error: null,
     startedAt: at,
     endedAt: null,
-    log: [detail, ...warnings].map((text) => ({ at, text })),
-    undo: isValidAction(undo) ? undo : null,
+    log: [detail, ...warnings, ...undoNotes].map((text) => ({ at, text })),
+    undo: canUndo ? undo : null,
   }
 }
