@@ -7,6 +7,7 @@ import type { Engine } from '../docker/engine.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
 import type { SiteGuard } from './siteCheckAfterDeploy.ts'
+import type { CertificateCheck } from './watchRoleChange.ts'
 
 /** Cluster access for multi-step actions. Both methods throw if the cluster is unavailable. */
 export interface StepTools {
@@ -55,6 +56,8 @@ export type FollowPlan =
       readonly nodeId: string
       readonly role: 'manager' | 'worker'
       readonly connected: boolean
+      /** If set, a demotion also waits for the node's worker certificate. */
+      readonly hasWorkerCertificate?: CertificateCheck
     }
   /**
    * Done when every node has a certificate from the new root CA. `round` is the value of the

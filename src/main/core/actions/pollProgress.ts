@@ -6,7 +6,7 @@ import { CONNECTION_TIMEOUT_MS, STALL_TIMEOUT_MS, stallError, unreachableError }
 import { watchCaRotation } from './watchCaRotation.ts'
 import { watchDrain } from './watchDrain.ts'
 import { watchRemoval } from './watchRemoval.ts'
-import { watchRoleChange } from './watchRoleChange.ts'
+import { watchRoleChange, withCertificateWait } from './watchRoleChange.ts'
 import { watchServiceUpdate } from './watchServiceUpdate.ts'
 import { StallTimer, type ProgressPoller, type Nodes, type PollStatus } from './progressPoller.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -115,7 +115,11 @@ function createProgressPoller(plan: PolledPlan, name: string): ProgressPoller {
     case 'nodeDrains':
       return watchDrain(plan.nodeId)
     case 'roleSettles':
-      return watchRoleChange(plan.nodeId, plan.role, plan.connected)
+      return withCertificateWait(
+        watchRoleChange(plan.nodeId, plan.role, plan.connected),
+        name,
+        plan.hasWorkerCertificate,
+      )
     case 'caRotates':
       return watchCaRotation(plan.round, plan.issuerBefore)
     default:

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { watchRoleChange } from './watchRoleChange.ts'
+import { watchRoleChange, withCertificateWait } from './watchRoleChange.ts'
 import type { PollStatus } from './progressPoller.ts'
 
 const never = new AbortController().signal
@@ -60,4 +60,16 @@ test('if a node is promoted while down, the blocked port warning waits until two
   nodeStatus.state = 'ready'
   expect((await after(1)).detail).toBe('node2 is becoming a manager')
   expect((await after(121)).detail).toContain('2377/tcp')
+})
+
+test.each([
+  [false, 'running', 'node2 is waiting for its worker certificate; do not restart it'],
+  [true, 'converged', 'node2 is a worker'],
+  [null, 'converged', 'node2 is a worker. Wait one minute before you restart node2 or Docker on it'],
+])('if the check for a worker certificate returns %s, a demotion is %s', async (result, state, detail) => {
+  fake = await fakeEngine(() => ({
+    body: { ID: 'id2', Spec: { Role: 'worker' }, Description: { Hostname: 'node2' } },
+  }))
+  const poller = withCertificateWait(watchRoleChange('id2', 'worker', false), 'node2', async () => result)
+  expect(await poller.poll(fake.engine, new Map(), never)).toMatchObject({ state, detail })
 })

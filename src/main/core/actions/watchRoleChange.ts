@@ -54,6 +54,37 @@ export function watchRoleChange(nodeId: string, role: Role, isConnectedNode: boo
   }
 }
 
+/** Resolves to null if the certificate cannot be read. */
+export type CertificateCheck = (signal: AbortSignal) => Promise<boolean | null>
+
+/**
+ * Extends a demotion until the node has its worker certificate. If the node restarts any earlier, it rejoins
+ * the Raft cluster and can break the quorum.
+ */
+export function withCertificateWait(
+  poller: ProgressPoller,
+  name: string,
+  hasWorkerCertificate: CertificateCheck | undefined,
+): ProgressPoller {
+  if (hasWorkerCertificate === undefined) return poller
+  return {
+    resume: () => poller.resume(),
+    poll: async (engine, nodes, signal) => {
+      const status = await poller.poll(engine, nodes, signal)
+      if (status.state !== 'converged') return status
+      const isWorker = await hasWorkerCertificate(signal)
+      if (isWorker === null)
+        return finalStatus(
+          'converged',
+          `${status.detail}. Wait one minute before you restart ${name} or Docker on it`,
+        )
+      return isWorker
+        ? status
+        : runningStatus(`${name} is waiting for its worker certificate; do not restart it`)
+    },
+  }
+}
+
 function getRoleStatus(
   { hostname, role, state, manager }: Pick<SwarmNode, 'hostname' | 'role' | 'state' | 'manager'>,
   desired: Role,

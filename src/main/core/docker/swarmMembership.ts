@@ -11,6 +11,7 @@ import { requestJson } from './readRequests.ts'
 import { toJoinError, toLeaveError, toMembershipError, isStillJoining } from './membershipError.ts'
 import { flag, labelMap, list, oneOf, parseRecord, text } from './fieldSchemas.ts'
 import { waitUntil } from '../jobs/waitUntil.ts'
+import { withPort } from '../state/savedSwarmAddresses.ts'
 
 export interface InitOptions {
   /** Address or interface, with or without a port. */
@@ -178,7 +179,7 @@ export async function requestJoin(
     ListenAddr: options.listenAddr ?? DEFAULT_LISTEN_ADDRESS,
     AdvertiseAddr: options.advertiseAddr ?? '',
     DataPathAddr: options.dataPathAddr ?? '',
-    RemoteAddrs: [...options.remoteAddrs],
+    RemoteAddrs: options.remoteAddrs.map(withPort),
     JoinToken: options.joinToken,
     Availability: options.availability ?? 'active',
   }

@@ -20,10 +20,19 @@ export async function readNodeCertificate(
   dockerRootDir: string,
   signal: AbortSignal,
 ): Promise<CertificateDates> {
+  const { pem, path } = await readCertificateFile(shell, dockerRootDir, signal)
+  return parseCertificateDates(pem, path)
+}
+
+export async function readCertificateFile(
+  shell: Shell,
+  dockerRootDir: string,
+  signal: AbortSignal,
+): Promise<{ readonly pem: string; readonly path: string }> {
   const path = `${dockerRootDir}/swarm/certificates/swarm-node.crt`
   const { code, stdout } = await shell.run(`cat ${shellQuote(path)}`, { signal, asRoot: true })
   if (code !== 0) throw new AppError('engine.notFound', `There is no certificate at ${path}.`)
-  return parseCertificateDates(stdout, path)
+  return { pem: stdout, path }
 }
 
 /**

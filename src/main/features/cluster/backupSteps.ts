@@ -18,6 +18,7 @@ import {
   inspectWithRetry,
   stopOnAbort,
   waitForMembership,
+  waitForReadyNode,
 } from './restartChecks.ts'
 import { createOverlayRepair } from './overlayRepair.ts'
 import { RECONNECT_TIMEOUT_MS, DockerRestartJob } from './raftState/dockerRestartJob.ts'
@@ -123,7 +124,10 @@ export function backupSteps(
       hasRejoined = true
       if (!manager)
         return { state: 'done', detail: 'Rejoined as a worker, because it was demoted during the backup' }
-      return { state: 'done', detail: context.autolock ? 'Unlocked and rejoined' : 'Rejoined' }
+      return {
+        state: 'done',
+        detail: context.autolock ? 'Unlocked and back in the quorum' : 'Back in the quorum',
+      }
     },
   }
   const download: Step = {
@@ -183,6 +187,11 @@ export function backupSteps(
     mayStop: async (tools, signal) =>
       context.consent || (await readRemainingQuorum(tools, signal)).keepsQuorum,
   })
+  // This step comes last, so that a node that stays down does not cost the backup.
+  const ready: Step = {
+    title: `Wait until ${name} is ready`,
+    run: (tools, signal) => waitForReadyNode(tools, node.id, REJOIN_TIMEOUT_MS, signal),
+  }
   const steps = [
     check,
     stop,
@@ -192,6 +201,7 @@ export function backupSteps(
     download,
     cleanUp,
     ...(context.key === '' ? [] : [overlays.step]),
+    ready,
   ]
   return {
     steps: steps.map((step) => ({

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { describeOldAddressFix } from './forceNewClusterHelpers.ts'
+import { sampleNode } from '../../../testing/state/samples.ts'
+import { describeOldAddressFix, describeRejoinSteps } from './forceNewClusterHelpers.ts'
 
 describe('a manager restored on another server', () => {
   it('gets instructions with commands that detect the network interface', () => {
@@ -19,4 +20,10 @@ describe('a manager restored on another server', () => {
     expect(describeOldAddressFix('node4', '10.0.0.14:2377', '10.0.0.14:2377')).toEqual([])
     expect(describeOldAddressFix('node4', '', '10.0.0.14')).toEqual([])
   })
+})
+
+it('writes valid commands for a manager with an IPv6 address', () => {
+  const [, rejoin] = describeRejoinSteps([sampleNode({})], { known: false, expired: false, join: 'fd00::14' })
+  expect(rejoin).toContain('[fd00::14]:2377')
+  expect(describeOldAddressFix('node4', '[fd00::12]:2377', 'fd00::14')[3]).toContain('add fd00::12/128 dev')
 })

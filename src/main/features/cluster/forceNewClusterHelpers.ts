@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { retryTransient } from './raftState/retryTransient.ts'
-import { hostOf } from '../../core/state/savedSwarmAddresses.ts'
+import { hostOf, withPort } from '../../core/state/savedSwarmAddresses.ts'
 import { initSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
@@ -162,7 +162,7 @@ export async function* waitForLeadership(
  * certificates are valid and this manager's address has not changed.
  * @param known whether this manager still has the address that the other nodes know
  * @param expired whether this manager's certificate had expired
- * @param join the address at which nodes join this manager, such as `10.0.0.11:2377`
+ * @param join the address at which nodes join this manager, with or without a port
  */
 export function describeRejoinSteps(
   others: readonly SwarmNode[],
@@ -181,7 +181,7 @@ export function describeRejoinSteps(
     reason,
     ...others.map(({ hostname, address }) => {
       const nodeLabel = address === '' || address === '0.0.0.0' ? hostname : `${hostname} (${address})`
-      return `${nodeLabel}: docker swarm leave --force, then ${joinCommand(maskedToken, join)}`
+      return `${nodeLabel}: docker swarm leave --force, then ${joinCommand(maskedToken, withPort(join))}`
     }),
     'The nodes will rejoin with new IDs. Afterward, remove their old entries with docker node rm --force on this node.',
   ]
@@ -208,14 +208,15 @@ export function describeOldAddressFix(name: string, known: string, advertise: st
   const oldHost = hostOf(known)
   const currentHost = hostOf(advertise)
   if (oldHost === '' || oldHost === currentHost) return []
+  const oldCidr = `${oldHost}/${oldHost.includes(':') ? 128 : 32}`
   const device = `"$(ip -o addr | awk '/ ${currentHost.replaceAll('.', '\\.')}\\//{print $2; exit}')"`
   return [
     `Docker still directs other managers to ${name}’s old address, ${oldHost}.`,
     `Add another node as a worker. The Cluster page will then offer to update the address of ${name}.`,
     'To update the address manually, follow these steps before any manager joins:',
-    `on ${name}: sudo ip addr add ${oldHost}/32 dev ${device}`,
-    `then join another node as a manager, using ${currentHost}`,
+    `on ${name}: sudo ip addr add ${oldCidr} dev ${device}`,
+    `then join another node as a manager, using ${withPort(advertise)}`,
     `on the new manager: docker node demote ${name}, and once ${name} is a worker: docker node promote ${name}`,
-    `on ${name}: sudo ip addr del ${oldHost}/32 dev ${device}`,
+    `on ${name}: sudo ip addr del ${oldCidr} dev ${device}`,
   ]
 }

@@ -131,12 +131,12 @@ export function forceNewClusterSteps(
         yield* job.rollBack({ rootDir, service, ...changes.unready }, signal)
         isPrepared = false
       }
-      yield* job.close(signal)
+      const wasDeleted = yield* job.close(signal)
       if (!isLeader) return { state: 'done', detail: 'The node is back in its previous state' }
-      return {
-        state: 'done',
-        detail: key === null ? 'Temporary files deleted' : 'Swarm encrypted the node key',
-      }
+      const files = wasDeleted
+        ? 'Temporary files deleted'
+        : 'The temporary files will be deleted automatically'
+      return { state: 'done', detail: key === null ? files : 'Swarm encrypted the node key' }
     },
   }
   const steps = key === null && !outside ? [force, list] : [prepare, force, list, cleanUp]

@@ -10,7 +10,7 @@ import { findManagerWithLeader } from './recovery/diagnoseQuorum.ts'
 import type { ClusterTools } from './clusterTools.ts'
 import { clusterActions } from './actions.ts'
 
-export { readDockerRootDir, inspectWithRetry, isActiveManager, waitForMembership } from './restartChecks.ts'
+export { inspectWithRetry, isActiveManager, waitForMembership } from './restartChecks.ts'
 export { parseOnlyManagerTitle, isOutsideSwarmDetail, parseReplacedFolder } from './journaledStepText.ts'
 export { startNewCluster, waitForLeadership } from './forceNewClusterHelpers.ts'
 export { createOverlayRepair } from './overlayRepair.ts'

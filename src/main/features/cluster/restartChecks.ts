@@ -1,25 +1,19 @@
 // Inspects a node before a Docker restart, and waits for it to rejoin afterward.
-import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import { inspectRaftNode, type RaftNodeInfo } from './raftState/inspectNode.ts'
 import { retryTransient } from './raftState/retryTransient.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
+import { readDockerRootDir } from '../../core/docker/readDockerRootDir.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
-import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import type { StepProgress, Outcome } from '../../core/actions/steps.ts'
+import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import { retryRequest, type StepProgress, type Outcome } from '../../core/actions/steps.ts'
+import { pollAttempts } from '../../core/jobs/waitUntil.ts'
+import { getNode } from '../../core/state/read/nodes.ts'
 import { sendKey } from './unlockAction.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-const rootRecord = z.object({ DockerRootDir: text })
 const POLL_INTERVAL_MS = 1000
-
-/** Returns Docker's data directory, such as `/var/lib/docker`. */
-export async function readDockerRootDir(engine: Engine, signal: AbortSignal): Promise<string> {
-  const raw = await requestJson(engine, { path: '/info', about: 'Docker' }, signal)
-  return parseRecord(rootRecord, raw, 'the system info').DockerRootDir || '/var/lib/docker'
-}
 
 /** How long to retry the inspection. If Docker has just restarted, Swarmdeck needs time to reconnect. */
 const INSPECT_RETRY_MS = 20_000
@@ -89,6 +83,36 @@ export async function* waitForMembership(
     await pause(POLL_INTERVAL_MS, signal)
     signal.throwIfAborted()
   }
+}
+
+/**
+ * Waits until the swarm reports the node as ready. A manager can take part in Raft while the swarm lists it as
+ * down and gives it no tasks. Throws AppError `timeout` if the node stays down.
+ */
+export async function* waitForReadyNode(
+  tools: StepTools,
+  nodeId: string,
+  timeoutMs: number,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, Outcome> {
+  for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
+    const read = yield* retryRequest(
+      tools,
+      signal,
+      (engine, each) => getNode(engine, nodeId, each),
+      timeoutMs,
+    )
+    if (read === null) break
+    const { hostname, state } = read.value
+    if (state === 'ready') return { state: 'done', detail: 'Ready' }
+    const detail = `The swarm reports ${hostname} as ${state}`
+    if (attempt.elapsedMs() > timeoutMs)
+      throw new AppError('timeout', `${detail}, so it cannot run tasks.`, {
+        hint: `Check the Docker log on ${hostname}, then restart Docker there. With autolock, unlock the node afterward.`,
+      })
+    yield { detail }
+  }
+  return { state: 'stopped' }
 }
 
 /** True if the node is a manager and its swarm has a leader. */

@@ -9,7 +9,7 @@ import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import type { StepProgress, Outcome, Step } from '../../core/actions/steps.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
-import { readDockerRootDir } from './restartChecks.ts'
+import { readDockerRootDir } from '../../core/docker/readDockerRootDir.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 
 /**

@@ -15,7 +15,7 @@ import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedSwarmAddre
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
-import { readDockerRootDir } from './restartChecks.ts'
+import { readDockerRootDir } from '../../core/docker/readDockerRootDir.ts'
 import { findRunningSwarm } from './findBackupSourceSwarm.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { resolveBackupKey, type RestoreAction } from './restoreSwarm.ts'

@@ -7,7 +7,7 @@ import { pluralize } from '../../core/actions/previewText.ts'
 import type { StepProgress, StepsSummary, Step } from '../../core/actions/steps.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
-import { chooseAdvertiseAddress, hostOf, withPort } from '../../core/state/savedSwarmAddresses.ts'
+import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedSwarmAddresses.ts'
 import { inspectWithRetry, stopOnAbort, waitForMembership } from './restartChecks.ts'
 import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from './journaledStepText.ts'
 import { findRunningSwarm } from './findBackupSourceSwarm.ts'
@@ -173,7 +173,7 @@ export function restoreSteps(
       const instructions = describeRejoinSteps(others, {
         known: hostOf(advertise) === backup.nodeAddress,
         expired: adaptedState?.expired === true,
-        join: withPort(advertise),
+        join: advertise,
       })
       const log =
         runningSwarmSource === null
@@ -191,15 +191,14 @@ export function restoreSteps(
     always: true,
     async *run(_, signal) {
       const rollbackMessage =
-        replaced || job.isPending ? yield* rollBackUnlessLeader(signal) : 'Nothing was changed'
+        !isLeader && (replaced || job.isPending) ? yield* rollBack(signal) : 'Nothing was changed'
       if (isLeader && adaptedState?.locked === true)
         yield* waitForKeyEncryption(shell, getCheckResult().machine.rootDir, name, signal)
       const wasDeleted = yield* job.close(signal)
+      const files = wasDeleted ? 'Uploaded files deleted' : 'The uploaded files will be deleted automatically'
       return {
         state: 'done',
-        detail: wasDeleted
-          ? rollbackMessage
-          : `${rollbackMessage}; the uploaded files will be deleted automatically`,
+        detail: isLeader ? files : wasDeleted ? rollbackMessage : `${rollbackMessage}. ${files}`,
       }
     },
   }
@@ -232,8 +231,7 @@ export function restoreSteps(
   }
 
   /** Returns a short result message. */
-  async function* rollBackUnlessLeader(signal: AbortSignal): AsyncGenerator<StepProgress, string> {
-    if (isLeader) return 'Uploaded files deleted'
+  async function* rollBack(signal: AbortSignal): AsyncGenerator<StepProgress, string> {
     yield { detail: 'Restoring the previous state', log: ['Restoring the previous state'] }
     const { machine, service } = getCheckResult()
     yield* job.rollBack(

@@ -7,7 +7,7 @@ import { inspectRaftNode, type RaftNodeInfo } from './raftState/inspectNode.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { readDockerRootDir } from './restartChecks.ts'
+import { readDockerRootDir } from '../../core/docker/readDockerRootDir.ts'
 import { assertNotRedacted } from '../../core/docker/redactSecrets.ts'
 import type { ClusterTools } from './clusterTools.ts'
 

@@ -16,6 +16,7 @@ import { retryRequest, type StepProgress } from '../../core/actions/steps.ts'
 import { simulateDemotion, guardQuorum } from './quorum.ts'
 import { assertRoleUnchanged, type RoleAction } from './rolePreview.ts'
 import { waitForManagers, waitForNewManagers, createCatchUpCheck } from './waitForManagers.ts'
+import { hasWorkerCertificate } from './workerCertificate.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /**
@@ -27,7 +28,7 @@ import { pause } from '../../../shared/util/pause.ts'
 export async function changeRole(
   engine: Engine,
   action: RoleAction,
-  tools: Pick<ActionTools, 'nodeHost' | 'clusterState'>,
+  tools: Pick<ActionTools, 'nodeHost' | 'connectedHost' | 'clusterState'>,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const { role, from, force } = action
@@ -58,11 +59,19 @@ export async function changeRole(
     role === 'manager' ? await preparePromotion(engine, { nodeId: id, force }, tools, signal) : null
   await writeRole(engine, node, role, node.role, signal)
   const connected = membership.nodeId === id
+  const getHost = (each: AbortSignal) => (connected ? tools.connectedHost(each) : tools.nodeHost(id, each))
   return {
     ...common,
     warnings: firewall?.warnings ?? [],
     commands: [...(firewall?.commands ?? []), ...common.commands],
-    follow: { kind: 'roleSettles', nodeId: id, role, connected },
+    follow: {
+      kind: 'roleSettles',
+      nodeId: id,
+      role,
+      connected,
+      ...(role === 'worker' &&
+        node.state !== 'down' && { hasWorkerCertificate: (each) => hasWorkerCertificate(getHost, each) }),
+    },
     // Offer no undo if Swarmdeck is connected through the demoted node. As a worker, that node cannot handle
     // a promotion request.
     undo:

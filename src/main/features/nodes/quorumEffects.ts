@@ -52,7 +52,7 @@ export function describeRestartRisk({ hostname, state }: SwarmNode): Consequence
   return [
     consequence(
       'warn',
-      `Keep ${hostname} running for one minute after the demotion.`,
+      `Keep ${hostname} running until the demotion has finished.`,
       'If the node or Docker restarts sooner, the node can rejoin as an unreachable manager and break the quorum.',
     ),
   ]

@@ -1,6 +1,7 @@
 // Role changes, zero-downtime drains and rebalancing on a real swarm, verified with the Docker CLI.
+import { X509Certificate } from 'node:crypto'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
+import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
@@ -127,7 +128,9 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
         lab.run({ kind: 'node.role', node: 'node2', role: 'manager', from: 'worker' }),
       ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'worker', now: 'manager' } })
       if (done.undo === null) throw new Error('The operation has no undo action.')
-      expect(await lab.runToEnd(done.undo)).toMatchObject({ state: 'converged' })
+      expect(await lab.runToEnd(done.undo)).toMatchObject({ state: 'converged', detail: 'node2 is a worker' })
+      const certificate = tryOn(2, 'cat', '/var/lib/docker/swarm/certificates/swarm-node.crt')
+      expect(new X509Certificate(certificate).subject).toContain('swarm-worker')
       expect(managersSeenBy(1)).toMatchObject({ node1: 'Leader', node2: '' })
     })
 
@@ -174,7 +177,7 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
       const done = await lab.runToEnd({ kind: 'node.role', node: 'node1', role: 'worker' })
       try {
         expect(done).toMatchObject({ state: 'converged', undo: null })
-        expect(done.detail).toMatch(/another manager/)
+        expect(done.detail).toMatch(/another manager to manage the swarm$/)
         // Retry, because the other managers may see the change a moment later.
         await eventually(() => {
           const seenByOther = managersSeenBy(2)

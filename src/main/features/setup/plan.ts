@@ -8,6 +8,7 @@ import {
   type SetupStep,
 } from '../../../shared/model/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { joinHostPort } from '../../core/state/savedSwarmAddresses.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'
 import { overlayOptions } from './overlayOptions.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
@@ -191,13 +192,8 @@ function initCommands({ options }: RunSpec, { address }: MachineSpec): string[] 
 
 /** @param manager the manager's address, or an empty string if it is not known until the step runs */
 const joinCommands = ({ address }: MachineSpec, manager: string): string[] => [
-  joinCommand(maskedToken, `${manager === '' ? 'MANAGER' : bracketIpv6(manager)}:2377`, [
-    '--advertise-addr',
-    address,
-  ]),
+  joinCommand(maskedToken, joinHostPort(manager || 'MANAGER', '2377'), ['--advertise-addr', address]),
 ]
-
-const bracketIpv6 = (address: string): string => (address.includes(':') ? `[${address}]` : address)
 
 /** The name of the temporary service and network that the overlay test creates. */
 export const testResourceName = ({ setupId }: Pick<RunSpec, 'setupId'>): string =>

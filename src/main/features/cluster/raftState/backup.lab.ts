@@ -269,6 +269,7 @@ describe.skipIf(!canStartLab)('a Raft backup, on the lab', () => {
     const key = await docker('node1', 'swarm', 'unlock-key', '-q')
     const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
     expect(finished.state, formatOperation(finished)).toBe('converged')
+    expect(await docker('node1', 'node', 'inspect', '--format', '{{.Status.State}}', 'node2')).toBe('ready')
     await waitForManager('node2')
     expect((await listBackups())[0]).toMatchObject({ autolock: true })
     // Check for a Docker bug that can permanently break network creation after an unlock.

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { AppError } from '../../../../shared/errors.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import { DockerRestartJob, type JobResult } from './dockerRestartJob.ts'
@@ -176,4 +177,12 @@ it('deletes a working directory that was being created when the user canceled', 
     expect.stringContaining('mktemp'),
     expect.stringContaining(`rm -rf ${dir}`),
   ])
+})
+
+it('does not report the working directory as deleted if the response to its creation was lost', async () => {
+  const host = fakeHost({ run: () => Promise.reject(new AppError('link.lost', 'The connection was lost.')) })
+  const lost = new DockerRestartJob('node2', (signal) => host.shell(signal))
+  expect(await runToEnd(lost.close(never))).toBe(true)
+  await expect(startJob(lost)).rejects.toMatchObject({ code: 'link.lost' })
+  expect(await runToEnd(lost.close(never))).toBe(false)
 })

@@ -30,6 +30,8 @@ export class DockerRestartJob {
   readonly machine: string
   readonly #shell: (signal: AbortSignal) => Promise<Shell>
   #workDir: WorkDir | null = null
+  /** A request to create the directory failed. The node may have created it anyway, under an unknown name. */
+  #hasLostWorkDir = false
   /** True from the start of a job until Docker is running again and the change is committed or rolled back. */
   #isPending = false
   /** The node reported that Docker failed to start. */
@@ -76,7 +78,10 @@ export class DockerRestartJob {
 
   /** Creates the directory on first use. */
   async getWorkDir(rootDir: string, signal: AbortSignal): Promise<WorkDir> {
-    this.#workDir ??= await createWorkDir(this.#shell, rootDir, signal)
+    this.#workDir ??= await createWorkDir(this.#shell, rootDir, signal).catch((error: unknown) => {
+      this.#hasLostWorkDir = true
+      throw error
+    })
     return this.#workDir
   }
 
@@ -185,7 +190,7 @@ export class DockerRestartJob {
    */
   async *close(signal: AbortSignal): AsyncGenerator<StepProgress, boolean> {
     const workDir = this.#workDir
-    if (workDir === null) return true
+    if (workDir === null) return !this.#hasLostWorkDir
     if (this.#isPending) return false
     try {
       yield* retryTransient((attemptSignal) => workDir.remove(attemptSignal), {
@@ -193,7 +198,7 @@ export class DockerRestartJob {
         limitMs: REQUEST_TIMEOUT_MS,
       })
       this.#workDir = null
-      return true
+      return !this.#hasLostWorkDir
     } catch {
       return false
     }

@@ -3,6 +3,7 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readJoinToken, readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
+import { hostOf, joinHostPort, portOf } from '../../../core/state/savedSwarmAddresses.ts'
 import { waitForNewManagers, findStaleAddress } from '../../nodes/index.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { recoverPartialJoin } from './recoverPartialJoin.ts'
@@ -57,7 +58,7 @@ async function waitForJoiningManagers(context: RunContext, manager: Engine): Pro
 }
 
 /** Lists reachable managers, starting with the leader. */
-function managerAddresses(
+export function managerAddresses(
   nodes: readonly SwarmNode[],
   queriedManager: Pick<SwarmMembership, 'nodeId' | 'nodeAddress'>,
 ): string[] {
@@ -69,8 +70,10 @@ function managerAddresses(
       const staleAddress =
         id === queriedManager.nodeId ? findStaleAddress(node, queriedManager.nodeAddress) : null
       if (staleAddress !== null) return [{ leader: manager.leader, joinAddress: staleAddress.now }]
-      // A leader may report its listen address (0.0.0.0) instead of a reachable one.
-      const joinAddress = manager.address.startsWith('0.0.0.0') ? `${address}:2377` : manager.address
+      // A leader may report its listen address (0.0.0.0 or ::) instead of a reachable one.
+      const joinAddress = ['0.0.0.0', '::'].includes(hostOf(manager.address))
+        ? joinHostPort(address, portOf(manager.address))
+        : manager.address
       return [{ leader: manager.leader, joinAddress }]
     })
     .sort((a, b) => Number(b.leader) - Number(a.leader))

@@ -3,7 +3,6 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import {
-  readDockerRootDir,
   DockerRestartJob,
   inspectRaftNode,
   readUnlockKey,
@@ -11,6 +10,7 @@ import {
   requireDockerService,
   type RaftNodeInfo,
 } from '../../cluster/index.ts'
+import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { lacksOverlays, MAX_DOCKER_RESTARTS } from '../../../core/state/overlayCheck.ts'
 import { parseList, parseRecord } from '../../../core/docker/fieldSchemas.ts'
