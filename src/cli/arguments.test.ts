@@ -16,6 +16,15 @@ it('passes the options of serve through to the browser host', () => {
 })
 
 it.each([
+  ['stack deploy -c a.yml shop', '-c a.yml shop'],
+  ['--context prod stack deploy -c a.yml stack', '--context prod -c a.yml stack'],
+  ['deploy -c a.yml stack', '-c a.yml stack'],
+])('accepts the Docker CLI’s word order in %s', (line, rest) => {
+  expect(parseCommand(line.split(' '))).toEqual({ kind: 'stack', verb: 'deploy', args: rest.split(' ') })
+})
+
+it.each([
+  [['stack', 'rm', 'shop'], 'The stack commands are plan, deploy and status.'],
   [['--dmeo'], 'Unknown option --dmeo. Did you mean --demo?'],
   [['server'], 'Unknown command server. Did you mean serve?'],
   [['up'], 'Unknown command up.'],

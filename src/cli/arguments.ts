@@ -49,9 +49,16 @@ export function parseCommand(args: readonly string[]): Command {
     : /^(-H|--host=|--context=)/.test(verb ?? '')
       ? 1
       : 0
-  const stackVerb = args[verbIndex]
+  // `swarmdeck stack deploy` is accepted too, so that a script only needs to replace the word `docker`.
+  const hasStackWord = args[verbIndex] === 'stack'
+  const stackVerb = args[hasStackWord ? verbIndex + 1 : verbIndex]
   if (stackVerb === 'plan' || stackVerb === 'deploy' || stackVerb === 'status')
-    return { kind: 'stack', verb: stackVerb, args: args.filter((_, index) => index !== verbIndex) }
+    return {
+      kind: 'stack',
+      verb: stackVerb,
+      args: [...args.slice(0, verbIndex), ...args.slice(verbIndex + (hasStackWord ? 2 : 1))],
+    }
+  if (hasStackWord) return { kind: 'refused', reason: 'The stack commands are plan, deploy and status.' }
   const { values, tokens } = parseArgs({
     args: [...args],
     options,

@@ -31,7 +31,8 @@ export const hints = {
     'Check the address, the port, and any VPN or firewall between this computer and the host.',
   'ssh.authFailed':
     'Check the user name and the password or key. Make sure that the server allows this authentication method.',
-  'ssh.agentMissing': 'Start an SSH agent and add a key (ssh-add), or choose a key file or a password.',
+  'ssh.agentMissing':
+    'Start an SSH agent and add a key (ssh-add). You can also choose a key file or a password in the connection settings.',
   'ssh.keyUnreadable': 'Choose a private key file that exists and is readable.',
   'ssh.keyUnsupported':
     'Use an ed25519, ECDSA or RSA key. Certificates and FIDO keys require the ssh command on Linux or macOS.',

@@ -164,11 +164,24 @@ test('masks a replaced password next to an unchanged password', async () => {
   )
 })
 
-test('counts the fields that a long plan omits', async () => {
+test('lists every changed field, and nothing else', async () => {
   const environment = Array.from({ length: 1000 }, (_, index) => `V${index}=1`)
-  expect(await run(0, 'plan -c - long', { services: { web: { ...web, environment } } })).toMatch(
-    /… and \d+ more/,
-  )
+  await run(0, 'deploy -c - long')
+  const output = await run(0, 'plan -c - long', { services: { web: { ...web, environment } } })
+  expect(output.split('\n').filter((line) => line.startsWith('    '))).toHaveLength(1000)
+})
+
+test('names options instead of parts of the window', async () => {
+  await run(0, 'deploy -c - hints', { services: { web, old: web } })
+  const output = [
+    await run(0, 'plan --json -c - hints'),
+    await run(1, 'plan --json -c - hints', { version: '2', services: { web } }),
+    await run(1, 'status --json absent'),
+  ]
+  expect(output[0]).toContain('pass --prune')
+  expect(output[1]).toContain('Set the version')
+  expect(output[2]).toContain('Check the name')
+  expect(output.join()).not.toMatch(/select|editor|Refresh/i)
 })
 
 test('omits passwords from syntax errors', async () => {
@@ -197,6 +210,8 @@ test('connects through a jump host in ~/.ssh/config only if its key is known', a
   write('.ssh/known_hosts', `[127.0.0.1]:${jump.port} ${jump.hostKeys[0]}\n`)
   await run(0, line)
   expect(manager.clients()).toBeGreaterThan(0)
+  const wrongKey = `status -H ssh://prod --host-key ${getKeyFingerprint(jump.hostKeys[0])}`
+  expect(await run(1, wrongKey)).toContain('pass the new fingerprint with --host-key')
 })
 
 test('leaves the recovery of interrupted operations to the app', async () => {

@@ -28,14 +28,10 @@ export function formatPlan(plan: StackPlan, address: string): (Line | string)[] 
   ]
 }
 
-function formatItem({ verb, kind, name, note, fields, fieldCount }: PlanItem): Line[] {
+function formatItem({ verb, kind, name, note, fields }: PlanItem): Line[] {
   if (verb === 'leave') return []
   const [mark, color] = marks[verb]
-  return [
-    { text: `${mark} ${kind} ${name}${note ? `  # ${note}` : ''}`, color },
-    ...fields.map(formatField),
-    ...(fieldCount > fields.length ? [{ text: `    … and ${fieldCount - fields.length} more` }] : []),
-  ]
+  return [{ text: `${mark} ${kind} ${name}${note ? `  # ${note}` : ''}`, color }, ...fields.map(formatField)]
 }
 
 function formatField({ name, now, after, drift }: PlanField): Line {

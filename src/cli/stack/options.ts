@@ -61,6 +61,12 @@ export const formatUsage = (verb: StackVerb): string =>
     ),
   ].join('\n')
 
+/** `ssh-keygen -l` prints the fingerprint between the key's size and its comment. */
+function findFingerprint(text: string | undefined): string | undefined {
+  const found = text?.match(/SHA256:\S+/g)
+  return found?.length === 1 ? found[0] : text
+}
+
 /** Works on invalid command lines too, so that a usage error can be reported as JSON. */
 export const wantsJson = (args: readonly string[]): boolean =>
   args.some((arg) => /^--json(=(1|t|true))?$/i.test(arg))
@@ -138,7 +144,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     files,
     envFiles: allValues('env-file'),
     host: lastValue('host'),
-    hostKey: parse('--host-key', fingerprint.optional(), lastValue('host-key')),
+    hostKey: parse('--host-key', fingerprint.optional(), findFingerprint(lastValue('host-key'))),
     context: lastValue('context'),
     cluster: lastValue('cluster'),
     dataDir: lastValue('data'),

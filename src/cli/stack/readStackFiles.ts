@@ -15,6 +15,7 @@ import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { formatFinding } from './formatPlan.ts'
 import type { Options } from './options.ts'
 import type { Terminal } from './terminal.ts'
+import { withTerminalHints } from './terminalHints.ts'
 
 export const readInputFile = (path: string): Promise<Buffer> =>
   readFile(path).catch((error: unknown) => {
@@ -85,13 +86,13 @@ async function readVariables({ envFiles }: Options, terminal: Terminal): Promise
     )
   }
   assertValid(problems.all, terminal)
-  terminal.err(...problems.all.map(formatFinding))
+  terminal.err(...withTerminalHints(problems.all).map(formatFinding))
   return variables
 }
 
 function assertValid(problems: readonly ComposeProblem[], { err }: Terminal): void {
   if (!problems.some(({ severity }) => severity === 'error')) return
-  err(...problems.map(formatFinding))
+  err(...withTerminalHints(problems).map(formatFinding))
   throw new AppError('compose.invalid', 'The files have errors.', {
     hint: 'Nothing was changed.',
     details: { problems },

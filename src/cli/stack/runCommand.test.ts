@@ -8,6 +8,7 @@ import { localClient } from '../../shared/rpc/localClient.ts'
 import { keychain, testApp, type TestApp } from '../../testing/appFixture.ts'
 import { parseCommand } from '../arguments.ts'
 import { findEndpoint } from './findEndpoint.ts'
+import { parseOptions } from './options.ts'
 import { runCommand } from './runCommand.ts'
 import { createPrinter, type Terminal } from './terminal.ts'
 
@@ -95,6 +96,13 @@ test('merges files, and takes a variable from the environment first, then from t
     env: { C: '3' },
   })
   expect(out).toContain('nginx:1.2.3')
+})
+
+test('takes the fingerprint from the output of ssh-keygen, unless that lists several keys', () => {
+  const fingerprint = `SHA256:${'a+/'.repeat(14)}b`
+  const line = `256 ${fingerprint} root@node1 (ED25519)\n`
+  expect(parseOptions('status', ['--host-key', line])?.hostKey).toBe(fingerprint)
+  expect(() => parseOptions('status', ['--host-key', line + line])).toThrow('--host-key')
 })
 
 test('changes nothing if the user declines', async () => {

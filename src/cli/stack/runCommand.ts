@@ -9,6 +9,7 @@ import type { Report } from './report.ts'
 import { withSession } from './session.ts'
 import { showStatus } from './status.ts'
 import type { Terminal } from './terminal.ts'
+import { withTerminalHints } from './terminalHints.ts'
 
 /** Returns the exit code: 0 for success, 1 for any failure, and 2 if `plan --exit-code` finds changes. */
 export async function runCommand(
@@ -22,7 +23,7 @@ export async function runCommand(
   try {
     code = await dispatch(verb, args, isJson ? { ...terminal, out: terminal.err } : terminal, report)
   } catch (error) {
-    report.error = asAppError(error, verb).toData()
+    report.error = withTerminalHints(asAppError(error, verb).toData())
     const isInterrupted = terminal.interrupt.aborted && report.error.code === 'cancelled'
     terminal.err(
       isInterrupted

@@ -17,6 +17,7 @@ import { findEndpoint } from './findEndpoint.ts'
 import type { Options } from './options.ts'
 import { readInputFile } from './readStackFiles.ts'
 import type { Terminal } from './terminal.ts'
+import { withTerminalHints } from './terminalHints.ts'
 
 export interface Session {
   readonly client: Client
@@ -63,7 +64,12 @@ export async function withSession<T>(
       sendsRegistryAuth: options.withRegistryAuth,
       ...(!options.detach && { siteChecks: {} }),
     })
-    const client = localClient(contract, app.handlers, { via: 'rest', user: `${user} (command line)` })
+    const client = localClient(
+      contract,
+      app.handlers,
+      { via: 'rest', user: `${user} (command line)` },
+      { mapOutput: withTerminalHints },
+    )
     const { id, address } = endpoint
       ? await client.connections.add({ name: 'the cluster', endpoint })
       : findCluster(options, await client.connections.list())
@@ -74,7 +80,7 @@ export async function withSession<T>(
       throw new AppError('timeout', 'The cluster did not respond in time.', {
         hint: 'Check the connection, or increase --timeout.',
       })
-    throw withTerminalHint(error, endpoint === null)
+    throw withConnectionHint(error, endpoint === null)
   } finally {
     terminal.err(...((await app?.close())?.unfinished ?? []))
     if (tempDir !== null) rmSync(tempDir, { recursive: true, force: true })
@@ -107,11 +113,8 @@ const clusterNotFoundError = ({ cluster }: Options, saved: readonly Connection[]
         : `Saved clusters: ${saved.map(({ name }) => name).join(', ')}.`,
   })
 
-/**
- * Replaces an error's hint with advice for the command line, if the default hint refers to a dialog in the
- * app.
- */
-function withTerminalHint(error: AppError, isSaved: boolean): AppError {
+/** Replaces the hints that depend on whether the cluster is saved in Swarmdeck. */
+function withConnectionHint(error: AppError, isSaved: boolean): AppError {
   const withHint = (hint: string) => AppError.fromData({ ...error.toData(), hint })
   if (error.code === 'ssh.hostKeyUnknown')
     return withHint(

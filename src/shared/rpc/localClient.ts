@@ -21,8 +21,9 @@ export function localClient<C extends Contract>(
   contract: C,
   handlers: Handlers<C>,
   caller: Caller,
-  options: ServeOptions = {},
+  options: ServeOptions & { readonly mapOutput?: (output: unknown) => unknown } = {},
 ): Client<C> {
+  const { mapOutput = (output) => output } = options
   const toPublicError = (error: unknown, name: string): Error => {
     const appError = asAppError(error, name)
     if (appError.code === 'internal') options.onInternalError?.(name, appError.cause ?? appError)
@@ -31,7 +32,7 @@ export function localClient<C extends Contract>(
   return buildTypedClient(contract, {
     async call(name, _method, input, signal = new AbortController().signal) {
       try {
-        return await callMethod(findMethod(contract, handlers, name), input, { signal, caller })
+        return mapOutput(await callMethod(findMethod(contract, handlers, name), input, { signal, caller }))
       } catch (error) {
         throw toPublicError(error, name)
       }
@@ -49,7 +50,7 @@ export function localClient<C extends Contract>(
               opened ??= openStream(found, input, { signal, caller })
               iterator ??= opened.source[Symbol.asyncIterator]()
               const next = await abortable(iterator.next(), signal)
-              return next.done === true ? next : { done: false, value: opened.strip(next.value) }
+              return next.done === true ? next : { done: false, value: mapOutput(opened.strip(next.value)) }
             } catch (error) {
               throw toPublicError(error, name)
             }

@@ -6,7 +6,7 @@ const FAILURES = [
     kind: 'diskFull',
     pattern: /no space left on device|disk quota exceeded/i,
     cause: 'the disk is full',
-    remedy: 'Use “Free space” on the Images page, or enlarge the node’s disk.',
+    remedy: 'Remove unused images from the node, or enlarge its disk. See “Free space” on the Images page.',
   },
   {
     kind: 'rateLimit',

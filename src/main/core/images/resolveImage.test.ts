@@ -36,7 +36,7 @@ test('distinguishes rejected credentials from missing credentials for a private 
   const none = await resolveImage(engine, 'ghcr.io/a/b:1', undefined, signal)
   expect(none.isLoginRefused).toBeUndefined()
   expect(none.warning).toMatch(
-    /No credentials are saved for ghcr\.io\. Only nodes that already have the image can run it, and no digest is recorded\.$/,
+    /No credentials were sent to ghcr\.io\. Only nodes that already have the image can run it, and no digest is recorded\.$/,
   )
 })
 

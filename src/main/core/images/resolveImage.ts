@@ -70,7 +70,7 @@ export async function resolveImage(
     if (isMissing || isRefused) {
       const missing = isMissing
         ? `${registry} has no image ${image}`
-        : `${registry} has no image ${image}, or the image is private. No credentials are saved for ${registry}`
+        : `${registry} has no image ${image}, or the image is private. No credentials were sent to ${registry}`
       const warning = `${missing}. Only nodes that already have the image can run it, and no digest is recorded.`
       const failure = { kind: isMissing ? 'missing' : 'refused', reason: missing } as const
       return { image, platforms: null, missing, warning, failure }

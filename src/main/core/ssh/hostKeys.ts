@@ -181,10 +181,10 @@ export function getHostKeyError(
   if (target.pinned !== null && !matchesPin(target.pinned, key))
     return new AppError(
       'ssh.hostKeyChanged',
-      `The host key of ${address} does not match the fingerprint saved for this connection (${target.pinned}).`,
+      `The host key of ${address} does not match the expected fingerprint (${target.pinned}).`,
       {
         details,
-        hint: 'Find out why the key changed. If the change is expected, edit the connection and enter the new fingerprint.',
+        hint: 'Find out why the key changed. If the change is expected, enter the new fingerprint in the connection settings.',
       },
     )
   if (verdict.kind === 'unknown' && target.pinned === null)

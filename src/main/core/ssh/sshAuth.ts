@@ -388,7 +388,7 @@ function createLogin(
           'ssh.authFailed',
           `${hop.host} closed the connection after Swarmdeck tried ${keys} SSH keys.`,
           {
-            hint: 'Set the key with IdentityFile in ~/.ssh/config, or choose a key file here.',
+            hint: 'Set the key with IdentityFile in ~/.ssh/config. You can also choose a key file in the connection settings.',
             details: { hop: context.index, keys },
           },
         )
@@ -429,7 +429,8 @@ function collapseAgentKeys(tried: readonly string[]): readonly string[] {
 const formatPrompts = ({ prompts }: Pick<AuthPrompt, 'prompts'>): string =>
   `“${prompts.map(({ text }) => text.replace(/[:\s]+$/, '')).join(', ')}”.`
 
-const noCredentialsHint = 'Start an SSH agent and add a key (ssh-add), or choose a key file or a password.'
+const noCredentialsHint =
+  'Start an SSH agent and add a key (ssh-add). You can also choose a key file or a password in the connection settings.'
 
 /** Returns a hint if the server accepts interactive login but the user could not be prompted. */
 const hintFor = (hop: SshHop, wasNotPrompted: boolean): string | null =>

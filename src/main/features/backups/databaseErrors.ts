@@ -48,6 +48,11 @@ const CAUSES: readonly Cause[] = [
     `Correct the credentials in the service’s environment variables, or ${COPY_FILES_HINT}.`,
   ],
   [
+    /\bView '([^']{1,129})' references invalid table/,
+    'the view $1 is broken',
+    'The view uses a table, column or function that no longer exists, or its definer lacks access. Drop or correct the view.',
+  ],
+  [
     /max_allowed_packet/,
     'a row exceeds the maximum packet size of 1 GiB',
     `Reduce the size of the database row, or ${COPY_FILES_HINT}.`,
@@ -109,7 +114,8 @@ const EXIT_CAUSES: Readonly<Record<number, readonly [reason: string, hint: strin
 }
 
 /** Matches a PostgreSQL SQLSTATE, or an error number from MariaDB, MySQL or MongoDB. */
-const ERROR_NUMBER = /ERROR: {2}([\dA-Z]{5}):|^ERROR (\d{4})\b|: (?:Got e|E)rror:? (\d{4})\b|\b(E11000)\b/
+const ERROR_NUMBER =
+  /ERROR: {2}([\dA-Z]{5}):|^ERROR (\d{4})\b|: (?:Got e|E)rror:? (\d{4})\b|\b(E11000)\b|: Couldn't execute .* \((\d{4})\)$/
 
 /**
  * @param summary the start of the message, such as `The dump of shop_db failed`

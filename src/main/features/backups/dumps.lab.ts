@@ -152,6 +152,15 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     await eventually(() => expect(checksum()).toBe(before))
   })
 
+  it('names a MariaDB view whose table was dropped', async () => {
+    await createMariadb('view', '/var/lib/mysql')
+    inTask(...mariadb, 'CREATE TABLE old (id INT); CREATE VIEW report AS SELECT id FROM old; DROP TABLE old')
+    const failed = await lab.runToEnd(backUp(), TIMEOUT_MS)
+    expect(failed.error?.message, formatOperation(failed)).toMatch(
+      /the view \w+\.report is broken \(error 1356\)/,
+    )
+  })
+
   it('terminates a canceled MariaDB dump in the server, and keeps row data out of load errors', async () => {
     await createMariadb('private', '/var/lib/mysql')
     const row = "SET check_constraint_checks = 0; INSERT INTO staff VALUES ('Jane Doe, salary 91000')"

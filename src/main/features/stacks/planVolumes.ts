@@ -355,7 +355,7 @@ function planUnusedVolume(
             severity: 'note',
             code: 'plan.volumeLeft',
             message: `The volume ${name} is no longer mounted. The volume and its data will stay on ${locationText}.`,
-            hint: 'Remove the volume on the Storage page when you no longer need its data.',
+            hint: 'Remove the volume when you no longer need its data.',
             item: name,
             kind: 'volume',
             place: null,

@@ -43,7 +43,8 @@ const serviceHints: Readonly<Record<string, string>> = {
   platform: 'Use a constraint such as “node.platform.arch == x86_64” under deploy.placement.',
   post_start: notInSwarm,
   pre_stop: notInSwarm,
-  profiles: 'Select “Adapt” in the stack editor, then choose which profiles to include.',
+  profiles:
+    'Swarm has no profiles, so remove the key or the service. To choose which profiles to include, select “Adapt” in the stack editor.',
   provider: notInSwarm,
   pull_policy: 'Remove this key. Nodes pull missing images automatically.',
   runtime: notInSwarm,

@@ -32,7 +32,7 @@ export function checkReferences(
         spanAt(path),
         `The service ${service.name} has no image.`,
         service.ignored.includes('build')
-          ? 'Select “Adapt” in the stack editor to convert the file for Swarm. You can then build the image on a node and push it to a registry.'
+          ? 'Swarm does not build images, so set “image” for the service. To build the image on a node and push it to a registry, select “Adapt” in the stack editor.'
           : 'Set “image” for the service. Swarm does not build images.',
       )
     }

@@ -123,7 +123,7 @@ export function mountRemedy(error: string): string | null {
   if (outcome === 'not-writable')
     return 'Mount the volume with nocopy (“volume: { nocopy: true }” in a stack file), or export the share with no_root_squash.'
   if (outcome === 'no-such-export')
-    return 'Check the path. To create a missing folder on the share, open Storage ▸ New volume and test the share. The test offers to create the folder.'
+    return 'Check the path. To create a missing folder on the share, test the share under Storage ▸ New volume, which offers to create the folder.'
   return null
 }
 

@@ -19,7 +19,7 @@ test('warns if the temporary service cannot be removed', async () => {
     nodeHost: async () => fakeHost({ engine }),
   })
   const warn = vi.fn<(message: string) => void>()
-  await readSecretValues([{ id: 'id', name: 'token', spec: {} }], warn, {
+  await readSecretValues([{ id: 'id', name: 'token', stack: null, spec: {} }], warn, {
     engine,
     tools,
     signal: new AbortController().signal,
