@@ -22,7 +22,7 @@ const getPreview = (
 ) => rolePreview({ kind: 'node.role', node: context.node.id, role, force: false, ...overrides }, context)
 const previewLines = (...args: Parameters<typeof getPreview>) =>
   getPreview(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
-const restartWarning = expect.stringMatching(/^Keep node\d running for one minute/)
+const restartWarning = expect.stringMatching(/^Keep node\d running until the demotion has finished/)
 
 test('demoting one of three managers warns about the quorum and requires typing the name', () => {
   expect(getPreview('worker', createContext(3, 'node3'))).toEqual({
