@@ -94,6 +94,22 @@ describe.skipIf(!canStartLab)('a swarm with both image stores', () => {
     await succeed({ kind: 'app.remove', app: 'site' })
   })
 
+  it('saves a local build that has taken the tag of an image in a registry', async () => {
+    const edited = 'registry.lab:5000/edited:1'
+    const create = `docker service create -q --no-resolve-image --stop-grace-period 1s --constraint node.hostname==node1`
+    await sh(
+      'node1',
+      `docker tag ${BASE} ${edited}; docker push -q ${edited}
+      ${create} --name edited ${edited}; ${create} --name pushed ${BASE}
+      id=$(docker create ${BASE}); docker commit -c 'ENV EDITED=1' $id ${edited}; docker rm $id`,
+    )
+    onTestFinished(async () => void (await sh('node1', 'docker service rm edited pushed')))
+    await succeed({ kind: 'backup.create', sources: [], destination, images: true })
+    const [saved] = await client().backups.definitions({ connectionId: lab.connectionId })
+    const id = await sh('node1', `docker image inspect -f '{{.Id}}' ${edited}`)
+    expect(saved?.images).toEqual([expect.stringContaining(id.slice(7, 19))])
+  })
+
   it('moves an app from the overlay2 node, with the image from a containerd node', async () => {
     const repository = labRepository('shop', () => lab)
     onTestFinished(repository.remove)

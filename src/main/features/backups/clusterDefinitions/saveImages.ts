@@ -53,7 +53,8 @@ async function isFromRegistry(
   if (!isInContainerdStore({ id: Id, digests })) return digests.length > 0
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
   const auth = (await context.tools.logins(image)) ?? undefined
-  return resolveImage(context.engine, image, auth, signal).then(
+  // The registry's tag can name another image, if a local build has replaced that tag on the node.
+  return resolveImage(context.engine, `${repository}@${Id}`, auth, signal).then(
     ({ failure }) => failure === undefined,
     () => false,
   )
