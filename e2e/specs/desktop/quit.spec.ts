@@ -32,10 +32,20 @@ async function stallDownloads(engineSocket: string, path: string) {
   return { stalled: stalled.promise }
 }
 
-test(
-  'quitting during a backup asks, and restarts the stopped service',
-  { tag: '@core' },
-  async ({ swarm, docker, desktop, swarmdeck }) => {
+for (const { title, tag, usesSignal } of [
+  {
+    title: 'quitting during a backup asks, and restarts the stopped service',
+    tag: ['@core'],
+    usesSignal: false,
+  },
+  {
+    title: 'SIGTERM to the process group during a backup restarts the stopped service',
+    tag: [],
+    usesSignal: true,
+  },
+])
+  test(title, { tag }, async ({ swarm, docker, desktop, swarmdeck }) => {
+    test.skip(usesSignal && process.platform === 'win32', 'Windows has no process groups.')
     const mount = 'type=volume,source=uploads,target=/data'
     await docker.run('files', 'nginx:1.27', '--mount', mount, '--constraint', 'node.hostname==node1')
     await waitUntilRunning(docker, 'files')
@@ -67,8 +77,12 @@ test(
     expect(await replicas()).toBe('0/0')
 
     const exited = once(app.process(), 'exit')
-    await native.clickMenuItem('Quit Swarmdeck')
-    await native.answer('Quit Anyway')
+    // Playwright starts the app in a process group of its own.
+    if (usesSignal) process.kill(-Number(app.process().pid), 'SIGTERM')
+    else {
+      await native.clickMenuItem('Quit Swarmdeck')
+      await native.answer('Quit Anyway')
+    }
     expect(await exited).toEqual([0, null])
     expect(await replicas()).toBe('1/1')
     const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) =>
@@ -76,8 +90,7 @@ test(
     )
     // The partial backup has been deleted. Only the file that marks the folder as a backup destination remains.
     expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
-  },
-)
+  })
 
 test(
   'closing the window keeps alerts running',
