@@ -24,7 +24,13 @@ export async function deploy(session: Session, plan: StackPlan, report: Report):
   // Do not pass an abort signal. After an aborted call, there is no way to know whether the deploy started.
   const started = await client.actions.run({
     connectionId,
-    action: { kind: 'stack.deploy', stack, plan: plan.id, acceptDataLoss: options.yes },
+    action: {
+      kind: 'stack.deploy',
+      stack,
+      plan: plan.id,
+      acceptDataLoss: options.yes,
+      acceptOutage: options.yes,
+    },
   })
   let result = await waitForDeploy(session, started, deadline)
   if (result.state === 'converged' && !options.detach) {
@@ -57,6 +63,10 @@ async function confirmPlan({ options, terminal }: Session, plan: StackPlan): Pro
   if (plan.dataRisks?.length)
     throw new AppError('data.atRisk', 'This deploy would put data at risk, so nothing was changed.', {
       hint: 'Change the files, or pass --yes to deploy anyway and accept the risk.',
+    })
+  if (plan.outageRisks?.length)
+    throw new AppError('stack.blocked', 'This deploy would cause an outage, so nothing was changed.', {
+      hint: 'Fix the problem, or pass --yes to deploy anyway.',
     })
   if (terminal.confirm === null || options.files.includes('-') || !hasChanges(plan)) return true
   return terminal.confirm(`Deploy ${plan.stack}?`)

@@ -57,7 +57,7 @@ export function formatFinding({
 }
 
 export const formatWarnings = ({ findings, dataRisks = [] }: StackPlan): Line[] => [
-  ...findings.map(formatFinding),
+  ...findings.filter(({ message }) => !dataRisks.some(({ text }) => text === message)).map(formatFinding),
   ...dataRisks.map(({ text, detail }): Line => ({
     text: `Data at risk: ${text}\n  ${detail}`,
     color: 'red',

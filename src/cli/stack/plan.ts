@@ -17,7 +17,12 @@ export async function showPlan(session: Session, source: StackSource, report: Re
     { signal: session.startDeadline() },
   )
   report.changes = hasChanges(plan)
-  report.plan = { items: plan.items, findings: plan.findings, dataRisks: plan.dataRisks ?? [] }
+  report.plan = {
+    items: plan.items,
+    findings: plan.findings,
+    dataRisks: plan.dataRisks ?? [],
+    outageRisks: plan.outageRisks ?? [],
+  }
   const willAsk = terminal.confirm !== null && !options.yes
   if (!options.quiet || willAsk) terminal.out(...formatPlan(plan, session.address))
   terminal.err(...formatWarnings(plan))

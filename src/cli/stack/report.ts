@@ -15,7 +15,7 @@ export interface FailedTask {
 /** The output of `--json`. It is filled in as the command runs, so results from before an error are included. */
 export interface Report {
   changes?: boolean
-  plan?: Pick<StackPlan, 'items' | 'findings' | 'dataRisks'>
+  plan?: Pick<StackPlan, 'items' | 'findings' | 'dataRisks' | 'outageRisks'>
   deploy?: Pick<Operation, 'detail' | 'steps'> & { readonly state: Operation['state'] | 'timedOut' }
   failedTasks?: FailedTask[]
   health?: Pick<ClusterHealth, 'overall' | 'reasons' | 'ongoing'>

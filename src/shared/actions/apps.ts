@@ -9,7 +9,7 @@ import { containerPath, replicaCount, serviceName } from '../model/serviceSpec.t
 import { proxyDraft, proxyNetwork } from '../apps/proxyService.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { registryStack } from '../apps/swarmRegistry.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
 import { createNetwork } from './networks.ts'
 import { createService } from './services.ts'
 import { volumeName } from './storage.ts'
@@ -161,6 +161,7 @@ export const deployApp = describeAction(
     /** True if auto-deploy started this action. Auto-deploy is allowed only one attempt per commit. */
     automatic: z.boolean().default(false),
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     sources: ({ source }) => toSources('repository', source.url),
@@ -178,7 +179,13 @@ export const deployApp = describeAction(
 
 /** Switches to a previously built version. */
 export const switchApp = describeAction(
-  z.object({ kind: z.literal('app.switch'), app: appName, image: z.string().min(1), acceptDataLoss }),
+  z.object({
+    kind: z.literal('app.switch'),
+    app: appName,
+    image: z.string().min(1),
+    acceptDataLoss,
+    acceptOutage,
+  }),
   {
     verb: () => 'Switch',
     labels: ({ app }) => onService(app, `Switching ${app} to another version`, 'run another version'),
@@ -283,6 +290,7 @@ export const changeApp = describeAction(
     asksCertificates: z.literal(true).optional(),
     ...settingsFields,
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     verb: () => 'Change settings of',

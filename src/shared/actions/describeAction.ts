@@ -117,6 +117,9 @@ export const reference = z.string().trim().min(1).max(256)
  */
 export const acceptDataLoss = z.boolean().optional()
 
+/** Set to true to accept a change that takes a running service or site down, such as a missing image. */
+export const acceptOutage = z.boolean().optional()
+
 /** Builds the labels for an action with a single target. */
 export const labelsFor =
   (kind: TargetKind) =>

@@ -255,6 +255,7 @@ export const testOverlay = describeAction(
 export const updateNodes = describeAction(
   z.object({
     kind: z.literal('node.update'),
+    acceptDataLoss,
     /** Default: all nodes. */
     nodes: z.array(reference).min(1).max(1000).optional(),
     /** Also installs a new major version of Docker. */

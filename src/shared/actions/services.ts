@@ -6,7 +6,7 @@ import { shellLine } from '../text/shellQuote.ts'
 import { isSameValue } from '../services/serviceSettings.ts'
 import { settingFlags } from '../services/settingFlags.ts'
 import { toStackResources, stackLabel } from '../access/stackScope.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference, acceptOutage } from './describeAction.ts'
 
 const onService = labelsFor('service')
 
@@ -85,6 +85,7 @@ export const changeImage = describeAction(
      */
     lastImage: z.string().optional(),
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     repeats: true,
@@ -148,6 +149,7 @@ export const editService = describeAction(
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     resources: ({ service, changes }) =>
@@ -201,6 +203,7 @@ export const rollBackService = describeAction(
     /** Unless this is false, the version that is rolled back is also taken out of the stack's files. */
     stackFile,
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     offers: [
@@ -239,7 +242,7 @@ export const removeService = describeAction(
 )
 
 export const createService = describeAction(
-  z.object({ kind: z.literal('service.create'), draft: serviceDraft }),
+  z.object({ kind: z.literal('service.create'), draft: serviceDraft, acceptDataLoss, acceptOutage }),
   {
     verb: () => 'Create',
     labels: ({ draft: { name, image } }) => onService(name, `Creating ${name}`, `create from ${image}`),

@@ -5,7 +5,7 @@ import { toSources } from '../access/access.ts'
 import { gitLocation, stackName } from '../model/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
 
 const onStack = labelsFor('stack')
 const onProject = labelsFor('project')
@@ -19,7 +19,7 @@ const deployCommands = ({ stack }: { readonly stack: string }): string[] => [
  * `engine.conflict` if the stack changed after the plan was made.
  */
 export const deployStack = describeAction(
-  z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: planId, acceptDataLoss }),
+  z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: planId, acceptDataLoss, acceptOutage }),
   {
     resources: ({ stack }) => toStackResources('stack', stack),
     verb: () => 'Deploy',
@@ -48,6 +48,7 @@ export const deployNewest = describeAction(
       })
       .optional(),
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     repeats: true,
@@ -70,6 +71,7 @@ export const restoreStack = describeAction(
     revision: z.string().min(1),
     plan: planId.optional(),
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     resources: ({ stack }) => toStackResources('stack', stack),

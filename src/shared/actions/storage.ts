@@ -103,6 +103,7 @@ export const removeVolumes = describeAction(
 export const migrateVolume = describeAction(
   z.object({
     kind: z.literal('volume.migrate'),
+    acceptDataLoss,
     volume: z.string().min(1),
     name: volumeName,
     ...volumeFields,
@@ -142,6 +143,7 @@ export const migrateVolume = describeAction(
 export const moveService = describeAction(
   z.object({
     kind: z.literal('service.move'),
+    acceptDataLoss,
     service,
     node: node.max(256),
     /**

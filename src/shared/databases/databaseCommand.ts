@@ -47,3 +47,18 @@ export const serverArgs = (command: readonly string[], env: readonly string[]): 
   ...commandWords(command),
   ...REDIS_OPTION_VARIABLES.flatMap((name) => splitWords(variableValue(env, name) ?? '')),
 ]
+
+const SERVER =
+  /(?:^|\/)(?:postgres|mysqld|mariadbd|mongod|(?:redis|valkey)(?:-stack)?-server|[\w-]*entrypoint\.sh)$|\.conf$/
+
+/** Whether a database image's command starts the server, and not a client such as pg_dump or redis-cli. */
+export function runsServer(command: readonly string[]): boolean {
+  const words = commandWords(command)
+  if (words.includes('--sentinel')) return false
+  const script = words === command ? null : (command.at(-1) ?? '')
+  const programs = (script?.split(/[;&|\n]+/).map(splitWords) ?? [command]).map((each) =>
+    each.find((word) => word !== 'exec' && !/^\w+=/.test(word)),
+  )
+  if (script === null && (programs[0]?.startsWith('-') ?? true)) return true
+  return programs.some((program) => SERVER.test(program ?? ''))
+}

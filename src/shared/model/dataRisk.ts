@@ -1,4 +1,4 @@
-// Describes how an action could make a service lose access to its data.
+// The harm for which the preflight refuses an action, unless the user accepts it.
 import { z } from 'zod'
 
 export const dataRisk = z.object({
@@ -6,6 +6,8 @@ export const dataRisk = z.object({
   volumes: z.array(z.string()),
   text: z.string(),
   detail: z.string(),
+  /** True if setting the update order to stop-first removes the risk. */
+  needsStopFirst: z.boolean().optional(),
   /**
    * A suggested fix that keeps the service on `node`. `from` and `to` are the service's placement constraints
    * before and after the fix.
@@ -14,5 +16,11 @@ export const dataRisk = z.object({
 })
 export type DataRisk = z.infer<typeof dataRisk>
 
-/** The details of a `data.atRisk` error. */
-export const dataRiskDetails = z.object({ dataRisks: z.array(dataRisk) })
+/** Part of a preview, a plan, and the details of a refusal. */
+export const risks = z.object({
+  /** Data that would be lost or left behind. If there is any, the action requires `acceptDataLoss`. */
+  dataRisks: z.array(dataRisk).optional(),
+  /** Running services or sites that would go down. If there are any, the action requires `acceptOutage`. */
+  outageRisks: z.array(dataRisk.pick({ service: true, text: true, detail: true })).optional(),
+})
+export type Risks = z.infer<typeof risks>

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { targetKind } from '../actions/describeAction.ts'
 import { action } from '../actions/index.ts'
 import { appErrorData } from '../errors.ts'
-import { dataRisk } from './dataRisk.ts'
+import { risks } from './dataRisk.ts'
 import { planField } from './stack.ts'
 
 /** One line in a preview: something that will change or stay the same. */
@@ -66,8 +66,7 @@ export const actionPreview = z.object({
    * risk.
    */
   unattended: z.array(z.object({ text: z.string(), action })).optional(),
-  /** Services that could lose access to their volume data. */
-  dataRisks: z.array(dataRisk).optional(),
+  ...risks.shape,
   asOf: z.iso.datetime(),
 })
 export type ActionPreview = z.infer<typeof actionPreview>

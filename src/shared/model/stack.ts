@@ -1,7 +1,7 @@
 // Stack files, deploy plans and revisions.
 import { z } from 'zod'
 import { serviceEdit } from './serviceEdit.ts'
-import { dataRisk } from './dataRisk.ts'
+import { risks } from './dataRisk.ts'
 import { templateAnswers } from './template.ts'
 
 /** The names that `docker stack deploy` accepts. */
@@ -357,8 +357,7 @@ export const stackPlan = z.object({
   findings: z.array(planFinding),
   /** True if an error in `findings` prevents the deploy. */
   blocked: z.boolean(),
-  /** Services that would lose access to their data. If there are any, the deploy requires `acceptDataLoss`. */
-  dataRisks: z.array(dataRisk).optional(),
+  ...risks.shape,
   prune: z.boolean(),
   resolveImage,
   /** The equivalent Docker commands. */

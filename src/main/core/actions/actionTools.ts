@@ -1,5 +1,4 @@
 import type { AppError } from '../../../shared/errors.ts'
-import type { Json } from '../../../shared/util/json.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { ClusterState } from '../state/clusterState.ts'
@@ -11,6 +10,7 @@ import type { RawSpec } from '../state/read/rawService.ts'
 import type { AcceptedAction } from './acceptedAction.ts'
 import type { ActionContext, PreviewBody } from './defineAction.ts'
 import type { GuardedDeploy, SiteGuard } from './siteCheckAfterDeploy.ts'
+import type { PreflightPass, Proposal } from './proposal.ts'
 
 /**
  * Dependencies available to every action. Features provide some of them through `Feature.tools`, so that
@@ -81,10 +81,10 @@ export interface ActionTools {
    */
   readonly replicaJournal: ReplicaJournal
   /**
-   * Throws AppError `data.atRisk` if the changes put data at risk. Most actions are checked automatically
-   * before they start. Call this if your action's changes are not known until it runs.
+   * Checks a change before anything is applied. A preview shows the problems, and a run throws if the change is
+   * certain to do harm. Call this if the change is known only after planning. Otherwise use `propose`.
    */
-  readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
+  preflight(proposal: Proposal, context: Pick<ActionContext, 'engine' | 'signal'>): Promise<PreflightPass>
   /**
    * Records which websites work now, and returns a function that rechecks them after the deploy. Call this
    * before the deploy changes anything. Returns undefined if none of the services has a working website.
@@ -233,22 +233,6 @@ export interface ImageRule {
    * adds an image for the rule to skip.
    */
   remember(service: string, memory: { readonly lastImage?: string; readonly rejected?: string }): void
-}
-
-export interface SpecChange {
-  readonly id: string
-  readonly name: string
-  readonly before: Json
-  readonly after: Json
-  /** Whether running tasks are replaced. */
-  readonly restarts: boolean
-  /** True if the new placement constraints may allow a pending task to be scheduled. */
-  readonly placesWaitingTask?: boolean
-  /**
-   * True if the caller adds a constraint that keeps the service on its current node. Tasks then move only if
-   * that node cannot run them.
-   */
-  readonly isPinned?: boolean
 }
 
 export interface DataMove {

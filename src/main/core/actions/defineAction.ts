@@ -5,6 +5,7 @@ import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { AcceptedAction } from './acceptedAction.ts'
 import type { ActionTools } from './actionTools.ts'
+import type { Proposal } from './proposal.ts'
 
 export interface ActionContext<Tools = ActionTools> {
   readonly engine: Engine
@@ -21,6 +22,8 @@ export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
    * because Docker may be down.
    */
   readonly needsEngine?: false
+  /** Returns the changes to services and nodes, which the preflight checks before `preview` and `run`. */
+  readonly propose?: ((action: Input, context: ActionContext<Tools>) => Promise<Proposal>) | undefined
   /** Describes the effects without changing anything. Throws if it is already clear that `run` would fail. */
   readonly preview: (action: Input, context: ActionContext<Tools>) => Promise<PreviewBody>
   /** Resolves once Docker has accepted the request. Docker may still be applying the change. */
@@ -44,10 +47,19 @@ export function bindTools<Tools>(
   actions: Record<string, ActionDefinition<never, Tools>>,
   extend: (tools: ActionTools) => Tools,
 ): object {
-  const bind = (definition: ActionDefinition<never, Tools>): ActionDefinition<never> => ({
-    ...definition,
-    preview: (action, context) => definition.preview(action, { ...context, tools: extend(context.tools) }),
-    run: (action, context) => definition.run(action, { ...context, tools: extend(context.tools) }),
-  })
+  const bind = ({
+    propose,
+    preview,
+    run,
+    ...rest
+  }: ActionDefinition<never, Tools>): ActionDefinition<never> => {
+    const extended = (context: ActionContext) => ({ ...context, tools: extend(context.tools) })
+    return {
+      ...rest,
+      propose: propose && ((action, context) => propose(action, extended(context))),
+      preview: (action, context) => preview(action, extended(context)),
+      run: (action, context) => run(action, extended(context)),
+    }
+  }
   return Object.fromEntries(Object.entries(actions).map(([kind, definition]) => [kind, bind(definition)]))
 }

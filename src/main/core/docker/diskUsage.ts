@@ -46,7 +46,7 @@ interface Scan {
  * The latest scan for each engine and set of object types. Scans are queued, because Docker rejects
  * concurrent ones.
  */
-const scans = new WeakMap<Engine, Map<string, Scan>>()
+const scans = new WeakMap<Engine['docker'], Map<string, Scan>>()
 
 /**
  * Reads the disk usage. A scan that is already running may miss recent changes, so callers wait for the next
@@ -58,8 +58,8 @@ export function readDiskUsage(
   types: readonly DiskUsageType[],
   signal: AbortSignal,
 ): Promise<DockerDiskUsage> {
-  const engineScans = scans.get(engine) ?? new Map<string, Scan>()
-  scans.set(engine, engineScans)
+  const engineScans = scans.get(engine.docker) ?? new Map<string, Scan>()
+  scans.set(engine.docker, engineScans)
   const key = types.toSorted().join()
   const last = engineScans.get(key)
   if (last?.hasStarted === false) return abortable(last.result, signal)

@@ -12,4 +12,18 @@ export interface Engine {
    * function is omitted, there is no limit.
    */
   readonly hasCapacity?: () => boolean
+  /** Called before each request that changes something. It may replace the request, or throw to refuse it. */
+  readonly intercept?: (request: EngineRequest, signal: AbortSignal) => Promise<EngineRequest>
+}
+
+export interface EngineRequest {
+  readonly method: 'GET' | 'POST' | 'DELETE'
+  /** URL-encoded and without the version prefix, for example `/services/web/update`. */
+  readonly path: string
+  readonly query?: Readonly<Record<string, string | number>>
+  readonly body?: unknown
+  /** The value of X-Registry-Auth. Never logged. */
+  readonly registryAuth?: string | undefined
+  /** Names the object in error messages, for example `service web`. */
+  readonly about: string
 }

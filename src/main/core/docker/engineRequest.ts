@@ -4,19 +4,7 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 import { retryOnce } from './retryOnce.ts'
 import { toSwarmError } from './swarmError.ts'
-import type { Engine } from './engine.ts'
-
-export interface EngineRequest {
-  readonly method: 'GET' | 'POST' | 'DELETE'
-  /** URL-encoded and without the version prefix, for example `/services/web/update`. */
-  readonly path: string
-  readonly query?: Readonly<Record<string, string | number>>
-  readonly body?: unknown
-  /** The value of X-Registry-Auth. Never logged. */
-  readonly registryAuth?: string | undefined
-  /** Names the object in error messages, for example `service web`. */
-  readonly about: string
-}
+import type { Engine, EngineRequest } from './engine.ts'
 
 /** Returns the parsed JSON response. Errors are converted by `toSwarmError`. */
 export async function engineRequest(
@@ -38,8 +26,8 @@ export async function rawRequest(
   signal: AbortSignal,
 ): Promise<unknown> {
   signal.throwIfAborted()
-  const send = (): Promise<unknown> => dial(engine, request, signal)
-  return request.method === 'GET' ? retryOnce(send, signal) : send()
+  if (request.method === 'GET') return retryOnce(() => dial(engine, request, signal), signal)
+  return dial(engine, (await engine.intercept?.(request, signal)) ?? request, signal)
 }
 
 function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Promise<unknown> {

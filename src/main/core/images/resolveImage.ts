@@ -79,11 +79,25 @@ export async function resolveImage(
   }
 }
 
-export const unresolvedImage = (
+/** Like `resolveImage`, with a timeout. Docker itself waits much longer for an unresponsive registry. */
+export async function lookUpImage(
+  engine: Engine,
   image: string,
-  kind: 'unreachable' | 'refused',
-  reason: string,
-): ResolvedImage => ({
+  registryAuth: string | null,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<ResolvedImage> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+  try {
+    return await resolveImage(engine, image, registryAuth ?? undefined, deadline)
+  } catch (error) {
+    if (signal.aborted || !deadline.aborted) throw error
+    const reason = `The registry did not respond within ${timeoutMs / 1000} s.`
+    return unresolvedImage(toFamiliarImage(image), 'unreachable', reason)
+  }
+}
+
+const unresolvedImage = (image: string, kind: 'unreachable' | 'refused', reason: string): ResolvedImage => ({
   image,
   failure: { kind, reason },
   platforms: null,

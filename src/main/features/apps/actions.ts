@@ -10,18 +10,22 @@ import { previewSwitch, switchAppVersion } from './switchAppVersion.ts'
 import { previewProxy, setUpProxy } from './setUpProxy.ts'
 import type { AppTools } from './appTools.ts'
 import { setUpRegistry } from './registry/setUpRegistry.ts'
+import { proposeAppChange } from './predictAppSpec.ts'
 
 const deploy = defineAction<'app.deploy', AppTools>({
+  propose: proposeAppChange,
   preview: (action, { engine, tools, signal }) => previewDeploy(engine, action, tools, signal),
   run: (action, { engine, tools, signal }) => deployApp(engine, action, tools, signal),
 })
 
 const switchVersion = defineAction<'app.switch', AppTools>({
+  propose: proposeAppChange,
   preview: (action, { engine, tools, signal }) => previewSwitch(action, engine, tools, signal),
   run: (action, { engine, tools, signal }) => switchAppVersion(engine, action, tools, signal),
 })
 
 const startCanary = defineAction<'app.beside', AppTools>({
+  propose: proposeAppChange,
   preview: (action, { engine, tools, signal }) => canary.previewCanary(action, engine, tools, signal),
   run: (action, { engine, tools, signal }) => canary.startCanary(engine, action, tools, signal),
 })
@@ -32,6 +36,7 @@ const splitTraffic = defineAction<'app.share', AppTools>({
 })
 
 const finishCanary = defineAction<'app.settle', AppTools>({
+  propose: proposeAppChange,
   preview: (action) => canary.previewFinishCanary(action),
   run: (action, { engine, tools, signal }) => canary.finishCanary(engine, action, tools, signal),
 })
@@ -42,6 +47,7 @@ const remove = defineAction<'app.remove', AppTools>({
 })
 
 const settings = defineAction<'app.settings', AppTools>({
+  propose: proposeAppChange,
   preview: (action, { engine, tools, signal }) => previewChange(engine, action, tools, signal),
   run: (action, { engine, tools, signal }) => changeAppSettings(engine, action, tools, signal),
 })

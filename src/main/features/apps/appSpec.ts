@@ -12,7 +12,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
 import { serviceDraft } from '../../../shared/model/serviceSpec.ts'
 import { rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { draftToSpec } from '../services/index.ts'
+import { draftToSpec, summarizeSpec } from '../services/index.ts'
 import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } from './appNetworks.ts'
 import { withVolumes, type ResolvedVolumes } from './appVolumes.ts'
 import { buildHealthCheck, type HealthCheck } from './healthCheck.ts'
@@ -344,19 +344,24 @@ export const labelsOf = (spec: RawSpec): Record<string, string> =>
   z.record(z.string(), z.string()).catch({}).parse(spec['Labels'])
 
 /**
- * Whether an update starts the new task before it stops the old task. If a port is published in host mode,
- * the old task must stop first, because two tasks cannot bind the same port.
+ * Whether an update starts the new task before it stops the old task. The old task must stop first if both
+ * would bind the same host port or write to the same local data.
  */
-export const startsFirst = (spec: RawSpec): boolean =>
-  updateOrder.parse(spec['UpdateConfig']).Order === 'start-first' &&
-  !(endpointSpec.parse(spec['EndpointSpec']).Ports ?? []).some((port) => port['PublishMode'] === 'host')
+export function startsFirst(spec: RawSpec): boolean {
+  const { update, written, localVolumes, hostPaths } = summarizeSpec(spec)
+  return (
+    update.order === 'start-first' &&
+    ![...localVolumes, ...hostPaths].some((source) => written.includes(source)) &&
+    !(endpointSpec.parse(spec['EndpointSpec']).Ports ?? []).some((port) => port['PublishMode'] === 'host')
+  )
+}
 
 const updateOrder = z
   .looseObject({ Order: z.string().nullish() })
   .nullish()
   .transform((found) => found ?? {})
 
-/** Changes the update order from start-first to stop-first if the service publishes a port in host mode. */
+/** Changes the update order from start-first to stop-first if two tasks must not overlap. */
 export const withValidUpdateOrder = (spec: RawSpec): RawSpec => {
   const config = updateOrder.parse(spec['UpdateConfig'])
   return config.Order !== 'start-first' || startsFirst(spec)

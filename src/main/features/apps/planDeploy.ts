@@ -11,7 +11,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { checkPortConflicts } from '../services/index.ts'
+import { findPortConflicts, listPublishedPorts } from '../services/index.ts'
 import { labelsOf, variablesOf, type AppResources, type DeployApp } from './appSpec.ts'
 import { chooseBuildNode, type Builder } from './chooseBuildNode.ts'
 import { resolveAppResources } from './resolveAppResources.ts'
@@ -86,12 +86,10 @@ function assertPortAvailable(
         hint: 'Change the ports in the service’s settings.',
       },
     )
-  const [portConflict] = checkPortConflicts(
-    [{ published: publishedPort, target: publishedPort, protocol: 'tcp', mode: 'ingress' }],
-    services,
-  )
+  const port = { service: app, port: `${publishedPort}/tcp`, host: false }
+  const [portConflict] = findPortConflicts([port], listPublishedPorts([...services]))
   if (portConflict !== undefined)
-    throw new AppError('engine.conflict', portConflict.text, { field, hint: 'Choose another port.' })
+    throw new AppError('engine.conflict', portConflict.message, { field, hint: 'Choose another port.' })
 }
 
 /**

@@ -105,7 +105,7 @@ test('rejects a published port that another service uses before building', async
   const ports: Service['ports'] = [{ published: 8080, target: 80, protocol: 'tcp', mode: 'ingress' }]
   await expect(preview(overrides, undefined, [serviceOf('web', { ports })])).rejects.toMatchObject({
     field: 'publishedPort',
-    message: 'Port 8080/tcp is already published by web.',
+    message: expect.stringContaining('port 8080/tcp is already used by web'),
   })
 })
 

@@ -15,6 +15,7 @@ import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService
 import { createRuleStore, type RuleStore } from './ruleStore.ts'
 import { imageRuleTools, MAX_REJECTED_IMAGES, withImageState } from './imageRuleState.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
+import { rulePreflight } from '../../../testing/actions/preflightFixture.ts'
 
 const digest = (build: string): string => `sha256:${build.padStart(64, '0')}`
 const pinned = (tag: string, build: string): string => `${tag}@${digest(build)}`
@@ -114,7 +115,13 @@ function saveRule(fields: Fields, { isLegacy = false, once = false } = {}): void
 
 /** @param finalState null if Swarmdeck stops before the update finishes */
 async function runRule(finalState: OperationState | null = 'converged', more: Partial<ActionTools> = {}) {
-  const tools = toolsWith({ caller, logins: async () => null, ...imageRuleTools(ruleStore, caller), ...more })
+  const tools = toolsWith({
+    caller,
+    preflight: rulePreflight,
+    logins: async () => null,
+    ...imageRuleTools(ruleStore, caller),
+    ...more,
+  })
   const accepted = await runAction(action.parse(storedActions()[0]), { engine: engine.engine, tools, signal })
   if (finalState !== null) accepted.onEnd?.(finalState, '')
   return accepted.follow.kind
@@ -280,8 +287,8 @@ describe('a rule that follows the tag of the service', () => {
 
   test('checks for risks to data before it changes anything', async () => {
     registry['web:1.0'] = 'b'
-    const guardData = () => Promise.reject(new Error('at risk'))
-    await expect(runRule('converged', { guardData })).rejects.toThrow('at risk')
+    const preflight = () => Promise.reject(new Error('at risk'))
+    await expect(runRule('converged', { preflight })).rejects.toThrow('at risk')
     expect(updates()).toBe(0)
   })
 
@@ -344,7 +351,11 @@ describe('a rule that names a tag', () => {
 
 describe('a database without a digest', () => {
   const scaleUp = { kind: 'service.scale', replicas: 2 }
-  const run = (fields: object, image: string, more: Partial<ActionTools> = { caller }) => {
+  const run = (
+    fields: object,
+    image: string,
+    more: Partial<ActionTools> = { caller, preflight: rulePreflight },
+  ) => {
     deploy(image)
     service.Spec.Mode = { Replicated: { Replicas: 1 } }
     const tools = toolsWith(more)
@@ -370,7 +381,11 @@ describe('a database without a digest', () => {
     deploy('postgres:latest')
     service.Spec.Mode = { ReplicatedJob: { TotalCompletions: 1 } }
     const restart = action.parse({ kind: 'service.restart', service: 'web' })
-    await runAction(restart, { engine: engine.engine, tools: toolsWith({ caller }), signal })
+    await runAction(restart, {
+      engine: engine.engine,
+      tools: toolsWith({ caller, preflight: rulePreflight }),
+      signal,
+    })
     expect(updates()).toBe(1)
   })
 
@@ -389,18 +404,8 @@ describe('a manual update', () => {
     })
 
   test.each([
-    ['web:1.0', 500, 'connection refused'],
-    ['web:2.0', 500, 'connection refused'],
-    ['web:1.0', 404, 'manifest unknown'],
-  ])('to %s is refused if the registry of the service fails with %i', async (image, status, message) => {
-    registry[image] = { status, message }
-    await expect(update({ image })).rejects.toMatchObject({ code: 'image.unresolved' })
-    expect(updates()).toBe(0)
-  })
-
-  test.each([
     ['web:1.0', 401, 'unauthorized'],
-    ['web:local', 404, 'manifest unknown'],
+    ['web:2.0', 500, 'connection refused'],
     [pinned('web:0.9', '9'), 500, 'connection refused'],
   ])('to %s is sent after %i, because the nodes may still get the image', async (image, status, message) => {
     registry[image] = { status, message }

@@ -22,7 +22,7 @@ import type { NodeCompressor } from './compressOnNode.ts'
 import { isScratch, cleanUpScratch } from './scratchContainers.ts'
 import { readArchive, withMountedVolume } from './volumeFiles.ts'
 import type { TransferProgress } from './transferProgress.ts'
-import { assertNoFloatingDatabaseTags } from '../services/index.ts'
+import { proposeStops } from '../services/index.ts'
 import type { BackupTools } from './backupTools.ts'
 
 export interface BackupContext {
@@ -49,9 +49,13 @@ const POLL_INTERVAL_MS = 500
  */
 const MAX_READERS = 3
 
-/** Whether the service can be scaled to 0 during a backup. If not, its containers are paused instead. */
+/** Whether the service can be scaled to 0 and back. */
 export const isStoppable = (service: Service): boolean =>
   service.mode.kind === 'replicated' && service.mode.replicas > 0 && !isIdleRunOnce(service)
+
+/** Other services are paused instead. Stopping a database in an anonymous volume would erase it. */
+export const stopsForBackup = (service: Service): boolean =>
+  isStoppable(service) && service.database?.mount !== null
 
 /**
  * Backs up the volume and restarts any services that were stopped for the backup. Throws if a service does
@@ -66,18 +70,19 @@ export async function backUpVolume(
   const { action, tools, steps } = context
   const stoppedServices = item.services.flatMap(({ id }): StoppedService[] => {
     const service = action.meanwhile === 'stop' ? steps.state().services.get(id) : undefined
-    return service?.mode.kind === 'replicated' && isStoppable(service)
+    return service?.mode.kind === 'replicated' && stopsForBackup(service)
       ? [{ id, name: service.name, replicas: service.mode.replicas }]
       : []
   })
   if (stoppedServices.length === 0) return readFromAnyNode(item, context, progress, signal)
-  if (tools.caller.ruleId !== undefined)
-    await assertNoFloatingDatabaseTags(
-      await steps.engine(signal),
+  const request = { engine: await steps.engine(signal), signal }
+  await tools.preflight(
+    await proposeStops(
       stoppedServices.map(({ id }) => id),
-      'Alternatively, edit the backup rule to pause the service instead of stopping it.',
-      signal,
-    )
+      request,
+    ),
+    request,
+  )
   let backup: StoredBackup | undefined
   try {
     for (const service of stoppedServices) {

@@ -5,7 +5,7 @@ import { consequence, pluralize, formatList } from '../../core/actions/previewTe
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { formatUtcTime } from '../cluster/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan, type VolumeItem } from './backupPlan.ts'
-import { isStoppable } from './backUpVolume.ts'
+import { stopsForBackup } from './backUpVolume.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { checkNotEmpty, describeOmissions } from './createBackups.ts'
 import { dataIdOf, dataIdOfBackup } from './backupIdentity.ts'
@@ -97,7 +97,7 @@ function describeInterruptions(
     const running = new Set(
       uses.flatMap(({ on }) => on.users.flatMap((user) => (user.running ? (user.service ?? user.name) : []))),
     )
-    const stopped = meanwhile === 'stop' ? services.filter(isStoppable).map(({ name }) => name) : []
+    const stopped = meanwhile === 'stop' ? services.filter(stopsForBackup).map(({ name }) => name) : []
     const others = meanwhile === 'run' && databases.length === 0 ? groups.run : groups.pause
     for (const name of stopped) groups.stop.add(name)
     for (const name of running) if (!stopped.includes(name)) others.add(name)
@@ -106,7 +106,7 @@ function describeInterruptions(
   const pauseReason = {
     run: `${formatList(databases)} ${isOrAre(databases.length)} copied as files, and a copy of a running database can be inconsistent. `,
     pause: '',
-    stop: 'Global services, jobs and standalone containers will be paused instead of stopped. ',
+    stop: 'Global services, jobs, standalone containers and databases in anonymous volumes will be paused instead of stopped. ',
   }[meanwhile]
   const describeInterruption = (names: ReadonlySet<string>, verb: string, detail: string): Consequence[] => {
     const its = names.size === 1 ? 'its volume is' : 'their volumes are'

@@ -5,16 +5,14 @@ import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { formatUtcTime } from '../cluster/index.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { assessChanges } from '../services/index.ts'
 import { movedSpec, withStackFiles } from '../storage/index.ts'
 import {
-  findLostDatabases,
   toVolumeMove,
-  getOtherVolumeChanges,
   pinConstraints,
   planRestore,
   type RestoreAction,
   type RestorePlan,
+  proposeRestore,
 } from './restorePlan.ts'
 import { checkDiskSpace } from './diskSpace.ts'
 import { SHARE_BEFORE_PREFIX } from './replaceShareContents.ts'
@@ -97,7 +95,7 @@ export async function previewRestore(
           ),
         ]),
   ]
-  const lostDatabases = findLostDatabases(plan)
+  await tools.preflight(await proposeRestore(plan, context), context)
   const body: PreviewBody = {
     subject: backup.name,
     title: isInPlace ? `Restore ${backup.name} in place?` : `Restore ${backup.name} into ${volume}?`,
@@ -118,7 +116,6 @@ export async function previewRestore(
     destructive: isInPlace,
     typedName: isInPlace ? backup.name : null,
     note: null,
-    ...(lostDatabases.length > 0 && { dataRisks: lostDatabases }),
   }
   if (isInPlace) return body
   const changes = await Promise.all(
@@ -127,16 +124,7 @@ export async function previewRestore(
       return { id: service.id, specs: [Spec, movedSpec(Spec, toVolumeMove(plan, service, state))] as const }
     }),
   )
-  const { assessments } = await assessChanges(await getOtherVolumeChanges(plan, state, context), {
-    ...context,
-    state,
-    lastLocation: () => null,
-  })
-  const dataRisks = [...lostDatabases, ...assessments.flatMap(({ risks }) => risks)]
-  return {
-    ...(await withStackFiles(body, context, action.stackFile, changes, staleStackFileWarning)),
-    ...(dataRisks.length > 0 && { dataRisks }),
-  }
+  return withStackFiles(body, context, action.stackFile, changes, staleStackFileWarning)
 }
 
 /** Warns if the user may have selected the wrong backup. */

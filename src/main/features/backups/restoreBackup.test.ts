@@ -1,6 +1,5 @@
 // Tests an in-place restore to a network share against a fake engine. Planning, loading and scripts are mocked.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
@@ -12,7 +11,6 @@ import { ScaledServices } from '../operations/cleanupOnQuit.ts'
 import { byId, manager, serviceOf } from '../../../testing/services/swarmFixtures.ts'
 import { backupAt } from '../../../testing/backups/backupFixture.ts'
 import * as loading from './loadBackup.ts'
-import { previewRestore } from './previewRestore.ts'
 import { restoreBackup } from './restoreBackup.ts'
 import * as planning from './restorePlan.ts'
 import * as swapShare from './replaceShareContents.ts'
@@ -65,7 +63,7 @@ beforeEach(async () => {
     }
     if (method === 'POST') return { body: {} }
     if (path === '/services/id-web') return { body: { ID: 'id-web', Version: { Index: 1 }, Spec } }
-    return ['/tasks', '/containers/json'].includes(path) ? { body: [] } : undefined
+    return ['/tasks', '/services', '/containers/json'].includes(path) ? { body: [] } : undefined
   })
   planFor(serviceOf('web'))
   vi.spyOn(loading, 'loadBackup').mockImplementation(async function* () {
@@ -159,20 +157,6 @@ describe('replacing the data on a network share', () => {
     })
     expect([replicas, [...scaled.restarted.keys()]]).toEqual([1, ['id-web']])
   })
-})
-
-it('needs confirmation to restart a database whose data is in an anonymous volume', async () => {
-  const Mounts = [{ Type: 'volume', Source: 'uploads', Target: '/uploads' }]
-  const database = databaseStorage({ TaskTemplate: { ContainerSpec: { Image: 'postgres:15', Mounts } } })
-  planFor(serviceOf('db', { ...(database && { database }) }))
-  const dataRisks = [{ text: 'db would restart with an empty database.' }]
-  expect(await previewRestore(action, context())).toMatchObject({ dataRisks })
-  await expect(restoreBackup(action, context())).rejects.toMatchObject({
-    code: 'data.atRisk',
-    details: { dataRisks },
-  })
-  const accepted = await restoreBackup({ ...action, acceptDataLoss: true }, context())
-  expect(accepted.warnings).toEqual([expect.stringContaining('Risk of data loss accepted')])
 })
 
 it('does not wait for a job to keep running after the restore', async () => {

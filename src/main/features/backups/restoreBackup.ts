@@ -3,13 +3,11 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
-import { dataAtRiskError } from '../services/index.ts'
 import { movedSpec, moveServiceStep, stopServiceStep, type PrepareFileSave } from '../storage/index.ts'
 import { isStoppable } from './backUpVolume.ts'
 import {
-  findLostDatabases,
   toVolumeMove,
-  getOtherVolumeChanges,
+  proposeRestore,
   planRestore,
   type RestoreAction,
   type RestorePlan,
@@ -29,9 +27,7 @@ export async function restoreBackup(
   const { tools } = context
   const plan = await planRestore(action, context)
   const { volume, isInPlace, users } = plan
-  const risks = findLostDatabases(plan)
-  const isRule = tools.caller.ruleId !== undefined
-  if (risks.length > 0 && (isRule || action.acceptDataLoss !== true)) throw dataAtRiskError(risks, isRule)
+  await tools.preflight(await proposeRestore(plan, context), context)
   const stoppedServices = users
     .filter(isStoppable)
     .flatMap(({ id, name, mode }) =>
@@ -58,7 +54,7 @@ export async function restoreBackup(
   return {
     target: { kind: 'volume', id: volume, name: volume },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
-    warnings: risks.map(({ text }) => `Risk of data loss accepted: ${text}`),
+    warnings: [],
     undo: null,
     action,
     leftovers: () => restore.leftovers(),
@@ -72,7 +68,6 @@ async function createMoveSteps(
 ): Promise<Step[]> {
   const { tools } = context
   const state = await tools.clusterState(context.signal)
-  await tools.guardData?.(await getOtherVolumeChanges(plan, state, context))
   return plan.users.map((service) => {
     const move = toVolumeMove(plan, service, state)
     const options = { service: service.id, stackFile }

@@ -4,7 +4,6 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { DatabaseKind, DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
-import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
@@ -15,7 +14,6 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { SpecChange } from '../../core/actions/actionTools.ts'
 import {
   movedSpec,
   resolveNodes,
@@ -36,6 +34,8 @@ import { isScratch } from './scratchContainers.ts'
 import { notSwappableError } from './replaceVolumeContents.ts'
 import { verifyRunningServer } from './verifyRestore.ts'
 import type { BackupTools } from './backupTools.ts'
+import type { Proposal } from '../../core/actions/proposal.ts'
+import { proposeStops, toSpecChange } from '../services/index.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
 
@@ -341,15 +341,6 @@ function assertNoDataLoss(
   restoredDatabase: DatabaseStorage | null,
 ): void {
   if (database === undefined || database === restoredDatabase) return
-  if (database.hiddenMount !== null)
-    throw new AppError(
-      'input.invalid',
-      `Restarting ${name} would delete its database. ${database.whyNoMount ?? ''}`,
-      {
-        field: 'into',
-        hint: `Back up ${name} and restore the backup into a new volume without switching to it. Then manually mount that volume at ${database.mountAt}.`,
-      },
-    )
   const sharesVolume = uses.some(({ serviceId, folder }) => serviceId === id && folder === database.folder)
   if (restoredDatabase !== null && sharesVolume && database.marker !== restoredDatabase.marker)
     throw new AppError(
@@ -360,20 +351,6 @@ function assertNoDataLoss(
         hint: 'Restore into a new volume without switching to it. Then manually mount that volume only in the service that you are restoring.',
       },
     )
-}
-
-/** Finds databases that would lose their data on restart because they have no named volume or bind mount. */
-export function findLostDatabases({ users }: Pick<RestorePlan, 'users'>): DataRisk[] {
-  return users.flatMap(({ name, database, running }) =>
-    database?.mount === null && running > 0
-      ? {
-          service: name,
-          volumes: [],
-          text: `${name} would restart with an empty database.`,
-          detail: `Its data folder ${database.folder} is not in a named volume, so the data will be lost when the task is replaced. Back up the database first, or restore into a new volume without switching to it.`,
-        }
-      : [],
-  )
 }
 
 const container = z.object({
@@ -428,39 +405,23 @@ export const toVolumeMove = (
   constraints: pinConstraints(node, constraints, state),
 })
 
-const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
-
-/**
- * Returns the spec changes to check for data loss: a service that moves to another node leaves its other
- * volumes behind. The restored volume is omitted, because it is not at risk.
- */
-export async function getOtherVolumeChanges(
-  plan: RestorePlan,
-  state: ClusterState,
-  { engine, signal }: ActionContext,
-): Promise<SpecChange[]> {
-  if (plan.isInPlace) return []
-  return Promise.all(
-    plan.users.map(async (service) => {
-      const { id, name } = service
-      const { Spec } = await readService(engine, id, signal)
-      const { ContainerSpec } = Spec.TaskTemplate
-      const Mounts = parseRecord(mountSources, ContainerSpec ?? {}, name).Mounts.filter(
-        ({ Source }) => Source !== plan.from,
-      )
-      const before: RawSpec = {
-        ...Spec,
-        TaskTemplate: { ...Spec.TaskTemplate, ContainerSpec: { ...ContainerSpec, Mounts } },
-      }
-      return {
-        id,
-        name,
-        before,
-        after: movedSpec(before, toVolumeMove(plan, service, state)),
-        restarts: true,
-      }
+/** A restore into a new volume can move a service to the restore's node, away from its other volumes. */
+export async function proposeRestore(plan: RestorePlan, context: ActionContext): Promise<Proposal> {
+  if (plan.isInPlace)
+    return proposeStops(
+      plan.users.map(({ id }) => id),
+      context,
+    )
+  const state = await context.tools.clusterState(context.signal)
+  const services = await Promise.all(
+    plan.users.map(async (user) => {
+      const service = await readService(context.engine, user.id, context.signal)
+      const after = movedSpec(service.Spec, toVolumeMove(plan, user, state))
+      const replacedVolumes = plan.from === null ? [] : [plan.from]
+      return { ...toSpecChange(service, after), restarts: true, mayMove: true, replacedVolumes }
     }),
   )
+  return { services }
 }
 
 /**

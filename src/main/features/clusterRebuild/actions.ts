@@ -7,7 +7,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'
 import { stoppable } from '../apps/index.ts'
-import { dataAtRiskError } from '../services/index.ts'
+import { dataAtRiskError } from '../preflight/index.ts'
 import { readDefinitionSource } from './planClusterRestore.ts'
 import { readLostNodeSource } from './planLostNodeRestore.ts'
 import { applyChoices, proposeMapping } from './nodeMapping.ts'
@@ -65,6 +65,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
       note: 'No existing data will be overwritten.',
     }
   },
+  propose: async () => ({ managesData: true }),
   run: async (request, context) => {
     const { connection } = context.tools
     const {

@@ -47,6 +47,7 @@ import { engineOn, findFreeVolumeName, findDataNode, assertVolumeExists } from '
 import { getFreeDiskBytes } from '../backups/index.ts'
 import { nodeWarnings } from './nodeRequirements.ts'
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
+import { proposeAppRestart } from './proposals.ts'
 
 type AddDatabase = ActionOf<'database.add'>
 
@@ -187,6 +188,7 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
 }
 
 export const add = defineAction<'database.add'>({
+  propose: (action, context) => proposeAppRestart(action.app, context),
   preview: async (action, context) => {
     const { name, app, record, node, image, volume, retained, connectionError, commands } = await planAdd(
       action,

@@ -19,6 +19,7 @@ import {
 import { withDatabase } from './databaseSpec.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { findDatabase, runInContainer, findRunningContainer } from './findDatabase.ts'
+import { proposeAppRestart, proposeDetach } from './proposals.ts'
 
 /** Swarm exposes secrets only to containers, so the password is read from the database's container. */
 export const readPassword =
@@ -53,6 +54,7 @@ async function planAttach(action: ActionOf<'database.attach'>, context: ActionCo
 }
 
 export const attach = defineAction<'database.attach'>({
+  propose: (action, context) => proposeAppRestart(action.app, context),
   preview: async (action, context) => {
     const { database, app, record } = await planAttach(action, context)
     return {
@@ -119,6 +121,7 @@ async function planDetach(service: string, context: ActionContext) {
 }
 
 export const detach = defineAction<'database.detach'>({
+  propose: proposeDetach,
   preview: async ({ service }, context) => {
     const { name, record, consequence: restart } = await planDetach(service, context)
     return {

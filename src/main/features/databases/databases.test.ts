@@ -5,7 +5,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
-import { assertSafeRollback, limitUpdateStep } from '../services/databaseVersionGuard.ts'
+import { checkManagedVersion, limitUpdateStep } from '../services/databaseVersionGuard.ts'
 import { withImage } from '../services/changeImage.ts'
 import { withData } from './databaseSpec.ts'
 
@@ -115,7 +115,7 @@ test('PostgreSQL 18 mounts its volume at the parent folder, and a rollback to th
     },
     Placement: { Constraints: [`node.hostname==${node.hostname}`] },
   })
-  expect(() => assertSafeRollback(upgraded, spec)).toThrow(/a different database version/)
+  expect(checkManagedVersion(upgraded, spec, true)?.message).toMatch(/a different database version/)
 })
 
 test('an automatic image update rule stays within the major version', () => {

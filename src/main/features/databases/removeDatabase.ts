@@ -11,6 +11,7 @@ import { clientsOf } from './databaseClients.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
+import { proposeDetach } from './proposals.ts'
 
 /** With `withData`, throws if the data's location is unknown or its node is unreachable. */
 async function planRemoval({ service, withData }: ActionOf<'database.remove'>, context: ActionContext) {
@@ -26,6 +27,7 @@ async function planRemoval({ service, withData }: ActionOf<'database.remove'>, c
 }
 
 export const remove = defineAction<'database.remove'>({
+  propose: proposeDetach,
   preview: async (action, context) => {
     const { name, service, state, record, data, all, detach } = await planRemoval(action, context)
     const others = clientsOf(service, state).flatMap((each) => (each.name === record.app ? [] : each.name))

@@ -42,6 +42,7 @@ async function planSwitch({ service, volume }: ActionOf<'database.switch'>, cont
 }
 
 export const switchVersion = defineAction<'database.switch'>({
+  propose: async () => ({ managesData: true }),
   preview: async (action, context) => {
     const { name, record, target, current } = await planSwitch(action, context)
     const newVersion = formatMajorVersion(record.engine, target.image)

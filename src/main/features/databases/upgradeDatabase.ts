@@ -97,6 +97,7 @@ function settingsOf(spec: RawSpec): Pick<NewServer, 'env' | 'args' | 'user'> {
 }
 
 export const upgrade = defineAction<'database.raise'>({
+  propose: async () => ({ managesData: true }),
   preview: async (action, context) => {
     const { name, record, oldData, node, volume, servicesToStop, oldVersion, newVersion } = await planUpgrade(
       action,

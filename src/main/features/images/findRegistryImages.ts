@@ -12,7 +12,7 @@ const LOOKUP_TIMEOUT_MS = 10_000
 const FOUND_TTL_MS = 24 * 3_600_000
 const NOT_FOUND_TTL_MS = 60_000
 
-const lookupsByEngine = new WeakMap<Engine, Map<string, Promise<boolean>>>()
+const lookupsByEngine = new WeakMap<Engine['docker'], Map<string, Promise<boolean>>>()
 
 /** Swarmdeck's embedded registry is only a cache, and nodes reach it only during a transfer. */
 const isPullable = (reference: string): boolean =>
@@ -28,8 +28,8 @@ export async function findRegistryImages(
   logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
-  const lookups = lookupsByEngine.get(manager) ?? new Map<string, Promise<boolean>>()
-  lookupsByEngine.set(manager, lookups)
+  const lookups = lookupsByEngine.get(manager.docker) ?? new Map<string, Promise<boolean>>()
+  lookupsByEngine.set(manager.docker, lookups)
   // Other callers share the lookup, so it does not use this caller's signal.
   const lookUp = async (reference: string): Promise<boolean> => {
     const isFound = await logins(reference)

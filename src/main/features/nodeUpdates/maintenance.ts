@@ -22,7 +22,7 @@ import {
   type DrainContext,
   type ServiceMove,
 } from '../nodes/index.ts'
-import { assertNoFloatingDatabaseTags, staleValueError } from '../services/index.ts'
+import { staleValueError } from '../services/index.ts'
 import { pinService, returnToNode } from '../storage/index.ts'
 import { logProgress, request, type NodeContext } from './nodeUpdateContext.ts'
 import { poll, type Work } from './poll.ts'
@@ -34,6 +34,7 @@ import {
   hasLocalData,
   isNeverReplaced,
   isUnfinished,
+  proposeMaintenance,
 } from './updatePlan.ts'
 
 const SERVICES_TIMEOUT_MS = 15 * 60_000
@@ -53,17 +54,11 @@ export function readWorkload(context: NodeContext): Work<Workload> {
     const state = await tools.clusterState(signal)
     const drain = await readDrainContext(engine, state, { node: node.id }, signal)
     const { moves } = await runInSlices(planDrain(drain))
+    await tools.preflight(proposeMaintenance(drain.node), { engine, signal })
     assertDrainable(drain, moves, action)
     const ids = moves
       .filter((move) => move.fate !== 'finishes' && !isNeverReplaced(move))
       .map(({ service }) => service.id)
-    if (tools.caller.ruleId !== undefined)
-      await assertNoFloatingDatabaseTags(
-        engine,
-        ids,
-        `Until then, automation rules cannot update ${node.hostname}.`,
-        signal,
-      )
     const running = Map.groupBy(
       drain.tasks.filter(({ phase }) => phase === 'running'),
       ({ serviceId }) => serviceId,

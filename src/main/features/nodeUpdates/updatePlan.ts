@@ -9,6 +9,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import { quorumOf, RESTORE_LABEL, type DrainContext, type ServiceMove } from '../nodes/index.ts'
 import { isLive } from '../services/index.ts'
 import { selectPackages } from './packageScripts.ts'
+import type { Proposal } from '../../core/actions/proposal.ts'
 
 export type UpdateAction = ActionOf<'node.update'>
 
@@ -148,3 +149,9 @@ export function assertDrainable(
     },
   )
 }
+
+/** The update itself keeps services with local data on their node. */
+export const proposeMaintenance = (node: SwarmNode): Proposal => ({
+  node: { after: { ...node, availability: 'drain' } },
+  managesData: true,
+})

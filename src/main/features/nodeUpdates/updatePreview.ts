@@ -24,6 +24,7 @@ import {
   isUnfinished,
   selectNodes,
   type UpdateAction,
+  proposeMaintenance,
 } from './updatePlan.ts'
 import type { UpdateTools } from './updateTools.ts'
 
@@ -55,6 +56,7 @@ export async function previewUpdate(
     if (pending === null || !hasWork(pending, action)) continue
     assertSameRelease(node, pending)
     assertDrainable(context, nodeMoves, action)
+    await tools.preflight(proposeMaintenance(node), { engine, signal })
     const problem = nodes.some(isUnfinished) ? null : findQuorumProblem(all, node, action)
     if (problem !== null)
       throw new AppError('swarm.quorumAtRisk', `The update would break the quorum: ${problem}.`, {

@@ -18,17 +18,18 @@ import { testOverlay as testOverlayAction } from './network/overlay/testOverlayA
 import { readNode } from './nodeRequests.ts'
 import { checkReachabilityForLeave } from './reachability.ts'
 import { rebalance } from './rebalance.ts'
-import { rebalancePreview } from './rebalancePreview.ts'
+import { getSkipReason, rebalancePreview } from './rebalancePreview.ts'
 import { readRebalanceContext } from './rebalanceContext.ts'
 import { removeNode } from './removeNode.ts'
 import { nodeRemovalPreview } from './nodeRemovalPreview.ts'
 import { type RoleAction, rolePreview } from './rolePreview.ts'
 import { findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 import { mergeLabels, setAvailability, setLabels } from './updateNode.ts'
-import { assertNoFloatingDatabaseTags } from '../services/index.ts'
-import { hasEnded } from '../../core/state/taskPhase.ts'
+import { proposeRestarts } from '../services/index.ts'
 import { mayHaveFirewallRules } from './network/firewall/nodeRemovalSteps.ts'
 import { restrictPorts, unrestrictPorts } from './network/firewall/portRestrictionActions.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Proposal } from '../../core/actions/proposal.ts'
 
 async function readNodeContext(
   reference: string,
@@ -44,24 +45,19 @@ async function readNodeContext(
 const waitForLeader = ({ engine, signal }: ActionContext) =>
   retryDuringElection(() => listNodes(engine, signal), signal)
 
-async function checkUnattendedDrain(
+async function proposeNodeChange(
   reference: string,
-  { engine, tools, signal }: ActionContext,
-): Promise<void> {
-  if (tools.caller.ruleId === undefined) return
+  { engine, signal }: ActionContext,
+  change: Partial<SwarmNode>,
+  options: Omit<NonNullable<Proposal['node']>, 'after'> = {},
+): Promise<Proposal> {
   const node = await retryDuringElection(() => getNode(engine, reference, signal), signal)
-  if (node.availability === 'drain') return
-  const tasks = await listNodeTasks(engine, node.id, signal)
-  const ids = tasks.filter(({ phase }) => !hasEnded(phase)).map(({ serviceId }) => serviceId)
-  await assertNoFloatingDatabaseTags(
-    engine,
-    ids,
-    `Until then, automation rules cannot drain ${node.hostname}.`,
-    signal,
-  )
+  return { node: { after: { ...node, ...change }, ...options } }
 }
 
 const availability = defineAction<'node.availability'>({
+  propose: async (action, context) =>
+    action.availability === 'drain' ? proposeNodeChange(action.node, context, { availability: 'drain' }) : {},
   preview: async (action, context) => {
     // Setting the availability to `drain` has the same effect as `node.drain`.
     if (action.availability === 'drain') {
@@ -75,13 +71,14 @@ const availability = defineAction<'node.availability'>({
       commands: getNodeCommands(action, nodeContext.node, nodeContext.nodes.values()),
     }
   },
-  run: async (action, context) => {
-    if (action.availability === 'drain') await checkUnattendedDrain(action.node, context)
-    return setAvailability(context.engine, action, context.signal)
-  },
+  run: (action, { engine, signal }) => setAvailability(engine, action, signal),
 })
 
 const labels = defineAction<'node.labels'>({
+  propose: async (action, context) => {
+    const raw = await readNode(context.engine, action.node, context.signal)
+    return proposeNodeChange(action.node, context, { labels: { ...mergeLabels(raw, action) } })
+  },
   preview: async (action, context) => {
     const [raw, nodeContext] = await Promise.all([
       readNode(context.engine, action.node, context.signal),
@@ -98,6 +95,7 @@ const labels = defineAction<'node.labels'>({
 })
 
 const role = defineAction<'node.role'>({
+  propose: (action, context) => proposeNodeChange(action.node, context, { role: action.role }),
   preview: async (action, { engine, tools, signal }) => {
     const state = await tools.clusterState(signal)
     const [{ id }, all] = await Promise.all([
@@ -123,18 +121,26 @@ const role = defineAction<'node.role'>({
 })
 
 const drain = defineAction<'node.drain'>({
+  propose: ({ node, together }, context) =>
+    proposeNodeChange(node, context, { availability: 'drain' }, { alsoDrained: together }),
   preview: async (action, { engine, tools, signal }) =>
     runInSlices(
       drainPreview(action, await readDrainContext(engine, await tools.clusterState(signal), action, signal)),
     ),
   run: async (action, context) => {
     await waitForLeader(context)
-    await checkUnattendedDrain(action.node, context)
     return drainNode(context.engine, action, context.tools, context.signal)
   },
 })
 
 const remove = defineAction<'node.remove'>({
+  propose: (action, context) =>
+    proposeNodeChange(
+      action.node,
+      context,
+      { availability: 'drain' },
+      { isRemoved: true, alsoDrained: action.together },
+    ),
   preview: async (action, { engine, tools, signal }) => {
     const state = await tools.clusterState(signal)
     const connectedNodeId = state.info?.nodeId ?? null
@@ -155,6 +161,13 @@ const remove = defineAction<'node.remove'>({
 })
 
 const rebalanceAction = defineAction<'cluster.rebalance'>({
+  propose: async (action, context) => {
+    const { services } = await context.tools.clusterState(context.signal)
+    const ids = [...services.values()]
+      .filter((each) => action.services.includes(each.id) || action.services.includes(each.name))
+      .flatMap((each) => (getSkipReason(each) === null ? each.id : []))
+    return proposeRestarts(ids, context, { mayMove: true })
+  },
   preview: async (action, { engine, tools, signal }) =>
     rebalancePreview(
       action,

@@ -6,7 +6,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { updateServiceSpec, assertNoFloatingDatabaseTags } from '../services/index.ts'
+import { updateServiceSpec } from '../services/index.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import {
@@ -36,13 +36,6 @@ export async function rebalance(
     action.services,
     signal,
   )
-  if (tools.caller.ruleId !== undefined)
-    await assertNoFloatingDatabaseTags(
-      engine,
-      services.filter((each) => getSkipReason(each) === null).map(({ id }) => id),
-      'Or remove the service from the automation rule.',
-      signal,
-    )
   const done: string[] = []
   const names = services.map(({ name }) => name)
   const summaries = {

@@ -22,15 +22,25 @@ const UNUSED_ENGINE: Engine = {
 }
 
 /** Creates a registry that previews or runs an action by looking up its `kind` in the table. */
-export function createActionRegistry<Tools>(table: () => ActionTable<Tools>): ActionRegistry<Tools> {
+export function createActionRegistry<Tools extends ActionTools>(
+  table: () => ActionTable<Tools>,
+): ActionRegistry<Tools> {
   const find = <Kind extends ActionKind>(kind: Kind): ActionDefinition<ActionOf<Kind>, Tools> => table()[kind]
+  const checkProposal = async (action: Action, context: ActionContext<Tools>): Promise<void> => {
+    const proposal = await find(action.kind).propose?.(action, context)
+    if (proposal !== undefined) await context.tools.preflight(proposal, context)
+  }
   return {
     engineFor: async ({ kind }, connect) => (find(kind).needsEngine === false ? UNUSED_ENGINE : connect()),
     preview: async (action, context) => {
       const asOf = new Date().toISOString()
       const body = await find(action.kind).preview(action, context)
+      await checkProposal(action, context)
       return { ...body, commands: body.commands ?? commandLine(action), asOf }
     },
-    run: (action, context) => find(action.kind).run(action, context),
+    run: async (action, context) => {
+      await checkProposal(action, context)
+      return find(action.kind).run(action, context)
+    },
   }
 }

@@ -16,9 +16,12 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
  */
 const isValidAction = (action: unknown): boolean => actionSchema.safeParse(action).success
 
-/** Consent to data loss applies to a single run, so it is never stored. */
-const withoutConsent = (action: Action): Action =>
-  'acceptDataLoss' in action ? { ...action, acceptDataLoss: undefined } : action
+/** Consent to harm applies to a single run, so it is never stored. */
+const withoutConsent = (action: Action): Action => ({
+  ...action,
+  ...('acceptDataLoss' in action && { acceptDataLoss: undefined }),
+  ...('acceptOutage' in action && { acceptOutage: undefined }),
+})
 
 export function createOperation(
   connectionId: string,

@@ -6,14 +6,14 @@ import type { Operations } from './operations.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
-import type { DataGuard } from './dataLossGuard.ts'
+import type { ActionGuard } from './actionGuard.ts'
 
 interface ActionHandlersDeps {
   readonly clusters: Clusters
   readonly operations: Operations
   readonly audit: AuditLog
   readonly actions: Pick<ActionRegistry, 'engineFor'>
-  readonly guard: Pick<DataGuard, 'preview'>
+  readonly guard: Pick<ActionGuard, 'preview'>
   readonly tools: (connection: ActionTools['connection'], caller: Caller) => ActionTools
 }
 

@@ -5,7 +5,7 @@ import type { Core } from '../../core/core.ts'
 import type { ActionTable } from '../../core/actions/defineAction.ts'
 import { lateBinding } from '../../core/lateBinding.ts'
 import { reportInterrupted } from './interruptedOperations.ts'
-import { dataLossGuard } from './dataLossGuard.ts'
+import { createActionGuard } from './actionGuard.ts'
 import { actionsHandlers } from './handlers.ts'
 import { Operations } from './operations.ts'
 import { removeTemporaryConstraints } from './removeTemporaryConstraints.ts'
@@ -14,6 +14,7 @@ import { restoreReplicas } from './restoreReplicas.ts'
 import { createReplicaChangeStore } from './replicaChangeStore.ts'
 import { createOperationJournal, type UnfinishedOperation } from './operationJournal.ts'
 import { createActionRegistry } from './actionRegistry.ts'
+import { AppError } from '../../../shared/errors.ts'
 
 export type { Operations } from './operations.ts'
 
@@ -47,11 +48,10 @@ export function createOperationsFeature(
     isHeld: (serviceId) => unfinished.recoveries().some(({ state }) => moveNeedsPin(state, serviceId)),
     isChanging: (id, service) => lateOperations.get().isChanging(id, service),
   })
-  const guard = dataLossGuard({
+  const guard = createActionGuard({
     actions,
     store: locations,
     journal: pins.journal,
-    state: (id) => clusters.snapshot(id),
   })
   const operations = lateOperations.set(
     new Operations({ clusters, audit, log, tools, unfinished, work, actions, guard }),
@@ -70,6 +70,10 @@ export function createOperationsFeature(
     operations,
     journal: unfinished,
     tools: ({ id }: ActionTools['connection']) => ({
+      // The guard replaces this function for each action.
+      preflight: (): never => {
+        throw new AppError('internal', 'Only an action can run the preflight.')
+      },
       replicaJournal: {
         note: (task: Parameters<ReplicaJournal['note']>[0]) => replicaStore.save(id, task),
         forget: (serviceId: string) => replicaStore.remove(id, serviceId),

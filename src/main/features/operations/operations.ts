@@ -18,7 +18,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
 import { createOperation } from './createOperation.ts'
 import { emptiesNode } from './interruptedOperations.ts'
-import type { DataGuard } from './dataLossGuard.ts'
+import type { ActionGuard } from './actionGuard.ts'
 import { operationChanges, type OperationChange } from './operationChanges.ts'
 import { OperationList } from './operationList.ts'
 import {
@@ -40,7 +40,7 @@ interface OperationsDeps {
   readonly unfinished: Pick<OperationJournal, 'note' | 'forget'>
   readonly work: WorkTracker
   readonly actions: Pick<ActionRegistry, 'engineFor'>
-  readonly guard: Pick<DataGuard, 'run'>
+  readonly guard: Pick<ActionGuard, 'run'>
 }
 
 /**

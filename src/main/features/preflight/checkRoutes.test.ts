@@ -3,7 +3,7 @@ import type { Json } from '../../../shared/util/json.ts'
 import { sampleNetwork } from '../../../testing/shared/samples.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { checkRoutes } from './checkRoutes.ts'
+import { findRouteFindings } from './checkRoutes.ts'
 
 type Labels = Record<string, string | undefined>
 const ROUTER = 'traefik.http.routers.web'
@@ -45,7 +45,7 @@ function check(proposed: Record<string, Json>, live: Record<string, Json>, runni
   )
   const networks = [sampleNetwork({ id: 'edge-id', name: 'edge', driver: 'overlay' })]
   const specs = Object.entries(proposed).map(([name, each]) => ({ name, spec: each }))
-  return checkRoutes(specs, sampleState({ services, networks }))
+  return findRouteFindings(specs, sampleState({ services, networks }))
 }
 
 const setLabel = (label: string, value: string) => ({ kind: 'setLabel', label, value })

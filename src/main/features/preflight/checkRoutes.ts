@@ -6,6 +6,7 @@ import { readDefinitions } from '../../../shared/network/traefikDefinitions.ts'
 import { stableStringify, type Json } from '../../../shared/util/json.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import type { Check } from './check.ts'
 
 const CODES: Record<RouteProblem['kind'], string> = {
   containerLabels: 'plan.routeInContainerLabels',
@@ -19,8 +20,18 @@ const CODES: Record<RouteProblem['kind'], string> = {
   sharedService: 'plan.routeServiceShared',
 }
 
+export const checkRoutes: Check = (services, { state }) => {
+  // Finding problems means parsing the labels of every service in the swarm.
+  if (!services.some(({ after }) => /traefik/i.test(JSON.stringify(after)))) return []
+  const specs = services.map(({ name, after }) => ({ name, spec: after }))
+  return findRouteFindings(specs, state).map((finding) => ({
+    ...finding,
+    harm: finding.code === 'plan.routerConflict' ? { kind: 'outage', code: 'engine.conflict' } : undefined,
+  }))
+}
+
 /** @param services replace or add to the services in `state` */
-export function checkRoutes(
+export function findRouteFindings(
   services: readonly { name: string; spec: Json }[],
   state: ClusterState,
 ): PlanFinding[] {

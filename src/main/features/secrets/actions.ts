@@ -1,7 +1,7 @@
 import { commandLine } from '../../../shared/actions/index.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { joinStackFilePreviews } from '../../core/actions/stackFilePreviews.ts'
-import { summarizeSpec, getSpec } from '../services/index.ts'
+import { summarizeSpec, getSpec, proposeRestarts } from '../services/index.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { getObject, listObjects } from '../../core/state/read/secretsAndConfigs.ts'
@@ -24,6 +24,14 @@ const create = defineAction<'secret.create' | 'config.create'>({
 })
 
 const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
+  propose: async (action, context) => {
+    const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
+    const { affected } = planRotation(action, await listObjects(context.engine, kind, context.signal))
+    return proposeRestarts(
+      affected.map(({ id }) => id),
+      context,
+    )
+  },
   preview: async (action, context) => {
     const { engine, tools, signal } = context
     const { services } = await tools.clusterState(signal)

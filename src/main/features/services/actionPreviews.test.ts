@@ -248,7 +248,7 @@ test('a removal requires typing the name, and lists what is removed and what is 
   ])
 })
 
-test('creating warns about name and port conflicts, a missing network and insufficient capacity', () => {
+test('creating warns about a name conflict, a missing network and insufficient capacity', () => {
   const state = {
     nodes: byId([node('node1'), node('node2')]),
     services: byId([
@@ -268,12 +268,9 @@ test('creating warns about name and port conflicts, a missing network and insuff
     'A service named web already exists.',
     '5 tasks will start.',
     'Only 4 of 5 tasks can be scheduled.',
-    'Port 80/tcp is already published by web.',
     'There is no network named back in the swarm.',
     'Image nginx:latest.',
   ])
-  const lacking = { ...state, pressures: [{ kind: 'noMesh', id: 'id-node2', amount: 0, left: 0 }] as const }
-  expect(texts(createPreview(draft, lacking))).toContain('Port 80 will be unreachable on node2.')
 })
 
 function createNodeContext(overrides: Partial<NodeContext> = {}): NodeContext {
@@ -355,22 +352,6 @@ test('evaluates constraints the same way as SwarmKit', () => {
   expect(
     eligibleNodes([subject, node('node2', { state: 'down' }), node('node3', { availability: 'pause' })], []),
   ).toEqual([subject])
-})
-
-test('a start-first update warns if the old tasks hold resources that the new tasks need', () => {
-  const subject = service('web', { ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }] })
-  const tasks = [task('web.1', 'node1'), task('web.2', 'node2')].map((each) => ({
-    ...each,
-    serviceId: subject.id,
-  }))
-  const order = spec({ UpdateConfig: { Parallelism: 1, Order: 'start-first' } })
-  const result = (running: typeof tasks) =>
-    texts(
-      restartPreview(createContext({ service: subject, spec: order, tasks: running, clusterTasks: running })),
-    )
-  const message = 'The update cannot finish: no node can run a new task while the old one is running.'
-  expect(result(tasks)).toContain(message)
-  expect(result(tasks.slice(0, 1))).not.toContain(message)
 })
 
 test('label and replica edits restart nothing, and placement edits move only tasks on ineligible nodes', () => {

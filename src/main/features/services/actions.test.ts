@@ -168,13 +168,12 @@ test('looks up the newest version based on the current image', async () => {
   expect(accepted.action).toMatchObject({ image: 'good:1.1' })
 })
 
-test('updates without a digest and warns if the registry denies access', async () => {
+test('updates without a digest if the registry denies access', async () => {
   const stored = { version: 5, spec: startingSpec() }
   await serviceEngine(stored)
-  const accepted = await run({ kind: 'service.image', service: 'web', image: 'private/app:2' })
+  await run({ kind: 'service.image', service: 'web', image: 'private/app:2' })
   expect(stored.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: 'private/app:2' } } })
   expect(stored.spec['TaskTemplate']).not.toHaveProperty('Placement')
-  expect(accepted.warnings.join()).toMatch(/no digest is recorded/)
 })
 
 test('sends local registry credentials only on request, and otherwise keeps the service’s credentials', async () => {

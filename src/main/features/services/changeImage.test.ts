@@ -23,7 +23,7 @@ it.each([{}, { ruleId: 'rule' }])(
     )
     onTestFinished(() => fake.close())
     const tools = toolsWith({ logins: async () => null, caller: { via: 'rest', user: 'ana', ...caller } })
-    const update = action.parse({ kind: 'service.image', service: 'web', image: 'web:1' })
+    const update = action.parse({ kind: 'service.image', service: 'web', image: 'web:1', newest: 'build' })
     await expect(
       runAction(update, { engine: fake.engine, tools, signal: new AbortController().signal }),
     ).rejects.toThrow('did not respond within 45 s')

@@ -1,12 +1,11 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { isJob } from '../../../shared/model/service.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { toFamiliarImage, parseImage } from '../../core/docker/imageReference.ts'
-import { resolveImage, unresolvedImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
+import { lookUpImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
 import { registryAuthSourceOf } from '../registries/index.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { staleValueError } from './updateServiceSpec.ts'
@@ -20,20 +19,15 @@ import type { ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { checkAutoRollback } from './checkAutoRollback.ts'
+import { AppError } from '../../../shared/errors.ts'
 import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
 export type ImageAction = ActionOf<'service.image'>
 
-/** Timeout for looking up an image. Without it, Docker waits much longer for an unresponsive registry. */
 const LOOKUP_TIMEOUT_MS = 45_000
 
 export interface PreparedImage {
   readonly resolved: ResolvedImage
-  /**
-   * Throws AppError `image.unresolved` if the nodes cannot pull the new image and the update
-   * would stop running tasks.
-   */
-  readonly check: (before: RawSpec) => void
   /** Returns a copy of the spec that uses the new image, including the image's digest and platforms. */
   readonly applyTo: (spec: RawSpec) => RawSpec
   /** The credentials to send. If undefined, the service keeps its current credentials. */
@@ -51,52 +45,21 @@ export async function prepareImage(
   // The image lookup always uses the saved credentials. `withRegistryAuth` only controls whether the service
   // gets them too.
   const storedCredentials = await getRegistryAuth(reference)
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
-  const resolved = await resolveImage(engine, reference, storedCredentials ?? undefined, deadline).catch(
-    (error: unknown) => {
-      if (signal.aborted || !deadline.aborted) throw error
-      const reason = `The registry did not respond within ${LOOKUP_TIMEOUT_MS / 1000} s.`
-      return unresolvedImage(toFamiliarImage(reference), 'unreachable', reason)
-    },
-  )
+  const resolved = await lookUpImage(engine, reference, storedCredentials, LOOKUP_TIMEOUT_MS, signal)
   return {
     resolved,
-    check: (before) => assertPullable(before, resolved),
     applyTo: (spec) => withImage(spec, resolved),
     registryAuth:
       withRegistryAuth && resolved.isLoginRefused !== true ? (storedCredentials ?? undefined) : undefined,
-    getWarnings: (before) => [
-      ...(withRegistryAuth && storedCredentials === null
+    getWarnings: (before) =>
+      withRegistryAuth && storedCredentials === null
         ? [
             registryAuthSourceOf(before, reference) === null
               ? 'This computer has no credentials for that registry. The nodes will pull anonymously.'
               : 'This computer has no credentials for that registry. The service will keep its current credentials.',
           ]
-        : []),
-      ...(resolved.warning === null ? [] : [resolved.warning]),
-    ],
+        : [],
   }
-}
-
-/**
- * Throws if the service's registry is unreachable or its tag was deleted, because the nodes probably cannot
- * pull the image either. Other lookup failures are allowed, as in the Docker CLI: the nodes may already have
- * the image, or have credentials for it.
- */
-function assertPullable(before: RawSpec, { image, failure }: ResolvedImage): void {
-  const current = imageOf(before)
-  const [from, to] = [parseImage(current), parseImage(image)]
-  if (failure === undefined || from.digest === null || to.digest !== null) return
-  const isRegistryDown = failure.kind === 'unreachable' && from.registry === to.registry
-  const isTagDeleted = failure.kind === 'missing' && toFamiliarImage(withoutDigest(current)) === image
-  if (!isRegistryDown && !isTagDeleted) return
-  throw new AppError(
-    'image.unresolved',
-    `${before.Name} was not updated, because ${image} could not be looked up: ${failure.reason}`,
-    {
-      hint: `${classifyPullFailure(failure.reason)?.remedy ?? 'Try again when the image is available in the registry.'} If the nodes already have the image, run: docker service update --no-resolve-image --image ${image} ${before.Name}`,
-    },
-  )
 }
 
 export function withImage(spec: RawSpec, { image, platforms }: ResolvedImage): RawSpec {
@@ -226,6 +189,14 @@ export const image = defineAction<'service.image'>({
     const action = await withTargetImage(requested, service.Spec, context)
     const prepared = await prepareImage(engine, action, tools.logins, signal)
     const { image: resolved, failure } = prepared.resolved
+    if (requested.newest !== undefined && failure?.kind === 'unreachable')
+      throw new AppError(
+        'image.unresolved',
+        `The newest image of ${service.Spec.Name} could not be looked up: ${failure.reason}`,
+        {
+          hint: classifyPullFailure(failure.reason)?.remedy ?? 'Try again when the registry is reachable.',
+        },
+      )
     if (skipsSameImage(requested) && failure === undefined && resolved === imageOf(service.Spec))
       return unchangedResult(action, service, `${service.Spec.Name} already runs the newest image`)
     return sendUpdate(action, prepared, context)
@@ -253,7 +224,6 @@ async function runAsRule(
   const reason = await findReasonToSkip(observed, service, prepared.resolved, context)
   if (reason !== null) return unchangedResult(action, service, reason)
 
-  await tools.guardData?.([{ id, name: spec.Name, before: spec, after: spec, restarts: true }])
   // Setting `from` makes the update fail if someone changed the image during the registry lookup.
   const accepted = await sendUpdate(
     { ...action, service: id, from: action.from ?? current },

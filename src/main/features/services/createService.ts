@@ -3,7 +3,6 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
-import type { Service } from '../../../shared/model/service.ts'
 import type { ServiceDraft, UpdatePolicy } from '../../../shared/model/serviceSpec.ts'
 import { withSetting } from '../../../shared/services/serviceSettings.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
@@ -13,13 +12,10 @@ import { toFamiliarImage } from '../../core/docker/imageReference.ts'
 import { resolveImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { meshCause, meshRemedy, findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { loadSpecNames } from './referenceResolver.ts'
-import { describeExposure } from './exposureWarnings.ts'
-import { containsDockerSocket } from '../../../shared/services/serviceExposure.ts'
-import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
+import { toNewService } from './proposals.ts'
 
 export type CreateAction = ActionOf<'service.create'>
 
@@ -236,7 +232,7 @@ const policyOf = (policy: UpdatePolicy): Record<string, unknown> => ({
   Order: policy.order,
 })
 
-type PreviewState = Pick<ClusterState, 'nodes' | 'services' | 'networks' | 'pressures'>
+type PreviewState = Pick<ClusterState, 'nodes' | 'services' | 'networks'>
 
 export function createPreview(
   draft: ServiceDraft,
@@ -249,14 +245,6 @@ export function createPreview(
       ...checkName(draft, state),
       describeStart(draft, state),
       ...describePlacement(draft, state),
-      ...checkPortConflicts(draft.ports, state.services.values()),
-      ...checkRoutingMesh(nonDatabasePorts(draft), state),
-      ...describeExposure({
-        ...draft,
-        mountsDockerSocket: draft.mounts.some(
-          (mount) => mount.type === 'bind' && containsDockerSocket(mount.source, mount.readOnly),
-        ),
-      }),
       ...checkNetworks(draft, state),
       consequence(
         'idle',
@@ -298,15 +286,7 @@ function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Conseq
   const eligible = eligibleNodes(nodes.values(), draft.constraints)
   const constraintsSuffix =
     draft.constraints.length === 0 ? '' : ` (constraints: ${formatList(draft.constraints)})`
-  if (eligible.length === 0) {
-    return [
-      consequence(
-        'bad',
-        `No node is currently eligible${constraintsSuffix}.`,
-        'Tasks will stay pending until a ready, active node meets every constraint.',
-      ),
-    ]
-  }
+  if (eligible.length === 0) return []
   const hostPort = draft.ports.some(({ mode, published }) => mode === 'host' && published !== null)
   const perNode = hostPort ? 1 : draft.maxPerNode
   const capacity = perNode * eligible.length
@@ -331,59 +311,6 @@ function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Conseq
   ]
 }
 
-/** @param services the services that may already publish these ports */
-export function checkPortConflicts(
-  requested: ServiceDraft['ports'],
-  services: Iterable<Pick<Service, 'name' | 'ports'>>,
-): Consequence[] {
-  const others = [...services]
-  return requested.flatMap((port) => {
-    if (port.published === null) return []
-    const conflictingService = others.find(({ ports }) =>
-      ports.some((other) => other.published === port.published && other.protocol === port.protocol),
-    )
-    if (conflictingService === undefined) return []
-    const label = `${port.published}/${port.protocol}`
-    const areBothIngress =
-      port.mode === 'ingress' &&
-      conflictingService.ports.some(
-        ({ published, mode }) => published === port.published && mode === 'ingress',
-      )
-    return [
-      areBothIngress
-        ? consequence(
-            'bad',
-            `Port ${label} is already published by ${conflictingService.name}.`,
-            'Docker will reject the duplicate port.',
-          )
-        : consequence(
-            'warn',
-            `Port ${label} is also used by ${conflictingService.name}.`,
-            'If both services run on the same node, the service that starts second cannot bind the port.',
-          ),
-    ]
-  })
-}
-
-/** Warns about ingress ports if a node's kernel is known not to support the routing mesh. */
-export function checkRoutingMesh(
-  requested: ServiceDraft['ports'],
-  state: Pick<ClusterState, 'nodes' | 'pressures'>,
-): Consequence[] {
-  const nodes = findNodesWithoutMesh(state)
-  const ports = requested
-    .filter(({ mode }) => mode === 'ingress')
-    .map(({ published, target }) => published ?? target)
-  if (nodes.length === 0 || ports.length === 0) return []
-  return [
-    consequence(
-      'warn',
-      `Port ${formatList(ports.map(String))} will be unreachable on ${formatList(nodes)}.`,
-      `${meshCause.charAt(0).toUpperCase()}${meshCause.slice(1)}. ${meshRemedy}.`,
-    ),
-  ]
-}
-
 function checkNetworks(draft: ServiceDraft, { networks }: PreviewState): Consequence[] {
   return draft.networks
     .filter(
@@ -398,6 +325,14 @@ function checkNetworks(draft: ServiceDraft, { networks }: PreviewState): Consequ
 }
 
 export const create = defineAction<'service.create'>({
-  preview: async ({ draft }, { tools, signal }) => createPreview(draft, await tools.clusterState(signal)),
+  preview: async ({ draft }, context) => {
+    const { engine, tools, signal } = context
+    const { settings = [] } = draft
+    const names = await loadSpecNames(engine, settings, signal)
+    const base = draftToSpec(draft, { image: toFamiliarImage(draft.image), platforms: null }, draft.networks)
+    const spec = settings.reduce((each, setting) => withSetting(each, setting, names), base)
+    await tools.preflight({ services: [toNewService(draft.name, spec)] }, context)
+    return createPreview(draft, await tools.clusterState(signal))
+  },
   run: (action, { engine, tools, signal }) => createService(engine, action, tools.logins, signal),
 })

@@ -7,6 +7,7 @@ import { mountsRecord, type Mounts } from '../../core/state/records/mountsRecord
 
 const taskRecord = z
   .object({
+    ID: text,
     ServiceID: text,
     NodeID: text,
     Slot: z.number().nullish(),
@@ -18,6 +19,7 @@ const taskRecord = z
       .nullish(),
   })
   .transform((raw) => ({
+    id: raw.ID,
     serviceId: raw.ServiceID,
     /** Empty until the task is scheduled. */
     nodeId: raw.NodeID,
@@ -37,6 +39,8 @@ export interface DataLocation {
   readonly nodes: readonly string[]
   /** The mounts that were last in use; empty if that is not known. */
   readonly mounts: Mounts
+  /** The newest task that has run. */
+  readonly taskId?: string
   /** True if several nodes have the volume and it is unknown which copy is current. */
   readonly isAmbiguous?: boolean
 }
@@ -69,5 +73,5 @@ export function locateData(tasks: readonly MountedTask[]): DataLocation | null {
   const newest = oldestFirst.at(-1)
   if (newest === undefined) return null
   const nodeBySlot = new Map(oldestFirst.map(({ slot, nodeId }) => [slot, nodeId]))
-  return { nodes: [...new Set(nodeBySlot.values())], mounts: newest.mounts }
+  return { nodes: [...new Set(nodeBySlot.values())], mounts: newest.mounts, taskId: newest.id }
 }

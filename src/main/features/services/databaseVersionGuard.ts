@@ -9,27 +9,37 @@ import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabel
 import { databaseKindOf } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
+import { runsToCompletion } from '../../../shared/model/service.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 
 const labels = z.record(z.string(), z.string()).catch({})
 const engineOf = (spec: RawSpec) => readDatabaseRecord(labels.parse(spec['Labels']))?.engine
 
 /**
- * Returns `after` unchanged, or throws AppError `input.invalid` if the database's major version
- * could change. If the new major version is known, the error's `details.raise` holds the arguments for the
- * upgrade action to run instead.
+ * Returns an `input.invalid` error if a change would switch a database that Swarmdeck manages to another major
+ * version. If that version is known, the error's `details.raise` holds the arguments for the upgrade action.
  */
-export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
+export function checkManagedVersion(before: RawSpec, after: RawSpec, isRollback: boolean): AppError | null {
   const engine = engineOf(before)
-  if (engine === undefined) return after
   const [from, to] = [imageOf(before), imageOf(after)]
-  if ([null, majorOf(engine, to)].includes(majorOf(engine, from))) return after
+  if (engine === undefined || from === to) return null
+  const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
+  if (isRollback && mountsOf(before) !== mountsOf(after))
+    return new AppError(
+      'input.invalid',
+      `A rollback would switch ${before.Name} to a different database version, which uses a different data volume.`,
+      {
+        field: 'service',
+        hint: 'On the service’s Database tab, choose “Switch…” next to the version you want.',
+      },
+    )
+  if (isRollback || [null, majorOf(engine, to)].includes(majorOf(engine, from))) return null
   const prefix = `The data in ${before.Name} was written by ${formatMajorVersion(engine, from)}`
   if (majorOf(engine, to) === null)
-    throw new AppError(
+    return new AppError(
       'input.invalid',
       `${prefix}, but the new image tag does not specify a major version.`,
       {
@@ -37,7 +47,7 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
         hint: missingVersionMessage(engine),
       },
     )
-  throw new AppError(
+  return new AppError(
     'input.invalid',
     `${prefix}. Changing the image does not migrate the data to ${majorOf(engine, to)}.`,
     {
@@ -46,24 +56,6 @@ export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
       details: { raise: { service: before.Name, image: to } },
     },
   )
-}
-
-/**
- * Throws AppError `input.invalid` if a rollback would switch a database to a volume that
- * belongs to a different database version.
- */
-export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
-  const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
-  const switchesVolume = imageOf(current) !== imageOf(previous) && mountsOf(current) !== mountsOf(previous)
-  if (engineOf(current) !== undefined && switchesVolume)
-    throw new AppError(
-      'input.invalid',
-      `A rollback would switch ${current.Name} to a different database version, which uses a different data volume.`,
-      {
-        field: 'service',
-        hint: 'On the service’s Database tab, choose “Switch…” next to the version you want.',
-      },
-    )
 }
 
 interface Versioning {
@@ -181,11 +173,12 @@ export function checkMajorVersion(before: RawSpec, image: string): AppError | nu
  * Returns an error if a database uses a tag such as `latest` without a digest, because any new task could pull a
  * different major version. Jobs are exempt, because they only run a client such as pg_dump.
  */
-export function checkFloatingDatabase(spec: RawSpec, service: Service): AppError | null {
+export function checkFloatingDatabase(spec: RawSpec): AppError | null {
   const image = imageOf(spec)
-  if (parseImage(image).digest !== null || runsToCompletion(service)) return null
+  if (parseImage(image).digest !== null) return null
   const versioning = findVersioning(spec, image)
   if (versioning === null || readMajor(versioning, image) !== null) return null
+  if (runsToCompletion(normalizeService({ ID: spec.Name, Version: { Index: 0 }, Spec: spec }))) return null
   return new AppError(
     'input.invalid',
     `${spec.Name} was not changed: ${image} does not specify a major version or a digest, so a new task could start a different major version of the database.`,

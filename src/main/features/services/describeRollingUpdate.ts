@@ -2,7 +2,6 @@
 import { isJob } from '../../../shared/model/service.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { findStartFirstObstacles } from '../../../shared/swarm/placement.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks, formatPublishedPorts, type ServiceContext } from './servicePreviewContext.ts'
 import type { ChangePolicy } from './specSummary.ts'
@@ -24,7 +23,6 @@ export function describeRollingUpdate(context: ServiceContext, policy: ChangePol
     ...(causesDowntime(count, policy)
       ? [consequence('warn', 'The service will be unavailable during the update.', describeDowntime())]
       : []),
-    ...(startFirst ? checkStartFirstCapacity(context) : []),
     describeFailureAction(policy),
   ]
 
@@ -38,18 +36,6 @@ export function describeRollingUpdate(context: ServiceContext, policy: ChangePol
     const where = ports.length === 0 ? '' : ` on ${formatList(ports)}`
     return `All old tasks will stop before the first new task starts. The service will not respond${where} until then.`
   }
-}
-
-function checkStartFirstCapacity({ service, clusterTasks, services, nodes }: ServiceContext): Consequence[] {
-  const rejections = findStartFirstObstacles(service, clusterTasks, services, [...nodes.values()])
-  if (rejections === null) return []
-  return [
-    consequence(
-      'bad',
-      `The update cannot finish: no node can run a new task while the old one is running.`,
-      `${formatList(rejections.map(({ why }) => why))}. Set the update order to stop-first (docker service update --update-order stop-first ${service.name}).`,
-    ),
-  ]
 }
 
 /** Formats an update's batch size and duration as the end of a sentence: `, one at a time; about 40 s`. */

@@ -8,7 +8,6 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import { serviceChange, type ServiceChange } from '../../../shared/model/serviceChange.ts'
 import {
   isSameSetting,
-  readPorts,
   readSetting,
   withSetting,
   type SpecNames,
@@ -20,20 +19,15 @@ import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { canonicalizeSpec, restartsTasks } from './canonicalizeSpec.ts'
 import { diffFields } from './fieldDiff.ts'
-import { findUnschedulable } from './placementChecks.ts'
 import { MASKED_VALUE, serviceFields } from './serviceFields.ts'
 import { staleValueError } from './updateServiceSpec.ts'
 import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
-import { checkPortConflicts, checkRoutingMesh } from './createService.ts'
 import { prepareImage } from './changeImage.ts'
 import { formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
 import { scalePreview } from './scale.ts'
 import { liveTasks, formatTaskLocation, type ServiceContext } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { loadSpecNames } from './referenceResolver.ts'
-import { describeExposure } from './exposureWarnings.ts'
-import { toExposedService } from '../../../shared/services/serviceExposure.ts'
-import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
 
 type EditAction = ActionOf<'service.edit'>
 
@@ -124,7 +118,7 @@ const isSameSpec = (one: RawSpec, other: RawSpec): boolean => {
 
 /** Throws the same errors as `applyEdits`. */
 export function editPreview(action: EditAction, context: ServiceContext, names: SpecNames): PreviewBody {
-  const { service, raw, nodes, services } = context
+  const { service, raw, nodes } = context
   const after = applyEdits(raw.Spec, action.changes, names)
   const nextContext = { ...context, service: normalizeService({ ...raw, Spec: after }) }
   const networks = new Map(names.networks.map(({ id, name }) => [id, name]))
@@ -140,7 +134,6 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
     action.changes.some((each) => each.field === field)
   const isEligible = (node: SwarmNode | undefined): boolean =>
     node === undefined || meetsConstraints(node, nextContext.service.constraints)
-  const others = [...services.values()].filter(({ id }) => id !== service.id)
   // A placement change moves a task only if the task's node no longer meets the constraints.
   const displacedTasks =
     restartCount > 0
@@ -169,18 +162,6 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
           ]),
       ...(replicas !== null && changesField('replicas')
         ? scalePreview({ kind: 'service.scale', service: service.name, replicas }, context).consequences
-        : []),
-      ...findUnschedulable([{ name: service.name, spec: after }], [...nodes.values()]).map(
-        ({ message, hint }) => consequence('bad', message, hint),
-      ),
-      ...(changesField('ports') || changesField('mounts')
-        ? describeExposure(toExposedService(service.name, after))
-        : []),
-      ...(changesField('ports')
-        ? [
-            ...checkPortConflicts(readPorts(after), others),
-            ...checkRoutingMesh(nonDatabasePorts(toExposedService(service.name, after)), context),
-          ]
         : []),
     ],
     settings: {

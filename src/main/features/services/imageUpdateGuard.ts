@@ -11,7 +11,6 @@ import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import type { ImageRule } from '../../core/actions/actionTools.ts'
-import { checkMajorVersion } from './databaseVersionGuard.ts'
 import { isLive } from './servicePreviewContext.ts'
 import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
@@ -75,7 +74,6 @@ function wouldRevertRelease(
  * @param action the result of `recordExternalImageChange`
  * @returns the reason to skip the update, or null if it can proceed
  * @throws AppError `image.unresolved`, `engine.conflict` or `operation.failed`
- * @throws AppError `input.invalid` if the update may change a database's major version
  */
 export async function findReasonToSkip(
   action: ImageAction,
@@ -145,8 +143,6 @@ export async function findReasonToSkip(
     })
   }
 
-  const majorChange = checkMajorVersion(service.Spec, image)
-  if (majorChange !== null) throw majorChange
   if (runsToCompletion(normalized) && tasks.some(isLive)) {
     const reason = `${name} was not updated, because the job is still running`
     // A one-time rule must fail here. Skipping would count as a success, and the rule would be deleted

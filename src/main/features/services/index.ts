@@ -3,49 +3,45 @@ import type { Core } from '../../core/core.ts'
 import { servicesHandlers } from './handlers.ts'
 import { serviceActions } from './actions.ts'
 
-export {
-  NO_ASSESSMENT,
-  assessChanges,
-  createAssessmentDeps,
-  readNodes,
-  type AssessedAction,
-  type AssessmentContext,
-} from './assessSpecChanges.ts'
-export {
-  assessData,
-  getStorageFingerprint,
-  mayAffectData,
-  type Assessment,
-  type AssessmentDeps,
-  type LastLocation,
-} from './assessDataRisks.ts'
-export { dataAtRiskError } from './dataAtRiskError.ts'
 export { canonicalizeSpec, restartsTasks, type NetworkNames } from './canonicalizeSpec.ts'
 export { updateServiceSpec, isOutOfSequence, staleValueError, type SpecChange } from './updateServiceSpec.ts'
-export { createService, draftToSpec, checkPortConflicts } from './createService.ts'
-export { locateData, readMountedTasks } from './dataLocation.ts'
+export { createService, draftToSpec } from './createService.ts'
+export { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
 export {
   constraintFor,
-  findNodeMoveRisk,
   dataLeftBehindError,
+  maxTasksPerNode,
   mountsOf,
   nodeNames,
   replicaCount,
-  startsTasks,
   writableVolumes,
-} from './dataRisk.ts'
-export { checkFloatingDatabase, checkMajorVersion } from './databaseVersionGuard.ts'
+} from './serviceData.ts'
+export {
+  proposeRestart,
+  proposeRestarts,
+  proposeStops,
+  readServices,
+  toNewService,
+  toSpecChange,
+} from './proposals.ts'
+export { isPreviousTaskConstraint, previousTaskConstraint } from './previousSpec.ts'
+export { checkFloatingDatabase, checkMajorVersion, checkManagedVersion } from './databaseVersionGuard.ts'
 export { applyEdits } from './editService.ts'
 export { digestsOf, findDrift, diffFields, type FieldDigests } from './fieldDiff.ts'
-export { findUnschedulable, findBlockedStartFirst, findEligibleNodes } from './placementChecks.ts'
+export {
+  findUnschedulable,
+  findEligibleNodes,
+  formatPlacementFailures,
+  toPlaceable,
+} from './placementChecks.ts'
 export {
   getAssignedPorts,
   portsConflict,
   findPortConflicts,
+  listPublishedPorts,
   publishedPorts,
   type PublishedPort,
 } from './portConflicts.ts'
-export { assertNoFloatingDatabaseTags } from './databaseTagGuard.ts'
 export { prepareImage } from './changeImage.ts'
 export { causesDowntime, formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
 export { specForRestart } from './restart.ts'

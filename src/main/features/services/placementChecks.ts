@@ -1,19 +1,17 @@
 // Finds services that no node can run because of constraints, platform, plugins or reservations.
-import type { PlanFinding, PlanItem } from '../../../shared/model/stack.ts'
+import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import {
-  findStartFirstObstacles,
   findPlacementFailure,
   type Placeable,
   type PlacementFailure,
 } from '../../../shared/swarm/placement.ts'
 import type { Json } from '../../core/compose/buildDeployRequests.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { publishedPorts } from './portConflicts.ts'
 
-function toPlaceable(name: string, spec: Json, id = name): Placeable {
+export function toPlaceable(name: string, spec: Json, id = name): Placeable {
   const { constraints, needs } = summarizeSpec(spec)
   const ports = publishedPorts(name, spec).map(({ port, host }) => {
     const [published = '', protocol = ''] = port.split('/')
@@ -40,7 +38,7 @@ export function findUnschedulable(
       {
         severity: 'warning' as const,
         code: 'plan.noNodeFits',
-        message: `No node can run ${name}: ${formatReasons(rejections)}.`,
+        message: `No node can run ${name}: ${formatPlacementFailures(rejections)}.`,
         hint: hintOf(rejections),
         item: name,
         place: null,
@@ -49,40 +47,8 @@ export function findUnschedulable(
   })
 }
 
-/** Finds start-first updates that would hang because the old task holds resources that the new task needs. */
-export function findBlockedStartFirst(
-  plannedServices: ReadonlyArray<{
-    readonly name: string
-    readonly spec: Json
-    readonly live: { readonly id: string } | null
-  }>,
-  items: readonly PlanItem[],
-  state: ClusterState,
-): PlanFinding[] {
-  const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
-  return plannedServices.flatMap(({ name, spec, live }) => {
-    if (live === null || !restarting.has(name)) return []
-    if (summarizeSpec(spec).update.order !== 'start-first') return []
-    const service = toPlaceable(name, spec, live.id)
-    const rejections = findStartFirstObstacles(service, [...state.tasks.values()], state.services, [
-      ...state.nodes.values(),
-    ])
-    if (rejections === null) return []
-    return [
-      {
-        severity: 'warning' as const,
-        code: 'plan.startFirst',
-        message: `The update of ${name} cannot finish: with start-first, the old and new tasks must run at the same time, but ${formatReasons(rejections)}.`,
-        hint: 'Set update_config.order to stop-first.',
-        item: name,
-        place: null,
-      },
-    ]
-  })
-}
-
 /** Lists each kind of reason once, using the first affected node as the example. */
-function formatReasons(rejections: readonly PlacementFailure[]): string {
+export function formatPlacementFailures(rejections: readonly PlacementFailure[]): string {
   const kinds = Map.groupBy(rejections, ({ obstacle }) => obstacle)
   return formatList(
     [...kinds.values()].map(

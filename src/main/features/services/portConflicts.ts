@@ -3,6 +3,7 @@
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/buildDeployRequests.ts'
 import { getPath, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
+import type { Service } from '../../../shared/model/service.ts'
 
 export interface PublishedPort {
   readonly service: string
@@ -22,6 +23,15 @@ export function publishedPorts(service: string, spec: Json): PublishedPort[] {
     return [{ service, port: `${published}/${protocolOf(each)}`, host: isHost(each) }]
   })
 }
+
+export const listPublishedPorts = (
+  services: ReadonlyArray<Pick<Service, 'name' | 'ports'>>,
+): PublishedPort[] =>
+  services.flatMap(({ name, ports }) =>
+    ports.flatMap(({ published, protocol, mode }) =>
+      published === null ? [] : { service: name, port: `${published}/${protocol}`, host: mode === 'host' },
+    ),
+  )
 
 /**
  * Returns the ingress ports that Docker assigned automatically (usually 30000 and up). A service keeps

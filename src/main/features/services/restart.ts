@@ -13,21 +13,18 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'
 import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
+import { type RawService, type RawSpec, readService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { updateServiceSpec } from './updateServiceSpec.ts'
-import { checkFloatingDatabase } from './databaseVersionGuard.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec } from './specSummary.ts'
+import { toSpecChange } from './proposals.ts'
 
 export type RestartAction = ActionOf<'service.restart'>
 
-/**
- * Automation rules set `isUnattended`, which protects two kinds of service from a restart: databases whose
- * tag has no major version, and services with 0 replicas that are not labeled as jobs.
- */
+/** @param isUnattended if true, refuses a service with 0 replicas that is not labeled as a job */
 export async function restartService(
   engine: Engine,
   action: RestartAction,
@@ -35,12 +32,7 @@ export async function restartService(
   isUnattended = false,
 ): Promise<AcceptedAction> {
   const apply = (raw: RawService): RawSpec => {
-    if (isUnattended) {
-      const service = normalizeService(raw)
-      assertHasTasksToRun(service)
-      const error = checkFloatingDatabase(raw.Spec, service)
-      if (error !== null) throw error
-    }
+    if (isUnattended) assertHasTasksToRun(normalizeService(raw))
     return specForRestart(raw)
   }
   const { before, warnings } = await updateServiceSpec(engine, action.service, { apply }, signal)
@@ -179,6 +171,10 @@ export function restartPreview(context: ServiceContext): PreviewBody {
 }
 
 export const restart = defineAction<'service.restart'>({
+  propose: async (action, { engine, signal }) => {
+    const service = await readService(engine, action.service, signal)
+    return { services: [toSpecChange(service, specForRestart(service))] }
+  },
   preview: (action, context) => previewServiceAction(action, context, restartPreview),
   run: (action, { engine, tools, signal }) =>
     restartService(engine, action, signal, tools.caller.ruleId !== undefined),

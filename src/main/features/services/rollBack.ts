@@ -3,7 +3,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import type { SpecPair, StackFileRequest } from '../../core/actions/actionTools.ts'
+import type { StackFileRequest } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, text } from '../../core/docker/fieldSchemas.ts'
 import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
@@ -11,42 +11,49 @@ import { updateServiceSpec, losesPlacement } from './updateServiceSpec.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { canonicalizeSpec, type NetworkNames } from './canonicalizeSpec.ts'
-import { assertSafeRollback } from './databaseVersionGuard.ts'
 import { diffFields } from './fieldDiff.ts'
 import { serviceFields } from './serviceFields.ts'
 import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec, type ChangePolicy } from './specSummary.ts'
-import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { readService, replicasOf, type RawSpec, type RawService } from '../../core/state/read/rawService.ts'
+import type { Proposal } from '../../core/actions/proposal.ts'
+import { readPreviousSpec } from './previousSpec.ts'
+import { toSpecChange } from './proposals.ts'
 
 export type RollbackAction = ActionOf<'service.rollback'>
 
-/** Returns the specs before and after a rollback. Throws if the service cannot be rolled back. */
-function getRollbackSpecs({ Spec: current, PreviousSpec: previous }: RawService): SpecPair {
-  if (!previous) throw noPreviousSpecError(current.Name)
-  assertSafeRollback(current, previous)
-  return [current, previous]
+/** Throws AppError `input.invalid` if the service has no previous version. */
+async function readTarget(engine: Engine, service: RawService, signal: AbortSignal): Promise<RawSpec> {
+  const previous = await readPreviousSpec(engine, service, signal)
+  if (previous === null) throw noPreviousSpecError(service.Spec.Name)
+  return previous
 }
 
-/** Throws AppError `input.invalid` if Docker has no previous spec for the service. */
+const proposeRollback = (service: RawService, previous: RawSpec): Proposal => ({
+  services: [{ ...toSpecChange(service, previous), isRollback: true }],
+})
+
+/** @param willPin true if the rollback needs a temporary placement constraint */
 export async function rollbackService(
   engine: Engine,
   action: RollbackAction,
   signal: AbortSignal,
+  willPin = false,
 ): Promise<AcceptedAction> {
-  // Managers crash if a rollback removes the service's Placement field (see updateServiceSpec.ts). If
-  // Docker's built-in rollback would do that, send the previous spec as a regular update instead.
-  const specs = getRollbackSpecs(await readService(engine, action.service, signal))
-  const canUseNativeRollback = !losesPlacement(...specs)
+  // Docker's built-in rollback restores its stored spec as is, and managers crash if that removes the Placement
+  // field (see updateServiceSpec.ts). If the stored spec does not fit, send a regular update instead.
+  const service = await readService(engine, action.service, signal)
+  const previous = await readTarget(engine, service, signal)
+  const canUseNativeRollback =
+    !willPin && previous === service.PreviousSpec && !losesPlacement(service.Spec, previous)
   const { before, warnings } = await updateServiceSpec(
     engine,
     action.service,
-    {
-      ...(canUseNativeRollback ? { query: { rollback: 'previous' } } : {}),
-      // For a built-in rollback, Docker uses the previous spec that it has stored. The request still needs a
-      // body, so send the current spec, as the Docker CLI does.
-      apply: (service) => getRollbackSpecs(service)[canUseNativeRollback ? 0 : 1],
-    },
+    // A built-in rollback ignores the request's body, so send the current spec, as the Docker CLI does.
+    canUseNativeRollback
+      ? { query: { rollback: 'previous' }, apply: ({ Spec }) => Spec }
+      : { apply: (current) => readTarget(engine, current, signal) },
     signal,
   )
   const { Name: name } = before.Spec
@@ -109,7 +116,8 @@ export function rollbackPreview(
   missing: readonly string[] = [],
 ): PreviewBody {
   const { name } = context.service
-  const [current, previous] = getRollbackSpecs(context.raw)
+  const { Spec: current, PreviousSpec: previous } = context.raw
+  if (!previous) throw noPreviousSpecError(name)
   const [currentFields, previousFields] = [current, previous].map((spec) =>
     serviceFields(canonicalizeSpec(spec, networks)),
   )
@@ -169,24 +177,40 @@ export const rollBack = defineAction<'service.rollback'>({
     previewServiceAction(action, context, async (details) => {
       const { networks } = await context.tools.clusterState(context.signal)
       const names = new Map([...networks].map(([id, { name }]) => [id, name]))
-      const specs = getRollbackSpecs(details.raw)
-      const missing = await findMissingObjects(context.engine, specs[1], context.signal)
-      const body = rollbackPreview(details, names, missing)
-      return context.tools.stackFile.preview(context, toFileRequest(action), specs, body)
+      const previous = await readTarget(context.engine, details.raw, context.signal)
+      await context.tools.preflight(proposeRollback(details.raw, previous), context)
+      const missing = await findMissingObjects(context.engine, previous, context.signal)
+      const body = rollbackPreview(
+        { ...details, raw: { ...details.raw, PreviousSpec: previous } },
+        names,
+        missing,
+      )
+      return context.tools.stackFile.preview(
+        context,
+        toFileRequest(action),
+        [details.raw.Spec, previous],
+        body,
+      )
     }),
   run: async (action, context) => {
     const { engine, tools, signal } = context
-    const specs = getRollbackSpecs(await readService(engine, action.service, signal))
-    const request = { ...toFileRequest(action), before: specs[0] }
-    const saveFile = await tools.stackFile.prepareWrite(context, request, () => specs[1])
-    const accepted = await rollbackService(engine, action, signal)
-    const saved = await saveFile(specs)
+    const service = await readService(engine, action.service, signal)
+    const previous = await readTarget(engine, service, signal)
+    const pass = await tools.preflight(proposeRollback(service, previous), context)
+    const request = { ...toFileRequest(action), before: service.Spec }
+    const saveFile = await tools.stackFile.prepareWrite(context, request, () => previous)
+    const accepted = await rollbackService(engine, action, signal, pass.willPin(service.ID))
+    const saved = await saveFile([service.Spec, previous])
     return {
       ...accepted,
       ...saved,
       warnings: [...accepted.warnings, ...saved.warnings],
       // An undo must not save a version that the files never had.
-      undo: { kind: 'service.rollback', service: specs[0].Name, ...(!saved.onEnd && { stackFile: false }) },
+      undo: {
+        kind: 'service.rollback',
+        service: service.Spec.Name,
+        ...(!saved.onEnd && { stackFile: false }),
+      },
     }
   },
 })

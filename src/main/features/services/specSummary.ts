@@ -4,6 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ServiceData, TaskNeeds } from '../../../shared/model/service.ts'
 import { getServiceData, mountsRecord } from '../../core/state/records/mountsRecord.ts'
 import { requirementsRecord } from '../../core/state/records/placementRequirementsRecord.ts'
+import { getPath } from '../../../shared/util/json.ts'
 
 const text = z
   .string()
@@ -76,7 +77,7 @@ export function summarizeSpec(raw: unknown): SpecSummary {
     env: container?.Env ?? [],
     constraints: parsed.TaskTemplate?.Placement?.Constraints ?? [],
     needs: specWithNeeds.parse(raw).TaskTemplate,
-    ...getServiceData(mounts),
+    ...getServiceData(mounts, getPath(raw, 'Labels')),
     volumes: mounts.filter((mount) => mount.Type === 'volume').map((mount) => mount.Source),
     update: policyOf(parsed.UpdateConfig),
     rollback: policyOf(parsed.RollbackConfig),

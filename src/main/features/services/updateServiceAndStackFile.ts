@@ -4,18 +4,12 @@ import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { imageLabel } from '../../core/compose/convert/conversionContext.ts'
-import {
-  imageOf,
-  readService,
-  replicasOf,
-  type RawService,
-  type RawSpec,
-} from '../../core/state/read/rawService.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from './updateServiceSpec.ts'
-import { checkFloatingDatabase, ensureSameMajor } from './databaseVersionGuard.ts'
 import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { recordOf, stableStringify } from '../../../shared/util/json.ts'
+import type { PreparedImage } from './changeImage.ts'
+import { toSpecChange } from './proposals.ts'
 
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
 
@@ -29,13 +23,8 @@ interface Change {
   readonly undo: (before: RawSpec, after: RawSpec) => Action | null
   /** Returns the action to record in the history, with the service name and previous values filled in. */
   readonly toRecordedAction: (before: RawSpec) => Action
-  /** The additional data and checks for an action that changes the image. */
-  readonly image?: {
-    readonly applyTo: (spec: RawSpec) => RawSpec
-    readonly registryAuth: string | undefined
-    readonly check: (before: RawSpec) => void
-    readonly getWarnings: (before: RawService) => readonly string[]
-  } | null
+  /** Set if the action changes the image. */
+  readonly image?: PreparedImage | null
 }
 
 export async function updateServiceAndStackFile(
@@ -45,10 +34,11 @@ export async function updateServiceAndStackFile(
 ): Promise<AcceptedAction> {
   const { image } = change
   const apply = (spec: RawSpec): RawSpec => {
-    const changed = ensureSameMajor(spec, change.apply(spec))
+    const changed = change.apply(spec)
     return action.stackFile === true ? withImageLabel(spec, changed) : changed
   }
   const buildSpec = (spec: RawSpec): RawSpec => image?.applyTo(apply(spec)) ?? apply(spec)
+  const service = await readService(context.engine, action.service, context.signal)
   // Automation rules skip an update that changes nothing. Docker would still overwrite PreviousSpec, and the
   // service could no longer roll back to its earlier version. Image updates have their own check.
   if (
@@ -56,7 +46,7 @@ export async function updateServiceAndStackFile(
     action.kind !== 'service.image' &&
     image?.registryAuth === undefined
   ) {
-    const { ID: id, Spec: spec } = await readService(context.engine, action.service, context.signal)
+    const { ID: id, Spec: spec } = service
     if (stableStringify(buildSpec(spec)) === stableStringify(spec))
       return {
         target: { kind: 'service', id, name: spec.Name },
@@ -67,23 +57,13 @@ export async function updateServiceAndStackFile(
         commands: [],
       }
   }
+  const proposed = { ...toSpecChange(service, buildSpec(service.Spec)), lookup: image?.resolved }
+  await context.tools.preflight({ services: [proposed] }, context)
   const updateFile = await context.tools.stackFile.prepareWrite(context, action, apply)
   const { before, warnings } = await updateServiceSpec(
     context.engine,
     action.service,
-    {
-      registryAuth: image?.registryAuth,
-      apply: (service) => {
-        const changed = buildSpec(service.Spec)
-        image?.check(service.Spec)
-        const addsTasks = (replicasOf(changed) ?? 0) > (replicasOf(service.Spec) ?? 0)
-        if (addsTasks && context.tools.caller.ruleId !== undefined) {
-          const error = checkFloatingDatabase(changed, normalizeService(service))
-          if (error !== null) throw error
-        }
-        return changed
-      },
-    },
+    { registryAuth: image?.registryAuth, apply: ({ Spec }) => buildSpec(Spec) },
     context.signal,
   )
   const after = buildSpec(before.Spec)
@@ -113,12 +93,9 @@ export const previewServiceAndStackFile = (
   apply: Change['apply'],
   preview: (context: ServiceContext) => PreviewBody,
 ): Promise<PreviewBody> =>
-  previewServiceAction(action, context, (details) => {
-    const { Spec: spec } = details.raw
-    return context.tools.stackFile.preview(
-      context,
-      action,
-      [spec, ensureSameMajor(spec, apply(spec))],
-      preview(details),
-    )
+  previewServiceAction(action, context, async (details) => {
+    const specs = [details.raw.Spec, apply(details.raw.Spec)] as const
+    const body = preview(details)
+    await context.tools.preflight({ services: [toSpecChange(details.raw, specs[1])] }, context)
+    return context.tools.stackFile.preview(context, action, specs, body)
   })

@@ -61,6 +61,7 @@ async function restorePreview(
     intro: `Redeploys this revision’s files as a new revision.${targetRevision.document.secretFiles.length > 0 ? ' Secrets keep their current values.' : ''}`,
     consequences: planConsequences(pendingPlan.plan),
     dataRisks: pendingPlan.plan.dataRisks,
+    outageRisks: pendingPlan.plan.outageRisks,
     commands: pendingPlan.plan.commands,
     confirm: `Roll back to revision ${number}`,
     destructive: pendingPlan.plan.items.some(({ verb }) => verb === 'remove'),

@@ -5,8 +5,7 @@ import { runsToCompletion } from '../../../shared/model/service.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { rawSpec } from '../../core/state/read/rawService.ts'
-import { checkFloatingDatabase, checkMajorVersion, type FieldDigests } from '../services/index.ts'
+import { type FieldDigests } from '../services/index.ts'
 import type { PendingPlan, DesiredService } from './pendingPlans.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
@@ -47,7 +46,8 @@ export function checkUnattendedPlan(
       'Open the plan, choose “Edit files” and enter a value. Or commit a default value, as in ${NAME:-default}.',
     )
   for (const service of services) {
-    const { name, live, spec, lookupError } = service
+    const { name, live, spec, lookup } = service
+    const lookupError = lookup?.failure?.reason
     const image = imageOf(spec)
     // If the service already runs this image without a digest, the image may exist only on the nodes. A
     // failed registry lookup is expected in that case.
@@ -60,13 +60,6 @@ export function checkUnattendedPlan(
         { hint: LOOKUP_HINT },
       )
     const current = state.services.get(live?.id ?? '')
-    const item = plan.items.find((each) => each.kind === 'service' && each.name === name)
-    const startsTasks = item !== undefined && (item.restarts || item.tasks > 0)
-    const versionError =
-      (live === null ? null : checkMajorVersion(rawSpec.parse(live.spec), image)) ??
-      (startsTasks && current !== undefined ? checkFloatingDatabase(rawSpec.parse(spec), current) : null)
-    if (versionError !== null)
-      throw deployBlockedError(plan.stack, 'majorVersion', versionError.message, versionError.hint)
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
     // A deploy would stop a running job, so wait for the job to finish. Do not wait if the commit changes the
     // job's settings, because that change may be the fix for a hanging job.

@@ -17,40 +17,27 @@ import type { ImageUse } from '../../core/store/imageUsageStore.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { findComposeKey } from './findDeclaration.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
-import { checkSharePasswords, findHiddenDatabaseMounts } from './findMountProblems.ts'
+import { checkSharePasswords } from './findMountProblems.ts'
 import {
   findCronjobLabels,
   findBindMounts,
   findDrift,
   findNameConflicts,
-  findImageProblems,
-  findIgnoredStartIntervals,
   findOrphanedServices,
-  findMeshProblems,
   findModeChanges,
   findLongNames,
   findSharedNames,
 } from './planChecks.ts'
-import {
-  assessData,
-  getAssignedPorts,
-  findUnschedulable,
-  findPortConflicts,
-  findBlockedStartFirst,
-  mayAffectData,
-  publishedPorts,
-  type AssessmentDeps,
-} from '../services/index.ts'
+import { getAssignedPorts, findPortConflicts, publishedPorts } from '../services/index.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { findMovedTags, findRevisionImages, withImages } from './revisionImages.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { type LiveSwarm, readLiveSwarm } from './readLiveSwarm.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import { lookUpImages } from './lookUpImages.ts'
-import { findExposures, listNonDatabasePorts } from './checkServiceExposure.ts'
 import { planNetworks } from './planNetworks.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
-import { toDockerService, planOrphanedService, planServices, specChanges } from './planServices.ts'
+import { toDockerService, planOrphanedService, planServices, proposeDeploy } from './planServices.ts'
 import { findPortCycles } from './movePublishedPort.ts'
 import { withCurrentReplicas, type AutoscaledServices } from './autoscaledReplicas.ts'
 import type { StoredRevision } from './revisionTable.ts'
@@ -60,6 +47,7 @@ import { planVolumeFiles } from './planVolumeFiles.ts'
 import { planVolumes } from './planVolumes.ts'
 import { findDesiredVolumes } from './desiredVolumes.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
+import { listRisks, runPreflight, toPlanFindings, type PreflightContext } from '../preflight/index.ts'
 
 export interface PlanOptions {
   readonly connectionId: string
@@ -89,7 +77,7 @@ export interface PlanOptions {
   readonly findings: readonly PlanFinding[]
 }
 
-export interface PlanDeps {
+export interface PlanDeps extends Pick<PreflightContext, 'lastLocation' | 'nodeHost'> {
   readonly engine: Engine
   readonly state: ClusterState
   readonly logins: RegistryAuthProvider
@@ -100,7 +88,6 @@ export interface PlanDeps {
   /** Queries the nodes for volumes and for ports in use. */
   readonly nodes: (options: NodeQuery) => Promise<NodeInspection>
   readonly scaledByLoad: AutoscaledServices
-  readonly lastLocation: AssessmentDeps['lastLocation']
 }
 
 /**
@@ -201,6 +188,22 @@ export async function createDeployPlan(
       message.includes(each.name),
     ),
   )
+  const { problems, existingProblems } = await runPreflight(proposeDeploy(desiredServices, services.items), {
+    ...deps,
+    signal,
+    // The deploy applies the stricter checks for rules.
+    isUnattended: false,
+    readVolumes: async () => inspection.volumes,
+    lookUpImage: async () => null,
+    otherPorts: [
+      ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
+      ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
+      ...desiredServices.flatMap(({ name, spec, live: existing }) =>
+        getAssignedPorts(name, spec, existing?.endpointPorts),
+      ),
+    ],
+  })
+  const { dataRisks, outageRisks } = listRisks(problems)
   const findings: PlanFinding[] = [
     ...findMissingExternals(requests, live),
     ...findLongNames(requests),
@@ -209,15 +212,8 @@ export async function createDeployPlan(
     ...networks.findings,
     ...secrets.findings,
     ...configs.findings,
-    ...findPortConflicts(ports, [
-      ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
-      ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
-      ...desiredServices.flatMap(({ name, spec, live: existing }) =>
-        getAssignedPorts(name, spec, existing?.endpointPorts),
-      ),
-    ]),
+    ...toPlanFindings([...problems, ...existingProblems]),
     ...findPortCycles(desiredServices),
-    ...findMeshProblems(listNonDatabasePorts(desiredServices), state),
     ...findVirtualIpProblems(desiredServices, stack, state),
     ...findPortsInUse({
       desired: desiredServices,
@@ -225,14 +221,8 @@ export async function createDeployPlan(
       nodes,
       holders: inspection.holders,
     }),
-    ...findUnschedulable(desiredServices, nodes),
-    ...findBlockedStartFirst(desiredServices, services.items, state),
-    ...findImageProblems(desiredServices, resolvedImages),
-    ...findIgnoredStartIntervals(desiredServices, nodes),
     ...findSharedNames(desiredServices, stack, live),
     ...passwords.findings,
-    ...findHiddenDatabaseMounts(desiredServices),
-    ...findExposures(desiredServices, stack),
     ...findCronjobLabels(desiredServices, state),
     ...volumePlan.findings,
     ...(rollbackTarget === undefined
@@ -249,19 +239,6 @@ export async function createDeployPlan(
       prune,
     ),
   ]
-  const assessments = await assessData(
-    specChanges(desiredServices, services.items).filter(mayAffectData),
-    {
-      engine,
-      nodes: state.nodes,
-      lastLocation: deps.lastLocation,
-      readVolumes: async () => inspection.volumes,
-    },
-    signal,
-  )
-  // A data loss warning normally offers to add a placement constraint to the running service. Remove that
-  // offer, because this deploy would overwrite the constraint.
-  const dataRisks = assessments.flatMap(({ risks }) => risks).map((risk) => ({ ...risk, pin: undefined }))
   const items = [
     ...networks.items,
     ...secrets.items,
@@ -278,7 +255,16 @@ export async function createDeployPlan(
       items,
       findings: sortBySeverity(findings),
       blocked: findings.some(({ severity }) => severity === 'error'),
-      ...(dataRisks.length > 0 && { dataRisks }),
+      // Do not offer to change the running service, because this deploy would overwrite that change.
+      ...(dataRisks && {
+        dataRisks: dataRisks.map(({ service, volumes: names, text, detail }) => ({
+          service,
+          volumes: names,
+          text,
+          detail,
+        })),
+      }),
+      ...(outageRisks && { outageRisks }),
       prune,
       resolveImage,
       commands: [commandOf(options)],

@@ -68,7 +68,11 @@ export async function deployNewest(
     stacks.plans.drop(pendingPlan.plan.id)
     throw error
   }
-  const accepted = await deployPlan(engine, pendingPlan, action, tools, signal)
+  const accepted = await deployPlan(engine, pendingPlan, action, tools, signal).catch((error: unknown) => {
+    stacks.plans.drop(pendingPlan.plan.id)
+    if (!(error instanceof AppError) || error.details?.['majorVersion'] === undefined) throw error
+    throw deployBlockedError(stack, 'majorVersion', error.message, error.hint)
+  })
   return { ...accepted, warnings: [...accepted.warnings, ...describeRevertedDrift(pendingPlan.plan)] }
 }
 

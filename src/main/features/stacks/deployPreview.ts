@@ -22,6 +22,7 @@ export async function deployPreview(
     intro: 'Applies the planned changes and waits for each service to reach its desired state.',
     consequences: planConsequences(plan),
     dataRisks: plan.dataRisks,
+    outageRisks: plan.outageRisks,
     commands: plan.commands,
     confirm: `Deploy ${plan.stack}`,
     destructive: isRemoving,

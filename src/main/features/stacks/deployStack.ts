@@ -5,7 +5,7 @@ import { runDeploySteps } from './deploySteps.ts'
 import { assertUnchanged } from './applyService.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { networkNames, readLiveSwarm, type LiveSwarm } from './readLiveSwarm.ts'
-import { specChanges } from './planServices.ts'
+import { proposeDeploy } from './planServices.ts'
 import { recordDeploy } from './recordDeploy.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
@@ -42,7 +42,7 @@ export async function deployPlan(
   const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
   const live = await readLiveSwarm(engine, signal)
   assertPlanIsCurrent(pendingPlan, live)
-  await tools.guardData?.(specChanges(pendingPlan.services, plan.items))
+  await tools.preflight(proposeDeploy(pendingPlan.services, plan.items), { engine, signal })
   tools.stacks.plans.drop(plan.id)
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))

@@ -1,33 +1,11 @@
-// Finds volume mounts that Docker accepts but that would lose data or fail at runtime.
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../../shared/util/json.ts'
+// Finds volume mounts that Docker accepts but that would fail at runtime.
+import { getPath, listOf, recordOf, textOf, withPath } from '../../../shared/util/json.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { escapePassword, hasUnescapedPasswordComma } from '../../../shared/storage/volumeOptions.ts'
 import type { StackRequests } from '../../core/compose/buildDeployRequests.ts'
 
 const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
 const OPTIONS = ['VolumeOptions', 'DriverConfig', 'Options']
-
-/**
- * Finds databases that mount their volume too high up, such as at /var/lib instead of /var/lib/mysql. The
- * image declares the data folder as a VOLUME, so the data ends up in an anonymous volume instead.
- */
-export function findHiddenDatabaseMounts(
-  services: ReadonlyArray<{ readonly name: string; readonly spec: Json; readonly live: unknown }>,
-): PlanFinding[] {
-  return services.flatMap(({ name, spec, live }) => {
-    const storage = databaseStorage(spec)
-    if (!storage?.hiddenMount) return []
-    return {
-      severity: 'warning',
-      code: 'plan.databaseMount',
-      message: `${name} will lose its data whenever its task is replaced. ${storage.hiddenMount.source} is mounted at ${storage.hiddenMount.target}, but the database stores its data elsewhere.`,
-      hint: `Change the mount target to ${storage.mountAt}.${live === null ? '' : ' Back up the running database first, and restore it after you deploy the change.'}`,
-      item: name,
-      place: null,
-    }
-  })
-}
 
 /**
  * Finds CIFS passwords with an unescaped comma, which the kernel reads as the end of the password.

@@ -63,6 +63,7 @@ export function createStacksFeature(
     scaledByLoad,
     lastLocation: createPinStore(store.database).location,
     git,
+    nodeHost: (id, nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),
     nodes: (id, stack, query, signal) =>
       inspectNodes(
         clusters.get(id).feed.state,

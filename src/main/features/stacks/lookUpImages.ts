@@ -1,11 +1,10 @@
 // Asks Docker to look up a stack's images in their registries. Each image is looked up once, with limited
 // concurrency.
 import type { Engine } from '../../core/docker/engine.ts'
-import { resolveImage, unresolvedImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
+import { lookUpImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 
-/** The timeout for each image lookup. Docker itself waits much longer for an unresponsive registry. */
 const LOOKUP_TIMEOUT_MS = 15_000
 const CONCURRENCY = 6
 
@@ -23,16 +22,8 @@ export async function lookUpImages(
 ): Promise<ReadonlyMap<string, LookedUpImage>> {
   const results = new Map<string, LookedUpImage>()
   await forEachConcurrent([...new Set(images)], CONCURRENCY, async (image) => {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
     const login = await logins(image)
-    try {
-      results.set(image, { ...(await resolveImage(engine, image, login ?? undefined, deadline)), login })
-    } catch (error) {
-      signal.throwIfAborted()
-      if (!deadline.aborted) throw error
-      const reason = `The registry did not respond within ${LOOKUP_TIMEOUT_MS / 1000} s.`
-      results.set(image, { ...unresolvedImage(image, 'unreachable', reason), login })
-    }
+    results.set(image, { ...(await lookUpImage(engine, image, login, LOOKUP_TIMEOUT_MS, signal)), login })
   })
   return results
 }

@@ -5,6 +5,7 @@ import type { NewObjectName, StackPlan, StackSource } from '../../../shared/mode
 import type { Json, StackRequests } from '../../core/compose/buildDeployRequests.ts'
 import type { LiveObject, LiveService } from './readLiveSwarm.ts'
 import type { VolumeFill } from './planVolumeFiles.ts'
+import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 
 export interface DesiredService {
   readonly key: string
@@ -19,8 +20,8 @@ export interface DesiredService {
   readonly image: string
   /** If true, the deploy sends no registry credentials, so the service keeps its current credentials. */
   readonly keepsLogin?: boolean
-  /** The error message if the image lookup in the registry failed. */
-  readonly lookupError?: string
+  /** The registry's response, if the image was looked up. */
+  readonly lookup?: ResolvedImage | null
 }
 
 /** A secret or config of the stack. */

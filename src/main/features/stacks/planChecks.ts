@@ -1,22 +1,15 @@
-// Checks a deploy plan for problems with names, service modes, bind mounts, images, health checks and
-// drift.
+// Checks a deploy plan for problems with names, service modes, bind mounts and drift. The
+// preflight has the checks that also apply outside a stack.
 import { findSchedulers, isTrueLabel } from '../../../shared/model/cronjob.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { StackRequests } from '../../core/compose/buildDeployRequests.ts'
-import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import { formatList } from '../../core/actions/previewText.ts'
-import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
 import { type NamedService, findDnsNameConflicts } from '../../../shared/network/dnsNameConflicts.ts'
-import { formatDuration } from '../../../shared/text/units.ts'
-import { findEligibleNodes, type PublishedPort } from '../services/index.ts'
 import { type LiveSwarm, networkNames } from './readLiveSwarm.ts'
-import { meshCause, meshRemedy, findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import { getPath, listOf, numberOf, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
-import { getCredentialSource } from './serviceRegistryCredentials.ts'
+import { getPath, listOf, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
 import type { LiveRevisions } from './runningRevisions.ts'
-import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
 const createFinding = (
   severity: PlanFinding['severity'],
@@ -48,22 +41,6 @@ export function findLongNames(requests: StackRequests): PlanFinding[] {
     ...requests.secrets.flatMap(({ name }) => checkLength('secret', name, 64)),
     ...requests.configs.flatMap(({ name }) => checkLength('config', name, 64)),
   ]
-}
-
-/** Warns about ingress ports if the routing mesh is known not to work on some nodes. */
-export function findMeshProblems(desired: readonly PublishedPort[], state: ClusterState): PlanFinding[] {
-  const nodes = findNodesWithoutMesh(state)
-  const ingressPorts = desired.filter(({ host }) => !host)
-  if (nodes.length === 0) return []
-  return [...Map.groupBy(ingressPorts, ({ service }) => service)].map(([service, ports]) =>
-    createFinding(
-      'warning',
-      'plan.noMesh',
-      service,
-      `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports.map(({ port }) => port))} of ${service} will not respond on ${formatList(nodes)}: ${meshCause}.`,
-      `${meshRemedy}.`,
-    ),
-  )
 }
 
 export function findModeChanges(services: readonly DesiredService[]): PlanFinding[] {
@@ -114,74 +91,6 @@ export function findBindMounts(services: readonly DesiredService[]): PlanFinding
         name,
         `${name} mounts ${formatList(paths)} from the node it runs on.`,
         'The path must exist on every node that can run the service. Swarm does not sync its content.',
-      ),
-    ]
-  })
-}
-
-export function findImageProblems(
-  services: readonly DesiredService[],
-  imageLookups: ReadonlyMap<string, ResolvedImage>,
-): PlanFinding[] {
-  return services.flatMap(({ name, image, live, changes }) => {
-    const { warning = null, isLoginRefused = false, missing } = imageLookups.get(image) ?? {}
-    if (warning === null) return []
-    if (isLoginRefused) {
-      const message =
-        live === null || getCredentialSource(live, image) === null
-          ? 'The service will be deployed without these credentials.'
-          : 'The service will keep its current credentials.'
-      const hint = `${message} Log in again under Settings ▸ Registries.`
-      return [createFinding('warning', 'plan.imageUnresolved', name, warning, hint)]
-    }
-    if (missing !== undefined && (live === null || getCredentialSource(live, image) === null)) {
-      const message = `The tasks of ${name} cannot start: ${missing}.`
-      const hint =
-        'Check the image name and tag, push the image, or log in under Settings ▸ Registries. Only nodes that already have the image can run it.'
-      return [createFinding('warning', 'plan.imageMissing', name, message, hint)]
-    }
-    const restarts = live !== null && changes
-    return [
-      createFinding(
-        'warning',
-        'plan.imageUnresolved',
-        name,
-        warning,
-        restarts
-          ? 'The service’s tasks will restart, as they would with docker stack deploy. To keep the current image, choose “Resolve changed images”.'
-          : (classifyPullFailure(warning)?.remedy ??
-              'Check the image name, the registry and your credentials.'),
-      ),
-    ]
-  })
-}
-
-/**
- * Before version 25, Docker ignores a health check's start interval. The first check then runs only after
- * the regular interval.
- */
-export function findIgnoredStartIntervals(
-  services: readonly DesiredService[],
-  nodes: readonly SwarmNode[],
-): PlanFinding[] {
-  return services.flatMap(({ name, spec }) => {
-    const check = getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
-    const [startInterval, interval] = [
-      numberOf(getPath(check, 'StartInterval')),
-      numberOf(getPath(check, 'Interval')) || 30e9,
-    ]
-    const outdatedNodes = findEligibleNodes(name, spec, nodes).filter(ignoresStartInterval)
-    const [first] = outdatedNodes
-    if (startInterval === 0 || startInterval >= interval || first === undefined) return []
-    const nodeLabel =
-      outdatedNodes.length === 1 ? first.hostname : `${first.hostname} and ${outdatedNodes.length - 1} more`
-    return [
-      createFinding(
-        'warning',
-        'plan.startInterval',
-        name,
-        `${nodeLabel} ${outdatedNodes.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which ignores healthcheck.start_interval. Tasks of ${name} will wait ${formatDuration(interval)} for their first health check and show as “starting” until then.`,
-        'Set a shorter healthcheck.interval, or update Docker to 25 or later.',
       ),
     ]
   })

@@ -84,6 +84,7 @@ export async function planSource(
       uses: () => stacks.images.list(state.info?.swarmId ?? ''),
       scaledByLoad: stacks.scaledByLoad(request.connectionId),
       lastLocation: (serviceId) => stacks.lastLocation(request.connectionId, serviceId),
+      nodeHost: (nodeId, each) => stacks.nodeHost(request.connectionId, nodeId, each),
       nodes: (query) => stacks.nodes(request.connectionId, request.stack, query, signal),
     },
     {

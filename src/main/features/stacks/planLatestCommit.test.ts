@@ -83,6 +83,7 @@ it('a renamed config keeps its name until its content changes', async () => {
       images: { list: () => [] },
       nodes: async () => ({ volumes: new Map(), holders: new Map() }),
       lastLocation: () => null,
+      nodeHost: () => expect.fail(),
       scaledByLoad: () => new Set<string>(),
       git: { env: { PATH: process.env['PATH'], HOME: '/nonexistent' } },
     },

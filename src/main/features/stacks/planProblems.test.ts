@@ -2,17 +2,9 @@
 import { describe, expect, it } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { StackRequests } from '../../core/compose/buildDeployRequests.ts'
-import { findMissingExternals } from './createDeployPlan.ts'
+import { findMissingExternals, findOlderObjects } from './createDeployPlan.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import {
-  findImageProblems,
-  findIgnoredStartIntervals,
-  findMeshProblems,
-  findModeChanges,
-  findLongNames,
-  findSharedNames,
-} from './planChecks.ts'
-import { findOlderObjects } from './createDeployPlan.ts'
+import { findModeChanges, findLongNames, findSharedNames } from './planChecks.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
 import {
   getAssignedPorts,
@@ -74,21 +66,6 @@ it('warns that service names do not work on a node without ip_vs', () => {
     { message: expect.stringContaining('node1 cannot reach web and db by name'), dnsrrServices: ['db'] },
   ])
   expect(findVirtualIpProblems(services, 'shop', state)).toEqual([])
-})
-
-it('warns about ingress ports, but not host ports, if a node lacks ip_vs', () => {
-  const nodes = [sampleNode({ id: 'a', hostname: 'node1' }), sampleNode({ id: 'b', hostname: 'node2' })]
-  const strains = [{ kind: 'noMesh', id: 'b', amount: 0, left: 0 }] as const
-  const ports = [port('web', 80), port('log', 514, true)]
-  expect(findMeshProblems(ports, { ...sampleState({ nodes }), pressures: strains })).toMatchObject([
-    {
-      severity: 'warning',
-      item: 'web',
-      message: expect.stringContaining('Port 80/tcp of web will not respond on node2'),
-      hint: expect.stringMatching(/host mode.*modprobe ip_vs/),
-    },
-  ])
-  expect(findMeshProblems(ports, sampleState({ nodes }))).toEqual([])
 })
 
 describe('a rotated secret', () => {
@@ -466,26 +443,6 @@ describe('a planned service', () => {
       },
     ])
     expect(findSharedNames([wanted('db', template('other'))], 'green', live)).toEqual([])
-  })
-
-  it('with an image that does not exist cannot start', () => {
-    const missing = { image: 'web:9', platforms: null, warning: '', missing: 'docker.io has no image web:9' }
-    expect(findImageProblems([wanted('web', {})], new Map([['web:9', missing]]))).toMatchObject([
-      {
-        code: 'plan.imageMissing',
-        message: 'The tasks of green_web cannot start: docker.io has no image web:9.',
-      },
-    ])
-  })
-
-  it('gets a warning if an old Docker version delays its first health check', () => {
-    const check = { Test: ['CMD', 'true'], Interval: 300e9, StartInterval: 5e9, StartPeriod: 60e9 }
-    const service = wanted('web', { ContainerSpec: { Healthcheck: check } })
-    const [old, current] = ['20.10.24', '28.5.1'].map((engineVersion) => sampleNode({ engineVersion }))
-    expect(findIgnoredStartIntervals([service], [old ?? expect.fail()])[0]?.message).toMatch(
-      /runs Docker 20\.10\.24, .* will wait 5m/,
-    )
-    expect(findIgnoredStartIntervals([service], [current ?? expect.fail()])).toEqual([])
   })
 })
 

@@ -15,7 +15,7 @@ import {
   type FieldDigests,
   type NetworkNames,
 } from '../services/index.ts'
-import type { SpecChange } from '../../core/actions/actionTools.ts'
+import type { Proposal } from '../../core/actions/proposal.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { getPath, numberOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
 import { hasNewerCredentials, keepsCredentials } from './serviceRegistryCredentials.ts'
@@ -86,7 +86,7 @@ export function planServices(
       // Check the image in `spec`, not the one in the stack file. Without a registry lookup, `spec` may keep
       // an image that a user set manually.
       keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
-      ...(imageLookup?.failure !== undefined && { lookupError: imageLookup.failure.reason }),
+      lookup: imageLookup,
     }
     return { change, desired }
   })
@@ -109,14 +109,19 @@ function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterSt
   return newest?.phase === 'failed'
 }
 
-/** Converts a plan's service updates into input for the data loss check. */
-export function specChanges(desired: readonly DesiredService[], items: readonly PlanItem[]): SpecChange[] {
+/** Converts a plan's services into input for the preflight. */
+export function proposeDeploy(desired: readonly DesiredService[], items: readonly PlanItem[]): Proposal {
   const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
-  return desired.flatMap(({ name, spec, live, changes }) =>
-    live === null || !changes
-      ? []
-      : [{ id: live.id, name, before: live.spec, after: spec, restarts: restarting.has(name) }],
-  )
+  return {
+    services: desired.map(({ name, spec, live, lookup = null }) => ({
+      id: live?.id ?? null,
+      name,
+      before: live?.spec ?? null,
+      after: spec,
+      restarts: restarting.has(name),
+      lookup,
+    })),
+  }
 }
 
 export const toDockerService = (live: LiveService | null | undefined) =>

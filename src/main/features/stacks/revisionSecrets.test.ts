@@ -62,6 +62,7 @@ async function setUpStack(live: Live = {}) {
     },
     nodes: async () => ({ volumes: new Map(), holders: new Map() }),
     lastLocation: () => null,
+    nodeHost: () => expect.fail(),
     scaledByLoad: () => new Set<string>(),
     git: { env: {} },
   }

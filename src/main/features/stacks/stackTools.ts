@@ -2,13 +2,14 @@
 import { z } from 'zod'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { ImageUses } from '../../core/store/imageUsageStore.ts'
-import type { LastLocation } from '../services/index.ts'
+import type { LastLocation } from '../preflight/index.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import type { PendingPlans } from './pendingPlans.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import type { AutoscaledServices } from './autoscaledReplicas.ts'
 import type { StoredRevision, RevisionTable } from './revisionTable.ts'
 import type { SecretFingerprints } from './secretFingerprints.ts'
+import type { Host } from '../../core/hosts/host.ts'
 
 export interface StackTools {
   readonly plans: PendingPlans
@@ -20,6 +21,7 @@ export interface StackTools {
   readonly scaledByLoad: (connectionId: string) => AutoscaledServices
   readonly lastLocation: (connectionId: string, serviceId: string) => LastLocation | null
   readonly git: GitDeps
+  readonly nodeHost: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<Host>
   /** Queries the nodes for a stack's volumes and ports. Never throws. */
   readonly nodes: (
     connectionId: string,

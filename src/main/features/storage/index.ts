@@ -17,6 +17,7 @@ export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } fro
 export {
   checkPin,
   constraintsOf,
+  createUpdatePin,
   pinService,
   removePin,
   removePinCommand,

@@ -16,7 +16,7 @@ import { runSteps, watch, type StepProgress, type Outcome, type Step } from '../
 import { forEachConcurrent as forEachLimited } from '../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { copyVolumeData } from './copyVolumeData.ts'
-import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
+import { planMigration, type MigrateAction, type MigrationPlan, proposeMigration } from './migrationPlan.ts'
 import { movedSpec, moveServiceStep } from './switchVolume.ts'
 import { removeOldVolumeStep } from './removeOldVolume.ts'
 import { getVolumeLocation } from './volumeLocation.ts'
@@ -36,6 +36,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   const state = await tools.clusterState(context.signal)
   const plan = await planMigration(context.engine, state, action, tools, context.signal)
   if (action.copy === undefined) throw copyNotChosenError(action, plan)
+  await tools.preflight(await proposeMigration(plan, context), context)
   const movedServices: string[] = []
   const warnings = new Set<string>()
   const constrainedServices = [...plan.stops, ...plan.servicesToConstrain]

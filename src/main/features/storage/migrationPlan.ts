@@ -19,6 +19,9 @@ import { readVolumeUsage, type VolumeInstance, type VolumeUsage } from './volume
 import type { StoppedService } from './stopServices.ts'
 import { checkVolumeName } from './checkVolumeName.ts'
 import type { VolumeSpec } from './volumeApi.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
+import type { Proposal } from '../../core/actions/proposal.ts'
+import { readServices, toSpecChange } from '../services/index.ts'
 
 export type MigrateAction = ActionOf<'volume.migrate'>
 
@@ -219,4 +222,23 @@ function selectCopySources(
 const getDataKey = (instance: VolumeInstance): string => {
   const isShared = ['nfs', 'cifs'].includes(volumeKind(instance.driver, instance.options))
   return (isShared ? getVolumeLocation(instance) : null) ?? instance.node.id
+}
+
+/** Services that are not stopped for the copy get a rolling update. */
+export async function proposeMigration(
+  { services, stops }: MigrationPlan,
+  context: ActionContext,
+): Promise<Proposal> {
+  const specs = await readServices(
+    services.map(({ id }) => id),
+    context,
+  )
+  return {
+    services: specs.map((each) => ({
+      ...toSpecChange(each),
+      restarts: true,
+      stopsFirst: stops.some(({ id }) => id === each.ID),
+    })),
+    managesData: true,
+  }
 }

@@ -5,7 +5,7 @@ import type { ActionContext, PreviewBody } from '../../core/actions/defineAction
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { joinStackFilePreviews } from '../../core/actions/stackFilePreviews.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
+import { planMigration, type MigrateAction, type MigrationPlan, proposeMigration } from './migrationPlan.ts'
 import { movedSpec } from './switchVolume.ts'
 import { getVolumeLocation } from './volumeLocation.ts'
 
@@ -15,6 +15,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
   const state = await tools.clusterState(signal)
   const { volume, name } = action
   const plan = await planMigration(engine, state, action, tools, signal)
+  await tools.preflight(await proposeMigration(plan, context), context)
   const { usage, services, copies, stops, keepRunning } = plan
   const names = services.map((service) => service.name)
   const tasks = [...state.services.values()]

@@ -10,6 +10,7 @@ import {
   loadServiceContext,
   summarizeSpec,
   type ServiceContext,
+  toSpecChange,
 } from '../services/index.ts'
 import { resolveVolumeOptions } from './resolveVolumeOptions.ts'
 import { mountAt, mountedSpec, unmountedSpec, type MountAction, type UnmountAction } from './mountVolume.ts'
@@ -46,6 +47,7 @@ export async function previewMount(action: MountAction, context: ActionContext):
     typedName: null,
     note: 'You can undo this by unmounting the volume.',
   }
+  await tools.preflight({ services: [toSpecChange(serviceContext.raw, specs[1])] }, context)
   return tools.stackFile.preview(context, action, specs, body, (stack) => [
     `The stack file for ${stack} does not include this mount.`,
     'Add the mount to the stack file too, or the next deploy will remove it.',
@@ -120,6 +122,7 @@ export async function previewUnmount(action: UnmountAction, context: ActionConte
     typedName: null,
     note: 'You can undo this by rolling back the service.',
   }
+  await tools.preflight({ services: [toSpecChange(serviceContext.raw, specs[1])] }, context)
   // Hide the option to update the stack file, because rolling back the service would not revert the file.
   const { stackFile: _, ...preview } = await tools.stackFile.preview(
     context,

@@ -2,7 +2,7 @@
 // temporary constraints that keep a service on those nodes.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import type { LastLocation } from '../services/index.ts'
+import type { LastLocation } from '../preflight/index.ts'
 import type { Pin } from '../../core/actions/actionTools.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'

@@ -9,7 +9,12 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
-import { updateServiceSpec, readMountedTasks } from '../services/index.ts'
+import {
+  isPreviousTaskConstraint,
+  previousTaskConstraint,
+  updateServiceSpec,
+  readMountedTasks,
+} from '../services/index.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
@@ -51,6 +56,33 @@ export function addPin(
   journal.add({ id, name: spec.Name, nodes: pinnedNodeIds, constraints })
   const isUnchanged = constraints.length === 0 && userConstraints.length === constraintsOf(spec).length
   return isUnchanged ? spec : withConstraints(spec, [...userConstraints, ...constraints])
+}
+
+/**
+ * Records a pin for an update from the service's current spec to `after`.
+ * @returns a function that adds the pin to either spec
+ */
+export function createUpdatePin(
+  service: RawService,
+  after: RawSpec,
+  {
+    dataNodes,
+    nodes,
+    runningTask,
+  }: { dataNodes: readonly string[]; nodes: Nodes; runningTask: string | undefined },
+  journal: PinJournal,
+): (spec: RawSpec) => RawSpec {
+  const previousPin = journal.get(service.ID)
+  const own = (spec: RawSpec): string[] =>
+    constraintsWithoutPin(spec, previousPin).filter((each) => !isPreviousTaskConstraint(each))
+  const common = own(after).filter((each) => own(service.Spec).includes(each))
+  const pinned = addPin({ ...service, Spec: withConstraints(after, common) }, dataNodes, nodes, journal)
+  const constraints = [
+    ...constraintsOf(pinned).filter((each) => !own(after).includes(each)),
+    previousTaskConstraint(runningTask),
+  ]
+  journal.add({ id: service.ID, name: service.Spec.Name, nodes: dataNodes, constraints })
+  return (spec) => withConstraints(spec, [...new Set([...own(spec), ...constraints])])
 }
 
 /** Adds a temporary placement constraint to a service, without changing the rest of its spec. */

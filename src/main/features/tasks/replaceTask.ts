@@ -10,12 +10,18 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
+import { defineAction, type ActionContext, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { liveTasks, loadServiceContext, summarizeSpec, type ServiceContext } from '../services/index.ts'
+import {
+  liveTasks,
+  loadServiceContext,
+  proposeRestart,
+  summarizeSpec,
+  type ServiceContext,
+} from '../services/index.ts'
 
 type ReplaceAction = ActionOf<'task.replace'>
 
@@ -255,16 +261,22 @@ function watchReplacement({ service, task }: ReplacementPlan, tools: StepTools):
   }
 }
 
+const checkReplacement = async (service: string, context: ActionContext) =>
+  context.tools.preflight(await proposeRestart(service, context, { stopsFirst: true }), context)
+
 export const replaceTask = defineAction<'task.replace'>({
-  preview: async ({ service, task }, { engine, tools, signal }) =>
-    previewReplacement(
-      await loadServiceContext(engine, await tools.clusterState(signal), service, signal),
-      task,
-    ),
-  run: async (action, { engine, tools, signal }) =>
-    replace(
-      await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal),
-      action,
-      tools,
-    ),
+  preview: async ({ service, task }, context) => {
+    const { engine, tools, signal } = context
+    const details = await loadServiceContext(engine, await tools.clusterState(signal), service, signal)
+    const body = previewReplacement(details, task)
+    await checkReplacement(service, context)
+    return body
+  },
+  run: async (action, context) => {
+    const { engine, tools, signal } = context
+    const details = await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal)
+    const accepted = replace(details, action, tools)
+    await (await checkReplacement(action.service, context)).pinNow()
+    return accepted
+  },
 })

@@ -16,7 +16,7 @@ import type { TriggerValues } from '../automation/useTrigger.ts'
 import { TriggerPicker } from '../automation/TriggerFields.tsx'
 import { provisionalTitle, targetOf, mergePreviews } from './actionLabels.ts'
 import { placeholderAction } from './placeholderAction.ts'
-import { DataRiskNotice, omitDataRiskError, useDataConsent } from './DataRiskNotice.tsx'
+import { RiskNotice, omitRiskError, useRiskConsent } from './RiskNotice.tsx'
 import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
 import { useDialogBlock } from './useDisabledReason.ts'
 import { UpdateStackFileCheckbox } from './UpdateStackFileCheckbox.tsx'
@@ -130,8 +130,8 @@ export function ActionForm(props: ActionFormProps) {
   }, [title])
 
   const isPreviewPending = isDebouncing || !isCurrent
-  const consent = useDataConsent(preview?.dataRisks, run.error)
-  const refusal = omitDataRiskError(run.error) ?? ruleSaver.error ?? error
+  const consent = useRiskConsent(preview, run.error)
+  const refusal = omitRiskError(run.error) ?? ruleSaver.error ?? error
   const recheck = () => {
     run.reset()
     onRecheck?.()
@@ -198,7 +198,7 @@ export function ActionForm(props: ActionFormProps) {
       fields={isFieldsFirst && content}
     >
       {!isFieldsFirst && content}
-      <DataRiskNotice
+      <RiskNotice
         connectionId={connectionId}
         consent={consent}
         consentLabel={props.consentLabel}

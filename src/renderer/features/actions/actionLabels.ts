@@ -81,6 +81,7 @@ export function mergePreviews(
     typedName: previews.some((preview) => preview.typedName !== null) ? formatBulkTargets(actions) : null,
     note: previews.some((preview) => preview.note === null) ? null : first.note,
     dataRisks: previews.flatMap((preview) => preview.dataRisks ?? []),
+    outageRisks: previews.flatMap((preview) => preview.outageRisks ?? []),
     unattended: previews.flatMap((preview) => preview.unattended ?? []),
     ...(places.length === 0 ? {} : { places }),
     ...(files.length > 0 && {

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import type { ServiceData } from '../../../../shared/model/service.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
+import { getPath, textOf } from '../../../../shared/util/json.ts'
 
 const text = z
   .string()
@@ -32,7 +33,23 @@ export const mountsRecord = z
   .transform((mounts) => (mounts ?? []).filter((mount) => mount.Source !== ''))
 export type Mounts = z.output<typeof mountsRecord>
 
-export function getServiceData(mounts: Mounts): ServiceData {
+/**
+ * Whether the service's label `swarmdeck.data.shared` or `swarmdeck.data.disposable` lists the mount's target.
+ * Shared data is the same on every node. Disposable data may be lost.
+ */
+export function isMarked(labels: unknown, mark: 'shared' | 'disposable', target: string): boolean {
+  const normalize = (path: string): string => path.trim().replace(/(?<=.)\/+$/, '')
+  const targets = textOf(getPath(labels, `swarmdeck.data.${mark}`))
+  return targets !== '' && targets.split(',').some((each) => normalize(each) === normalize(target))
+}
+
+export function getServiceData(all: Mounts, labels?: unknown): ServiceData {
+  const kindOf = ({ VolumeOptions: options }: Mounts[number]): string =>
+    volumeKind(options?.DriverConfig?.Name || 'local', options?.DriverConfig?.Options ?? {})
+  const mounts = all.filter(
+    (each) => kindOf(each) !== 'tmpfs' && !isMarked(labels, 'disposable', each.Target),
+  )
+  const isLocal = ({ Target }: Mounts[number]): boolean => !isMarked(labels, 'shared', Target)
   const written = mounts.filter(
     (mount) =>
       !mount.ReadOnly &&
@@ -40,13 +57,14 @@ export function getServiceData(mounts: Mounts): ServiceData {
         mount.Type === 'cluster' ||
         (mount.Type === 'bind' && !isOnEveryNode(mount.Source))),
   )
-  const shares = mounts.filter(({ VolumeOptions: options }) =>
+  const shares = all.filter(({ VolumeOptions: options }) =>
     ['nfs', 'cifs'].includes(volumeKind('local', options?.DriverConfig?.Options ?? {})),
   )
   return {
     ...(shares.length === 0 ? {} : { shares: shares.map((mount) => mount.Source) }),
     written: written.map((mount) => mount.Source),
     localVolumes: mounts
+      .filter(isLocal)
       .filter(({ Type: type, VolumeOptions: options }) => {
         const { Name: driver, Options: driverOptions } = options?.DriverConfig ?? {}
         return (
@@ -56,7 +74,9 @@ export function getServiceData(mounts: Mounts): ServiceData {
         )
       })
       .map((mount) => mount.Source),
-    hostPaths: written.filter((mount) => mount.Type === 'bind').map((mount) => mount.Source),
+    hostPaths: written
+      .filter((mount) => mount.Type === 'bind' && isLocal(mount))
+      .map((mount) => mount.Source),
   }
 }
 

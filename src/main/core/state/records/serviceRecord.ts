@@ -4,8 +4,12 @@ import { z } from 'zod'
 import { isTraefik } from '../../../../shared/apps/proxyService.ts'
 import { databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import type { DatabaseStorage } from '../../../../shared/model/databaseStorage.ts'
-import type { PublishedPort, Service, ServiceMode } from '../../../../shared/model/service.ts'
-import { updateState } from '../../../../shared/model/service.ts'
+import {
+  type PublishedPort,
+  type Service,
+  type ServiceMode,
+  updateState,
+} from '../../../../shared/model/service.ts'
 import { serviceHealthOf } from '../health/serviceHealth.ts'
 import {
   labelMap,
@@ -162,7 +166,7 @@ export function normalizeService(raw: unknown): Service {
     constraints: template?.Placement?.Constraints ?? [],
     needs: parseRecord(serviceRequirementsRecord, raw, 'a service').Spec.TaskTemplate,
     cpuLimit: template?.Resources?.Limits?.NanoCPUs ?? 0,
-    data: getServiceData(template?.ContainerSpec?.Mounts ?? []),
+    data: getServiceData(template?.ContainerSpec?.Mounts ?? [], getPath(raw, 'Spec', 'Labels')),
     ...parseDatabase(record, raw),
     ...readExposureFacts(recordOf(getPath(raw, 'Spec'))),
     ...readRouteFacts(recordOf(getPath(raw, 'Spec'))),

@@ -54,7 +54,11 @@ async function prepare(original: RawSpec) {
   onTestFinished(() => fake.close())
   const { engine } = fake
   const cluster = { engine: async () => engine, state: () => sampleState({}) }
-  const tools = toolsWith({ findVolumes: async () => new Map() })
+  const tools = toolsWith({
+    clusterState: async () => sampleState({}),
+    logins: async () => null,
+    findVolumes: async () => new Map(),
+  })
   const rollBack = await prepareRollback([sampleService({ id: 'web' })], cluster, tools, signal)
   return { service, deploy, engine, rollBack }
 }

@@ -5,12 +5,14 @@ import { AppError } from '../../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../../shared/model/service.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { runToEnd, watch } from '../../../core/actions/steps.ts'
-import type { ActionTools, SpecChange } from '../../../core/actions/actionTools.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import { rawService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { listRawServices } from '../../../core/state/read/rawServices.ts'
-import { assessChanges, dataAtRiskError, rollbackService } from '../../services/index.ts'
+import { rollbackService } from '../../services/index.ts'
 import type { RollBack } from './checkSitesAfterDeploy.ts'
+import type { SpecChange } from '../../../core/actions/proposal.ts'
+import { assertAccepted, createPreflightContext, runPreflight } from '../../preflight/index.ts'
 
 const REQUEST_TIMEOUT_MS = 100_000
 
@@ -48,15 +50,24 @@ export async function prepareRollback(
         if (original === undefined || isSameVersion(original, spec)) return []
         if (!previous || !isSameVersion(original, previous))
           throw new AppError('engine.conflict', `${spec.Name} was changed again after this deploy.`)
-        return [{ id, name: spec.Name, before: spec, after: previous, restarts: true }]
+        return [
+          {
+            id,
+            name: spec.Name,
+            before: spec,
+            after: previous,
+            restarts: true,
+            isRollback: true,
+            mayMove: true,
+          },
+        ]
       },
     )
     if (changes.length === 0)
       throw new AppError('operation.failed', 'None of the changed services can be rolled back safely.')
     const engine = await cluster.engine(signal)
-    const context = { engine, tools, signal, state: cluster.state(), lastLocation: () => null }
-    const risks = (await assessChanges(changes, context)).assessments.flatMap((each) => each.risks)
-    if (risks.length > 0) throw dataAtRiskError(risks, true)
+    const context = { ...(await createPreflightContext({ engine, tools, signal })), isUnattended: true }
+    assertAccepted((await runPreflight({ services: changes }, context)).problems, { isRule: true })
     const started = []
     for (const { id, name } of changes) {
       const { follow } = await rollbackService(engine, { kind: 'service.rollback', service: id }, signal)

@@ -20,6 +20,7 @@ import {
   nodeNames,
   readMountedTasks,
   summarizeSpec,
+  proposeStops,
 } from '../../services/index.ts'
 import { constraintsWithoutPin, withConstraints } from '../temporaryConstraints.ts'
 import { readServiceMounts } from '../serviceMounts.ts'
@@ -124,6 +125,7 @@ export async function planMove(
   }
   assertNotMoving(record, tools)
   await assertNoOtherUsers(engines.source, record, signal)
+  await tools.preflight(await proposeStops([...services.keys()], context), context)
   return { record, requested, services: [...services.values()], nodes }
 }
 
@@ -162,12 +164,6 @@ function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterSta
     throw conflictError(
       `${name} is running without its data, which is on ${nodeNames(dataNodes, state.nodes)}.`,
       'First move the service back to the node that has its data, or restore a backup.',
-    )
-  const database = state.services.get(ID)?.database
-  if (database?.mount === null)
-    throw conflictError(
-      `Stopping ${name} would delete its database, because the folder ${database.folder} is not in a named volume.`,
-      'Back up the database, and restore it into a new volume on the other node.',
     )
 }
 

@@ -2,7 +2,7 @@
 // the underlying actions.
 import { z } from 'zod'
 import { appName, changeApp, deployApp } from '../../../../shared/actions/apps.ts'
-import { acceptDataLoss } from '../../../../shared/actions/describeAction.ts'
+import { acceptDataLoss, acceptOutage } from '../../../../shared/actions/describeAction.ts'
 import { action } from '../../../../shared/actions/index.ts'
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -74,6 +74,7 @@ const deployBody = z.object({
   /** How many seconds to wait for the deploy. If omitted, the route waits up to 300 s. */
   wait: z.number().min(0).max(3600).optional(),
   acceptDataLoss,
+  acceptOutage,
 })
 
 /** `auto_deploy` becomes `autoDeploy`. */
@@ -255,7 +256,7 @@ export const getBuildLog: Handler = {
   },
 }
 
-const versionBody = z.object({ commit: z.string().min(4), acceptDataLoss })
+const versionBody = z.object({ commit: z.string().min(4), acceptDataLoss, acceptOutage })
 
 /** Handles the routes that run an earlier version of an app. The body names the version by its commit hash. */
 export const runVersion = (kind: 'app.switch' | 'app.beside'): Handler => ({

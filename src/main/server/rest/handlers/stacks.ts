@@ -1,7 +1,7 @@
 // Deploys a stack file with the same result as `docker stack deploy`.
 import { homedir } from 'node:os'
 import { z } from 'zod'
-import { acceptDataLoss } from '../../../../shared/actions/describeAction.ts'
+import { acceptDataLoss, acceptOutage } from '../../../../shared/actions/describeAction.ts'
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
@@ -59,6 +59,7 @@ const deployBody = z.object({
   resolveImage: resolveImage.default('always'),
   dryRun: z.boolean().default(false),
   acceptDataLoss,
+  acceptOutage,
   /** How many seconds to wait for the deploy. If omitted, the route waits up to 30 s. */
   wait: z.number().min(0).max(3600).optional(),
 })
@@ -87,7 +88,13 @@ export const deploy: Handler = {
     const started = await client.actions.run(
       {
         connectionId,
-        action: { kind: 'stack.deploy', stack, plan: plan.id, acceptDataLoss: input.acceptDataLoss },
+        action: {
+          kind: 'stack.deploy',
+          stack,
+          plan: plan.id,
+          acceptDataLoss: input.acceptDataLoss,
+          acceptOutage: input.acceptOutage,
+        },
       },
       { signal },
     )

@@ -32,7 +32,7 @@ import { serviceStatus } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
 import { UpgradeButton } from '../../databases/UpgradeButton.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
-import { DataRiskNotice, omitDataRiskError, useDataConsent } from '../../actions/DataRiskNotice.tsx'
+import { RiskNotice, omitRiskError, useRiskConsent } from '../../actions/RiskNotice.tsx'
 import { placeholderAction } from '../../actions/placeholderAction.ts'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { CommandSection, ImageSection } from './BasicsSection.tsx'
@@ -147,8 +147,8 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
     void navigate(serviceUrl)
   })
   const currentPreview = changes.length === 0 ? null : preview
-  const consent = useDataConsent(currentPreview?.dataRisks, changes.length === 0 ? null : run.error)
-  const failure = omitDataRiskError(run.error) ?? error
+  const consent = useRiskConsent(currentPreview, changes.length === 0 ? null : run.error)
+  const failure = omitRiskError(run.error) ?? error
   const blocked = useDisabledReason()
   const disabledReason =
     blocked ??
@@ -284,7 +284,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
         )}
       </div>
       <footer className={classes.footer}>
-        <DataRiskNotice connectionId={connection.id} consent={consent} />
+        <RiskNotice connectionId={connection.id} consent={consent} />
         {failure !== null && (
           <ErrorNotice
             title={`${service.name} cannot be updated.`}

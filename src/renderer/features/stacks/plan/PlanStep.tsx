@@ -24,7 +24,7 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { useRunActions } from '../../actions/ActionForm.tsx'
-import { DataRiskNotice, omitDataRiskError, useDataConsent } from '../../actions/DataRiskNotice.tsx'
+import { RiskNotice, omitRiskError, useRiskConsent } from '../../actions/RiskNotice.tsx'
 import { AutoDeployCheckbox, isBranch, useGitAutoDeploy } from '../GitAutoDeployControls.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Plan.module.css'
@@ -73,8 +73,8 @@ export function PlanStep(props: PlanStepProps) {
   })
   const files =
     onSource !== undefined && 'source' in planned ? { source: planned.source, onChange: onSource } : undefined
-  const consent = useDataConsent(plan?.dataRisks, run.error)
-  const deployError = omitDataRiskError(run.error)
+  const consent = useRiskConsent(plan, run.error)
+  const deployError = omitRiskError(run.error)
   const blocked = useDisabledReason()
   const planAgain = () => {
     run.reset()
@@ -83,7 +83,7 @@ export function PlanStep(props: PlanStepProps) {
   const disabledReason =
     blocked ??
     (plan?.blocked === true ? 'Fix the errors in the plan before deploying' : null) ??
-    (consent.isMissing ? 'Confirm that you want to continue without the current data' : null)
+    (consent.isMissing ? 'Confirm the risk first' : null)
   return (
     <Page>
       {renderHead(
@@ -102,7 +102,11 @@ export function PlanStep(props: PlanStepProps) {
         <PlanBody plan={plan} files={files} {...(onShow === undefined ? {} : { onShow })} />
       )}
       <footer className={classes.foot}>
-        <DataRiskNotice connectionId={connectionId} consent={consent} />
+        <RiskNotice
+          connectionId={connectionId}
+          consent={consent}
+          explained={plan?.findings.map(({ message }) => message) ?? []}
+        />
         {deployError !== null && (
           <ErrorNotice
             title={`${stack} was not deployed.`}

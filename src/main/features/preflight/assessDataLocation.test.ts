@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { assessData, getStorageFingerprint, mayAffectData, type LastLocation } from './assessDataRisks.ts'
-import type { SpecChange } from '../../core/actions/actionTools.ts'
+import { assessData, getStorageFingerprint, mayAffectData, type LastLocation } from './assessDataLocation.ts'
+import type { SpecChange } from '../../core/actions/proposal.ts'
 import { byId, nodeOf } from '../../../testing/services/swarmFixtures.ts'
 
 const local = (name: string, more: object = {}) => ({
@@ -77,7 +77,7 @@ const onNode = (name: string) => specOf({ constraints: [`node.hostname==${name}`
 const drained = { availability: 'drain' } as const
 const onShare = { before: specOf({ mount: share('nas') }), tasks: [taskOn('node2', { mount: share('nas') })] }
 const readOnly = local('db', { ReadOnly: true })
-const starts = { before: specOf({ replicas: 0 }), after: specOf(), tasks: [], isPinned: true }
+const starts = { before: specOf({ replicas: 0 }), after: specOf(), tasks: [] }
 
 describe('a change to a service with data', () => {
   it.each<[string, Case]>([
@@ -105,7 +105,17 @@ describe('a change to a service with data', () => {
       },
     ],
     ['a drain', { node2: drained }],
-    ['a restart on a paused node', { restarts: true, isPinned: true, node2: { availability: 'pause' } }],
+    [
+      'an update to more replicas than its node can hold',
+      {
+        restarts: true,
+        after: specOf({
+          replicas: 2,
+          more: { EndpointSpec: { Ports: [{ PublishMode: 'host', PublishedPort: 80, TargetPort: 80 }] } },
+        }),
+      },
+    ],
+    ['a restart on a paused node', { restarts: true, node2: { availability: 'pause' } }],
     ['a start if two nodes have the volume', { ...starts, volumes: { node1: {}, node2: {} } }],
     ['a start on a drained node', { ...starts, volumes: { node2: {} }, node2: drained }],
     [
@@ -130,7 +140,18 @@ describe('a change to a service with data', () => {
     ['no constraint while it keeps running', { before: onNode('node2'), after: specOf() }],
     ['a drain that leaves it pending', { before: onNode('node2'), node2: drained }],
     ['an update on a single node', { restarts: true, others: [] }],
-    ['a restart with a temporary pin', { restarts: true, isPinned: true }],
+    ['a restart with a temporary pin', { restarts: true }],
+    [
+      'a drain with a tmpfs volume',
+      { node2: drained, volumes: { node2: { type: 'tmpfs', device: 'tmpfs' } } },
+    ],
+    ...['shared', 'disposable'].map((mark): [string, Case] => [
+      `a drain with a mount that is labeled as ${mark}`,
+      {
+        node2: drained,
+        before: specOf({ more: { Labels: { [`swarmdeck.data.${mark}`]: '/cache, /data/' } } }),
+      },
+    ]),
     ['a drain with a share', { ...onShare, node2: drained }],
     ['a drain with an external share', { node2: drained, volumes: { node2: nfs } }],
     ['another name for the same share', { ...onShare, after: specOf({ mount: share('renamed') }) }],
@@ -158,18 +179,19 @@ describe('a change to a service with data', () => {
     expect(await verdict(given)).toBe('safe')
   })
 
-  it('rejects an update of a service without constraints, and suggests a constraint for the node that it last ran on', async () => {
+  it('rejects an update that may move a service without constraints, and suggests a constraint for the node that it last ran on', async () => {
     const history = [taskOn('node3', { day: 2 }), taskOn('node1', { state: 'shutdown' })]
-    expect((await assess({ restarts: true, tasks: history }))?.risks).toMatchObject([
+    expect((await assess({ restarts: true, mayMove: true, tasks: history }))?.risks).toMatchObject([
       { volumes: ['db'], pin: { from: [], to: ['node.hostname==node3'] } },
     ])
   })
 
-  it('refuses to remove a constraint if that lets a waiting task start anywhere', async () => {
+  it('pins a service if removing a constraint lets its waiting task start anywhere', async () => {
     const pending = { ...taskOn('node2', { day: 2 }), NodeID: '', Status: { State: 'pending' } }
     const history = [taskOn('node2', { state: 'shutdown' }), pending]
-    expect(await verdict({ before: onNode('typo'), after: specOf(), tasks: history })).toBe('refused')
-    expect(await verdict({ before: onNode('typo'), after: onNode('node2'), tasks: history })).toBe('safe')
+    const change = { before: onNode('typo'), tasks: history }
+    expect(await assess({ ...change, after: specOf() })).toMatchObject({ needsPin: true, risks: [] })
+    expect(await assess({ ...change, after: onNode('node2') })).toMatchObject({ needsPin: false, risks: [] })
   })
 
   it('locates a stopped service’s data from the saved location or its volume, and ignores old tasks', async () => {

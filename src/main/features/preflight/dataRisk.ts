@@ -1,30 +1,32 @@
-// Decides whether a change would separate a service from its data. `assessDataRisks.ts` gathers the inputs.
+// Decides whether a change would separate a service from its data. `assessDataLocation.ts` gathers the inputs.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { AppError } from '../../../shared/errors.ts'
-import { getPath, stableStringify, type Json } from '../../../shared/util/json.ts'
+import { stableStringify, type Json } from '../../../shared/util/json.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { readPorts } from '../../../shared/services/serviceSettings.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { formatList } from '../../core/actions/previewText.ts'
-import { getServiceData, mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
-import type { SpecChange } from '../../core/actions/actionTools.ts'
-import type { DataLocation } from './dataLocation.ts'
-import { findEligibleNodes } from './placementChecks.ts'
-import { summarizeSpec } from './specSummary.ts'
+import { getServiceData, isMarked, type Mounts } from '../../core/state/records/mountsRecord.ts'
+import type { SpecChange } from '../../core/actions/proposal.ts'
+import {
+  constraintFor,
+  findEligibleNodes,
+  maxTasksPerNode,
+  mountsOf,
+  nodeNames,
+  replicaCount,
+  summarizeSpec,
+  writableVolumes,
+  type DataLocation,
+} from '../services/index.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
-const rawMounts = (spec: Json): unknown => getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')
-export const mountsOf = (spec: Json): Mounts => mountsRecord.parse(rawMounts(spec))
-export const writableVolumes = (mounts: Mounts): Mounts =>
-  mounts.filter(({ Type, ReadOnly }) => Type === 'volume' && !ReadOnly)
+export interface DataChange extends SpecChange {
+  /** True if the new placement constraints may allow a pending task to be scheduled. */
+  readonly placesWaitingTask?: boolean
+}
 
-/** Null for global services and jobs. */
-export const replicaCount = (spec: Json): number | null =>
-  getPath(spec, 'Mode', 'Replicated') ? Number(getPath(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : null
-
-export const startsTasks = ({ before, after, restarts, placesWaitingTask = false }: SpecChange): boolean =>
+export const startsTasks = ({ before, after, restarts, placesWaitingTask = false }: DataChange): boolean =>
   (replicaCount(after) ?? 0) > 0 && (restarts || placesWaitingTask || replicaCount(before) === 0)
 
 export const changesConstraints = ({ before, after }: SpecChange): boolean =>
@@ -41,7 +43,7 @@ const addressOf = (mount: Mounts[number]): string | null =>
 
 /** Returns a risk for each mount path that would no longer use its current volume after the change. */
 export function findVolumeSwapRisks(
-  { name, before, after }: SpecChange,
+  { name, before, after, replacedVolumes = [] }: SpecChange,
   { mounts }: DataLocation,
 ): DataRisk[] {
   const [current, nextMounts] = [mountsOf(before), mountsOf(after)]
@@ -49,6 +51,9 @@ export function findVolumeSwapRisks(
     const next = mountAt(nextMounts, used.Target)
     if (
       next === undefined ||
+      replacedVolumes.includes(used.Source) ||
+      isDisposable(after, used.Target) ||
+      getServiceData([used]).written.length === 0 ||
       [used, mountAt(current, used.Target)].some((each) => each?.Source === next.Source)
     )
       return []
@@ -64,10 +69,15 @@ export function findVolumeSwapRisks(
 }
 
 /** Returns the writable local volumes that the service mounts both before and after the change. */
-export function findLocalVolumes({ before, after }: SpecChange, { mounts }: DataLocation): string[] {
+export function findLocalVolumes(
+  { before, after, replacedVolumes = [] }: SpecChange,
+  { mounts }: DataLocation,
+): string[] {
   const remainingVolumes = new Set(writableVolumes(mountsOf(after)).map(({ Source }) => Source))
   const used = writableVolumes(mounts.length > 0 ? mounts : mountsOf(before))
-  return [...new Set(getServiceData(used).localVolumes)].filter((volume) => remainingVolumes.has(volume))
+  return [...new Set(getServiceData(used, after['Labels']).localVolumes)].filter(
+    (volume) => remainingVolumes.has(volume) && !replacedVolumes.includes(volume),
+  )
 }
 
 /**
@@ -75,7 +85,7 @@ export function findLocalVolumes({ before, after }: SpecChange, { mounts }: Data
  * @param nodes the nodes as they will be after the change
  */
 export function findNodeMoveRisk(
-  change: SpecChange,
+  change: DataChange,
   location: DataLocation,
   volumes: readonly string[],
   nodes: Nodes,
@@ -107,7 +117,7 @@ export function findNodeMoveRisk(
   if (first !== undefined && targets.some((id) => !unusableNodes.some((each) => each.id === id))) {
     return risk(
       `${name} would start on another node and lose access to ${describeData(unusableNodes.map(({ id }) => id))}.`,
-      `${first.reason}. A local volume does not move with a task, so the service will start with empty or old data. To move the data, restore a backup on another node or migrate the volume to a network share.`,
+      `${first.reason}. A local volume does not move with a task, so the service will start with empty or old data. To take the data along, use “Move to another node” first. If the data is disposable or the same on every node, list its mount path in the service label swarmdeck.data.disposable or swarmdeck.data.shared.`,
     )
   }
   if (!startsTasks(change) || first !== undefined) return null
@@ -117,7 +127,7 @@ export function findNodeMoveRisk(
       `${nodeNames(location.nodes, nodes)} each have a copy of ${formatList(volumes)}, and Swarmdeck cannot tell which copy is current. First add a placement constraint for the node that has the current data.`,
     )
   }
-  if (change.isPinned === true || eligible.every((id) => location.nodes.includes(id))) return null
+  if (change.mayMove !== true || eligible.every((id) => location.nodes.includes(id))) return null
   const text = `${name} may move to another node and lose access to ${describeData(location.nodes)}.`
   const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined
   if (node === undefined)
@@ -132,7 +142,7 @@ export function findNodeMoveRisk(
 
 function getUnusableReason(
   node: SwarmNode | undefined,
-  change: SpecChange,
+  change: DataChange,
   eligible: readonly string[],
   dataNodes: number,
 ): string | null {
@@ -150,35 +160,6 @@ function getUnusableReason(
     : null
 }
 
-export function maxTasksPerNode(spec: Json): number {
-  const hasHostPort = readPorts(spec).some(({ mode, published }) => mode === 'host' && Boolean(published))
-  return hasHostPort ? 1 : summarizeSpec(spec).needs.maxPerNode || Infinity
-}
-
-export function constraintFor({ id, hostname }: SwarmNode, nodes: Nodes): string {
-  const isUnique = [...nodes.values()].every((node) => node.id === id || node.hostname !== hostname)
-  return isUnique ? `node.hostname==${hostname}` : `node.id==${id}`
-}
-
-export const nodeNames = (ids: readonly string[], nodes: Nodes): string =>
-  formatList([...new Set(ids.map((id) => nodes.get(id)?.hostname ?? 'a removed node'))])
-
-/** The error for a service that now runs on a node without its data. */
-export function dataLeftBehindError(
-  service: string,
-  dataNodes: readonly string[],
-  runsOn: readonly string[],
-  nodes: Nodes,
-): AppError {
-  const dataNode = dataNodes.length === 1 ? nodes.get(dataNodes[0] ?? '') : undefined
-  return new AppError(
-    'data.leftBehind',
-    `${service} now runs on ${nodeNames(runsOn, nodes)} with an empty or old volume. Its data is still on ${nodeNames(dataNodes, nodes)}.`,
-    {
-      ...(dataNode && {
-        hint: `To move the service back to its data, add the constraint ${constraintFor(dataNode, nodes)}.`,
-      }),
-      details: { service, dataNodes, runsOn },
-    },
-  )
-}
+export const isDisposable = (spec: Json, target: string): boolean =>
+  isMarked(spec['Labels'], 'disposable', target)
+export const isShared = (spec: Json, target: string): boolean => isMarked(spec['Labels'], 'shared', target)

@@ -1,5 +1,5 @@
-// Tests restarting a service that has a local volume but no placement constraint. These tests use the
-// simulated demo swarm. See dataLossGuard.lab.ts for tests on a real swarm.
+// Tests updating a service that has a local volume but no placement constraint, on the demo swarm. See
+// actionGuard.lab.ts for a real swarm, and hazards.test.ts for the changes that are refused.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
@@ -9,6 +9,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import { clientOf, runToSuccess } from '../../../testing/storage/volumeMigrationFixture.ts'
 import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
+import { rawService } from '../../core/state/read/rawService.ts'
 
 beforeAll(startFastClock)
 
@@ -68,22 +69,59 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(() => demo.close())
 
+const read = async (name: string) => {
+  const found = await clientOf(demo).services.inspect({ connectionId: demo.connectionId, service: name })
+  return rawService.parse(found)
+}
+const nodesOf = async (name: string) => {
+  const tasks = await clientOf(demo).services.tasks({ connectionId: demo.connectionId, service: name })
+  return new Set(tasks.map(({ nodeId }) => nodeId))
+}
+
 it.each<ActionInput>([
+  { kind: 'service.edit', service, changes: [{ field: 'env', name: 'A', to: '1' }] },
   { kind: 'volume.mount', service, name: 'more', target: '/more' },
-  { kind: 'volume.unmount', service, target: '/data' },
+  { kind: 'volume.unmount', service, target: '/more' },
   { kind: 'secret.rotate', secret: 'token', data },
   { kind: 'config.rotate', config: 'site', data },
-  { kind: 'database.add', app: service, engine: 'postgres' },
-  { kind: 'database.attach', service: 'notes_db', app: service },
   { kind: 'database.detach', service: 'notes_db' },
-  { kind: 'database.remove', service: 'notes_db' },
-  { kind: 'app.switch', app: service, image: older.image },
   { kind: 'app.settings', app: service, env: { MODE: 'new' } },
-])('refuses $kind without confirmation', async (action) => {
-  const dataRisks = [{ service, volumes: ['notes_data'], pin: expect.anything() }]
-  expect(await demo.preview(action)).toMatchObject({ dataRisks })
-  await expect(demo.run(action)).rejects.toMatchObject({ code: 'data.atRisk', details: { dataRisks } })
-})
+  { kind: 'service.rollback', service },
+])(
+  'keeps the service on its node during $kind',
+  async (action) => {
+    const { consequences, dataRisks } = await demo.preview(action)
+    expect(dataRisks).toBeUndefined()
+    expect(consequences).toContainEqual(
+      expect.objectContaining({ text: expect.stringContaining('where its data is') }),
+    )
+    await runToSuccess(demo, action)
+    const { Spec, PreviousSpec } = await read(service)
+    expect(PreviousSpec?.TaskTemplate.Placement?.Constraints).toContainEqual(
+      expect.stringMatching(/^node\.id==/),
+    )
+    expect(Spec.TaskTemplate.Placement?.Constraints ?? []).toEqual([])
+    expect((await nodesOf(service)).size).toBe(1)
+  },
+  60_000,
+)
+
+it('updates the image over REST, and can roll back twice', async () => {
+  const host = await startTestHost(demo.app.handlers)
+  onTestFinished(() => host.close())
+  const name = 'notes_wiki'
+  const imageOf = async () => (await read(name)).Spec.TaskTemplate.ContainerSpec?.Image
+  const response = await sendRequest(host, 'PUT', `/api/swarm/services/${name}/image?wait=60`, {
+    image: 'nginx:1.28',
+  })
+  expect(response).toMatchObject({ status: 200 })
+  await runToSuccess(demo, { kind: 'service.rollback', service: name })
+  expect(await imageOf()).toBe('nginx:1.27')
+  await runToSuccess(demo, { kind: 'service.rollback', service: name })
+  expect(await imageOf()).toMatch(/^nginx:1.28@/)
+  expect((await read(name)).Spec.TaskTemplate.Placement?.Constraints ?? []).toEqual([])
+  expect((await nodesOf(name)).size).toBe(1)
+}, 120_000)
 
 async function deployOf(app: string) {
   const dockerfile = 'FROM nginx'
@@ -93,53 +131,26 @@ async function deployOf(app: string) {
   return { kind: 'app.deploy', app, source, context, ...build } as const
 }
 
-it('refuses a deploy, an automatic deploy and a canary before they start', async () => {
-  const deploy = await deployOf(service)
-  const canary = { kind: 'app.beside', app: service, image: older.image } as const
-  for (const action of [deploy, { ...deploy, automatic: true }, canary])
-    await expect(demo.run(action)).rejects.toMatchObject({ code: 'data.atRisk' })
-})
-
-it('needs no confirmation for a first deploy, or for changes that pin the app or restart nothing', async () => {
-  const volumes = [{ name: 'notes_data', path: '/data' }]
-  const actions: ActionInput[] = [
-    await deployOf('fresh'),
-    { ...(await deployOf(service)), volumes },
-    { kind: 'app.settings', app: service, volumes, env: { MODE: 'new' } },
-    { kind: 'app.settings', app: service, autoDeploy: true },
+it('refuses a canary, which a constraint on the app would not hold', async () => {
+  const canaries: ActionInput[] = [
+    { ...(await deployOf(service)), blueGreen: true },
+    { kind: 'app.beside', app: service, image: older.image },
   ]
-  for (const action of actions) expect(await demo.preview(action)).not.toHaveProperty('dataRisks')
+  for (const action of canaries) await expect(demo.run(action)).rejects.toMatchObject({ code: 'data.atRisk' })
 })
 
-it('deploys an app that is constrained to its node, and keeps the constraint and the mount', async () => {
+it('deploys an app on the node that has its data, and stops the old task first', async () => {
+  const changes = [{ field: 'update.order' as const, to: 'start-first' as const }]
+  await runToSuccess(demo, { kind: 'service.edit', service: 'notes_blog', changes })
   const deploy = await deployOf('notes_blog')
-  const { from = [], to = [] } = (await demo.preview(deploy)).dataRisks?.[0]?.pin ?? {}
-  expect(to).toHaveLength(1)
-  const changes = [{ field: 'constraints' as const, from, to }]
-  await runToSuccess(demo, { kind: 'service.edit', service: deploy.app, changes })
   await demo.run(deploy)
-  await eventually(async () => {
-    const services = await clientOf(demo).services.list({ connectionId: demo.connectionId })
-    expect(services.find(({ name }) => name === deploy.app)).toMatchObject({
-      image: expect.stringContaining(deploy.commit),
-      constraints: to,
-      data: { localVolumes: ['notes_posts'] },
-    })
-  })
+  await eventually(async () =>
+    expect((await read(deploy.app)).Spec).toMatchObject({
+      TaskTemplate: {
+        ContainerSpec: { Image: expect.stringContaining(deploy.commit) },
+        Placement: { Constraints: expect.arrayContaining([expect.stringMatching(/^node\.id==/)]) },
+      },
+      UpdateConfig: { Order: 'stop-first' },
+    }),
+  )
 }, 120_000)
-
-it('accepts acceptDataLoss over REST', async () => {
-  const host = await startTestHost(demo.app.handlers)
-  onTestFinished(() => host.close())
-  const post = (body: object) =>
-    sendRequest(host, 'POST', '/api/apps/notes_wiki/switch', { commit: older.commit, ...body })
-  expect(await post({})).toMatchObject({ status: 409, text: expect.stringContaining('data.atRisk') })
-  expect(await post({ acceptDataLoss: true })).toMatchObject({ status: 200 })
-}, 120_000)
-
-it('creates the next version of a secret only once the rotation is confirmed', async () => {
-  const rotate = { kind: 'secret.rotate', secret: 'token', data } as const
-  await expect(demo.run(rotate)).rejects.toMatchObject({ code: 'data.atRisk' })
-  const { target } = await demo.run({ ...rotate, acceptDataLoss: true })
-  expect(target.name).toBe('token_v2')
-})

@@ -5,21 +5,28 @@ import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { VolumesByNode, SpecChange } from '../../core/actions/actionTools.ts'
-import { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
+import type { VolumesByNode } from '../../core/actions/actionTools.ts'
+import type { SpecChange } from '../../core/actions/proposal.ts'
+import {
+  locateData,
+  maxTasksPerNode,
+  mountsOf,
+  nodeNames,
+  readMountedTasks,
+  replicaCount,
+  summarizeSpec,
+  writableVolumes,
+  type DataLocation,
+  type MountedTask,
+} from '../services/index.ts'
 import {
   changesConstraints,
   changesMounts,
   findNodeMoveRisk,
   findVolumeSwapRisks,
   findLocalVolumes,
-  mountsOf,
-  nodeNames,
-  replicaCount,
   startsTasks,
-  writableVolumes,
 } from './dataRisk.ts'
-import { summarizeSpec } from './specSummary.ts'
 
 /**
  * The nodes that a service was running on when Swarmdeck last changed it. Docker records this only in the
@@ -62,6 +69,8 @@ export interface Assessment {
   /** The service's local volumes. Their data exists only on the nodes in `location`. */
   readonly volumes: readonly string[]
   readonly risks: readonly DataRisk[]
+  /** True if only a temporary placement constraint keeps the new tasks on those nodes. */
+  readonly needsPin: boolean
 }
 
 export function mayAffectData(change: SpecChange): boolean {
@@ -101,7 +110,9 @@ async function assess(
     found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
   if (location === null) return null
   let volumes = replicaCount(change.before) === null ? [] : findLocalVolumes(change, location)
-  if (findNodeMoveRisk({ ...change, isPinned: false }, location, volumes, deps.nodes) !== null) {
+  const mayMove = (): boolean =>
+    findNodeMoveRisk({ ...change, mayMove: true }, location, volumes, deps.nodes) !== null
+  if (mayMove()) {
     // Inspect the volumes, because the spec does not show whether an external volume is a network share.
     const foundVolumes = [...(await deps.readVolumes(volumes, location.nodes)).values()].flat()
     volumes = volumes.filter((name) => {
@@ -109,14 +120,17 @@ async function assess(
       return found.length === 0 || found.some(({ options }) => isLocalVolume(options))
     })
   }
+  // A constraint cannot help if the nodes with the data cannot hold all replicas. The rest would stay pending.
+  const fits = (replicaCount(change.after) ?? 0) <= maxTasksPerNode(change.after) * location.nodes.length
   const move =
-    findNodeMoveRisk(change, location, volumes, deps.nodes) ??
+    findNodeMoveRisk(fits ? change : { ...change, mayMove: true }, location, volumes, deps.nodes) ??
     (await findStaleCopyRisk(change, location, volumes, deps))
   return {
     change,
     location,
     volumes,
     risks: [...findVolumeSwapRisks(change, location), ...(move ? [move] : [])],
+    needsPin: move === null && mayMove(),
   }
 }
 
@@ -171,7 +185,7 @@ function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps):
 
 function isLocalVolume(options: Readonly<Record<string, string>>): boolean {
   const driver = options['driver'] ?? 'local'
-  return driver === 'local' && !['nfs', 'cifs'].includes(volumeKind(driver, options))
+  return driver === 'local' && !['nfs', 'cifs', 'tmpfs'].includes(volumeKind(driver, options))
 }
 
 async function locateStoppedServiceData(

@@ -2,7 +2,7 @@
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { action, type ActionInput } from '../../../shared/actions/index.ts'
+import { type ActionInput } from '../../../shared/actions/index.ts'
 import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
@@ -88,13 +88,13 @@ describe.skipIf(!hasLab)('a service with a local volume', () => {
     expect(constraintsOf(name)).toBe('')
   }
 
-  async function plan(stack: string, volume: string) {
+  async function plan(stack: string, volume: string, tag = image, constraint = 'node.hostname==node2') {
     const text = `services:
   app:
-    image: ${image}
+    image: ${tag}
     stop_grace_period: 100ms
     volumes: ['${volume}:/data']
-    deploy: { placement: { constraints: [node.hostname==node2] }, update_config: { monitor: 1s } }
+    deploy: { placement: { constraints: [${constraint}] }, update_config: { monitor: 1s } }
 volumes: { ${volume}: {} }
 `
     const files = [{ path: 'stack.yml', text, encoding: 'utf8' as const }]
@@ -207,26 +207,63 @@ volumes: { ${volume}: {} }
     await expect(lab.run({ kind: 'service.rollback', service: 'guard_app' })).rejects.toMatchObject(atRisk)
   })
 
-  it('refuses an unconfirmed update or mount', async () => {
-    const service = 'guard-update'
+  it(
+    'stays on its node through an image update, a rollback and an update that Docker rolls back',
+    { ...DATA, timeout: 240_000 },
+    async () => {
+      const service = 'guard-update'
+      const imageOf = (): string => inspect(service, '{{.Spec.TaskTemplate.ContainerSpec.Image}}')
+      await createUnpinned(service)
+      const original = imageOf()
+      await converge({ kind: 'service.image', service, image: 'registry.lab:5000/web:2.0' })
+      expectWithData(service)
+      await converge({ kind: 'service.rollback', service })
+      expect(imageOf()).toBe(original)
+      expectWithData(service)
+
+      dockerOn(
+        1,
+        'service',
+        'update',
+        '-d',
+        '--update-failure-action=rollback',
+        '--update-monitor=10s',
+        service,
+      )
+      const crash = await lab.runToEnd({
+        kind: 'service.image',
+        service,
+        image: 'registry.lab:5000/crash:1.0',
+      })
+      expect(crash.state, formatOperation(crash)).toBe('rolledBack')
+      await eventually(() => expectWithData(service), 60_000)
+    },
+  )
+
+  it('stays on its node through a stack deploy, and the next plan is empty', async () => {
+    const stack = 'guard-free'
+    await converge({ kind: 'stack.deploy', stack, plan: (await plan(stack, 'one')).id })
+    services.push(`${stack}_app`)
+    inContainer(`${stack}_app`, 'echo kept > /data/row')
+    const planUpdate = () => plan(stack, 'one', 'registry.lab:5000/web:2.0', '')
+    await converge({ kind: 'stack.deploy', stack, plan: (await planUpdate()).id })
+    expectWithData(`${stack}_app`)
+    const { items, findings } = await planUpdate()
+    expect(items.filter(({ verb }) => verb !== 'leave')).toEqual([])
+    expect(findings.map(({ code }) => code)).not.toContain('plan.drift')
+    await removeStack(stack)
+  })
+
+  it('is not updated to a missing tag, unless its node has that image', async () => {
+    const service = 'guard-tag'
     await createUnpinned(service)
-    const update: ActionInput = {
-      kind: 'service.edit',
-      service,
-      changes: [{ field: 'env', name: 'A', to: '1' }],
-    }
-    const mount: ActionInput = { kind: 'volume.mount', service, name: 'guard-more', target: '/more' }
-    expect((await lab.preview(mount)).dataRisks).toMatchObject([{ pin: { node: 'node2' } }])
-    const asRule = { ...lab.context, caller: { ...lab.context.caller, ruleId: 'rule' } }
-    const request = {
-      connectionId: lab.connectionId,
-      action: action.parse({ ...update, acceptDataLoss: true }),
-    }
-    await expect(lab.app.handlers.actions.run(request, asRule)).rejects.toMatchObject(atRisk)
-    await expect(lab.runToEnd(update)).rejects.toMatchObject(atRisk)
-    await expect(lab.run(mount)).rejects.toMatchObject(atRisk)
+    const update = { kind: 'service.image', service, image: 'registry.lab:5000/web:local' } as const
+    expect((await lab.preview(update)).outageRisks).toMatchObject([{ service }])
+    await expect(lab.run(update)).rejects.toMatchObject({ code: 'image.unresolved' })
     expectWithData(service)
-    await converge({ ...mount, acceptDataLoss: true })
+    dockerOn(2, 'tag', inspect(service, '{{.Spec.TaskTemplate.ContainerSpec.Image}}'), update.image)
+    await converge(update)
+    expectWithData(service)
   })
 
   it('waits for its node instead of starting empty, and loses the temporary constraint once it runs', async () => {

@@ -1,0 +1,58 @@
+// Describes what an action is about to do to services. The preflight checks it before anything changes.
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Json } from '../../../shared/util/json.ts'
+import type { ResolvedImage } from '../images/resolveImage.ts'
+
+export interface ProposedService {
+  /** Null for a new service. */
+  readonly id: string | null
+  readonly name: string
+  readonly before: Json | null
+  readonly after: Json
+  /** Whether running tasks are replaced. */
+  readonly restarts: boolean
+  /** True if the old tasks are stopped directly, so the service's update order does not apply. */
+  readonly stopsFirst?: boolean
+  /** True if Docker may use the rollback order instead of the update order. */
+  readonly isRollback?: boolean
+  /** True if a temporary placement constraint cannot keep the new tasks on their nodes, or must not. */
+  readonly mayMove?: boolean
+  /** Volumes that the action replaces on purpose. */
+  readonly replacedVolumes?: readonly string[]
+  /**
+   * The registry's response for the image, or null if the registry must not be asked. If omitted, the
+   * preflight looks up a changed image.
+   */
+  readonly lookup?: ResolvedImage | null | undefined
+}
+
+export interface SpecChange extends ProposedService {
+  readonly id: string
+  readonly before: Json
+}
+
+export interface Proposal {
+  readonly services?: readonly ProposedService[]
+  /** A change to a node. The preflight finds the services that it affects. */
+  readonly node?: {
+    readonly after: SwarmNode
+    readonly isRemoved?: boolean
+    /** The IDs or hostnames of other nodes that are being drained, and so cannot take over tasks. */
+    readonly alsoDrained?: readonly string[] | undefined
+  }
+  /**
+   * True if the action keeps services with their data itself, as a backup, move or restore does. The checks
+   * for changed nodes and mounts are then skipped.
+   */
+  readonly managesData?: boolean
+}
+
+export interface PreflightPass {
+  /** Whether the service's next update adds a temporary placement constraint. */
+  willPin(serviceId: string): boolean
+  /** Adds the constraints now. Call this if tasks are replaced without a service update. */
+  pinNow(): Promise<void>
+}
+
+export const isSpecChange = (service: ProposedService): service is SpecChange =>
+  service.id !== null && service.before !== null

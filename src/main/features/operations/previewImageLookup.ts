@@ -1,0 +1,24 @@
+// Looks up images for previews. A preview refreshes every few seconds, and Docker Hub counts each successful
+// lookup as a pull, so the results are cached.
+import type { ActionContext } from '../../core/actions/defineAction.ts'
+import { lookUpImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
+
+const TIMEOUT_MS = 5000
+const FOUND_TTL_MS = 10 * 60_000
+/** Short, so that the preview notices a push or a login. */
+const FAILED_TTL_MS = 15_000
+
+export function createPreviewLookup() {
+  const cache = new Map<string, { readonly result: ResolvedImage; readonly expiresAt: number }>()
+  return async (image: string, { engine, tools, signal }: ActionContext): Promise<ResolvedImage | null> => {
+    // A viewer must not make the manager contact a host of the viewer's choice.
+    if (tools.caller.access?.role === 'viewer') return null
+    for (const [key, { expiresAt }] of cache) if (expiresAt <= Date.now()) cache.delete(key)
+    const key = `${tools.connection.id} ${image}`
+    const cached = cache.get(key)
+    if (cached !== undefined) return cached.result
+    const result = await lookUpImage(engine, image, await tools.logins(image), TIMEOUT_MS, signal)
+    cache.set(key, { result, expiresAt: Date.now() + (result.failure ? FAILED_TTL_MS : FOUND_TTL_MS) })
+    return result
+  }
+}

@@ -1,0 +1,138 @@
+// Intercepts the requests with which one operation creates and updates services. It checks each write that
+// the action did not propose, and keeps services on the nodes that have their data.
+import { isDeepStrictEqual } from 'node:util'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { PinJournal } from '../../core/actions/actionTools.ts'
+import type { ActionContext } from '../../core/actions/defineAction.ts'
+import type { PreflightPass, Proposal } from '../../core/actions/proposal.ts'
+import type { Engine, EngineRequest } from '../../core/docker/engine.ts'
+import { rawRequest } from '../../core/docker/engineRequest.ts'
+import {
+  rawSpec,
+  readService,
+  replicasOf,
+  type RawService,
+  type RawSpec,
+} from '../../core/state/read/rawService.ts'
+import type { PreflightResult } from '../preflight/index.ts'
+import { isPreviousTaskConstraint, toNewService, toSpecChange } from '../services/index.ts'
+import { constraintsOf, createUpdatePin, pinService } from '../storage/index.ts'
+
+type Context = Pick<ActionContext, 'engine' | 'signal'>
+
+interface PlannedPin {
+  readonly dataNodes: readonly string[]
+  readonly nodes: ReadonlyMap<string, SwarmNode>
+  readonly runningTask: string | undefined
+}
+
+export class ServiceWrites {
+  /** The IDs of the services that have received a temporary placement constraint. */
+  readonly pinned = new Set<string>()
+  readonly #journal: PinJournal
+  readonly #check: (proposal: Proposal, context: Context) => Promise<PreflightResult>
+  readonly #checked = new Set<string | null>()
+  readonly #plannedPins = new Map<string, PlannedPin>()
+  #hasProposed = false
+  #managesData = false
+
+  /** @param check runs the preflight, and throws if it refuses the change */
+  constructor(
+    journal: PinJournal,
+    check: (proposal: Proposal, context: Context) => Promise<PreflightResult>,
+  ) {
+    this.#journal = journal
+    this.#check = check
+  }
+
+  async propose(proposal: Proposal, context: Context): Promise<PreflightPass> {
+    const { services } = await this.#runCheck(proposal, context)
+    for (const { id } of services) this.#checked.add(id)
+    this.#hasProposed = true
+    this.#managesData ||= proposal.managesData === true
+    return {
+      willPin: (id) => this.#plannedPins.has(id),
+      pinNow: async () => {
+        const plans = [...this.#plannedPins]
+        this.#plannedPins.clear()
+        for (const [id, { dataNodes, nodes }] of plans) {
+          this.pinned.add(id)
+          await pinService(context.engine, id, dataNodes, { nodes, journal: this.#journal }, context.signal)
+        }
+      },
+    }
+  }
+
+  guard(engine: Engine): Engine {
+    const intercept = (request: EngineRequest, signal: AbortSignal) =>
+      this.#intercept(request, { engine, signal })
+    // Do not spread the engine, because the placeholder of an action without an engine throws when it is read.
+    const guarded: Engine = Object.setPrototypeOf({ intercept }, engine)
+    return guarded
+  }
+
+  async #runCheck(proposal: Proposal, context: Context): Promise<PreflightResult> {
+    const result = await this.#check(proposal, context)
+    for (const { change, location, needsPin } of result.assessments)
+      if (needsPin)
+        this.#plannedPins.set(change.id, {
+          dataNodes: location.nodes,
+          nodes: result.nodes,
+          runningTask: location.taskId,
+        })
+    return result
+  }
+
+  async #intercept(request: EngineRequest, context: Context): Promise<EngineRequest> {
+    // After a proposal, any other new service is one of the action's helpers, such as a canary or a test job.
+    if (request.path === '/services/create' && !this.#hasProposed) {
+      const spec = rawSpec.parse(request.body)
+      await this.#runCheck({ services: [{ ...toNewService(spec.Name, spec), lookup: null }] }, context)
+    }
+    const reference = /^\/services\/([^/]+)\/update$/.exec(request.path)?.[1]
+    if (reference === undefined || (this.#checked.has(reference) && !this.#plannedPins.has(reference)))
+      return request
+    const service = await readService(context.engine, decodeURIComponent(reference), context.signal)
+    // Docker rejects this request, and the caller then builds a new one.
+    if (service.Version.Index !== request.query?.['version']) return request
+    const isRollback = request.query['rollback'] !== undefined
+    const after = (isRollback ? service.PreviousSpec : null) ?? rawSpec.parse(request.body)
+    const change = { ...toSpecChange(service, after), isRollback, mayMove: isRollback }
+    const changesTasks = change.restarts || replicasOf(after) !== replicasOf(service.Spec)
+    if (!this.#checked.has(service.ID)) {
+      await this.#runCheck({ services: [change], managesData: this.#managesData }, context)
+      // Later writes finish or revert this one, so they must not be refused.
+      if (changesTasks) this.#checked.add(service.ID)
+    }
+    const pin = this.#plannedPins.get(service.ID)
+    const needsPin = changesTasks || this.pinned.has(service.ID) || !hasSameNodes(service.Spec, after)
+    return pin !== undefined && needsPin ? this.#addPin(request, service, after, pin, context) : request
+  }
+
+  /** Pins the current spec first, so that the service also stays on its nodes if Docker rolls back. */
+  async #addPin(
+    request: EngineRequest,
+    service: RawService,
+    after: RawSpec,
+    { dataNodes, nodes, runningTask }: PlannedPin,
+    { engine, signal }: Context,
+  ): Promise<EngineRequest> {
+    const { ID: id } = service
+    const withPin = createUpdatePin(service, after, { dataNodes, nodes, runningTask }, this.#journal)
+    this.pinned.add(id)
+    const body = withPin(service.Spec)
+    // An update that changes nothing would resume a paused rollout.
+    if (hasSameNodes(service.Spec, body)) return { ...request, body: withPin(after) }
+    const query = { version: service.Version.Index, registryAuthFrom: 'spec' }
+    await rawRequest(engine, { ...request, query, body, registryAuth: undefined }, signal)
+    const { Version } = await readService(engine, id, signal)
+    return { ...request, query: { ...request.query, version: Version.Index }, body: withPin(after) }
+  }
+}
+
+function hasSameNodes(one: RawSpec, other: RawSpec): boolean {
+  const [a, b] = [one, other].map((spec) =>
+    constraintsOf(spec).filter((each) => !isPreviousTaskConstraint(each)),
+  )
+  return isDeepStrictEqual(a?.toSorted(), b?.toSorted())
+}

@@ -1,0 +1,78 @@
+// The input and output of a preflight check.
+import type { AppError, ErrorCode } from '../../../shared/errors.ts'
+import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { PlanFinding } from '../../../shared/model/stack.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { ProposedService } from '../../core/actions/proposal.ts'
+import type { ResolvedImage } from '../../core/images/resolveImage.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { MountedTask, PublishedPort } from '../services/index.ts'
+import type { Assessment, AssessmentDeps } from './assessDataLocation.ts'
+
+/** The sources of the facts that the checks need. */
+export interface PreflightContext
+  extends Pick<AssessmentDeps, 'engine' | 'lastLocation' | 'readVolumes'>, Pick<ActionTools, 'nodeHost'> {
+  readonly state: ClusterState
+  readonly signal: AbortSignal
+  /** True if a rule makes the change. Nobody reads its warnings, so some of them become refusals. */
+  readonly isUnattended: boolean
+  /** Returns null if the registry must not be asked. */
+  readonly lookUpImage: (image: string) => Promise<ResolvedImage | null>
+  /** The ports of the other services. Defaults to the ports in `state`, which can be a moment behind. */
+  readonly otherPorts?: readonly PublishedPort[]
+}
+
+export interface Facts extends PreflightContext {
+  /** The nodes as they will be after the change. */
+  readonly nodes: ReadonlyMap<string, SwarmNode>
+  readonly managesData: boolean
+  readonly assessments: readonly Assessment[]
+  /** The tasks that run now, read from Docker. Empty for a new service. */
+  readonly readRunningTasks: (service: ProposedService) => Promise<readonly MountedTask[]>
+}
+
+/** Certain harm. The change is refused unless the action accepts this kind of harm. */
+export type Harm =
+  | {
+      readonly kind: 'dataLoss'
+      readonly risk: DataRisk
+      /** Thrown instead of `data.atRisk`, also by a preview. */
+      readonly error?: AppError
+    }
+  | { readonly kind: 'outage'; readonly code: ErrorCode }
+
+export interface Problem extends PlanFinding {
+  readonly harm?: Harm | undefined
+}
+
+export type Check = (
+  services: readonly ProposedService[],
+  facts: Facts,
+) => readonly Problem[] | Promise<readonly Problem[]>
+
+export const warning = (code: string, service: string, message: string, hint: string): Problem => ({
+  severity: 'warning',
+  code,
+  message,
+  hint,
+  item: service,
+  place: null,
+})
+
+/** Turns a warning into a refusal that `acceptDataLoss` overrides. */
+export const asDataLoss = (problem: Problem, risk: Partial<DataRisk> = {}): Problem => ({
+  ...problem,
+  harm: {
+    kind: 'dataLoss',
+    risk: { service: problem.item ?? '', volumes: [], text: problem.message, detail: problem.hint, ...risk },
+  },
+})
+
+/** Creates a check that examines each service separately. */
+export const forEachService =
+  (check: (service: ProposedService, facts: Facts) => Problem | null | Promise<Problem | null>): Check =>
+  async (services, facts) =>
+    (await Promise.all(services.map(async (service) => check(service, facts)))).filter(
+      (each) => each !== null,
+    )

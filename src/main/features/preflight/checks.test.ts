@@ -1,0 +1,114 @@
+// Tests the checks that only warn. See hazards.test.ts for the refusals.
+import { expect, it, onTestFinished } from 'vitest'
+import { runsServer } from '../../../shared/databases/databaseCommand.ts'
+import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
+import { sampleNode } from '../../../testing/shared/samples.ts'
+import { sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
+import type { ResolvedImage } from '../../core/images/resolveImage.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+
+const node = sampleNode({ id: 'n1', hostname: 'node1', engineVersion: '28.5.1' })
+const specOf = (container: object = {}, rest: object = {}) => ({
+  Name: 'web',
+  Mode: { Replicated: { Replicas: 1 } },
+  TaskTemplate: { ContainerSpec: { Image: 'web:1', ...container } },
+  ...rest,
+})
+type Spec = ReturnType<typeof specOf>
+
+async function warningsFor(
+  after: Spec,
+  state: Partial<ClusterState> = {},
+  lookup: ResolvedImage | null = null,
+) {
+  const service = { id: null, name: 'web', before: null, after, restarts: false, lookup }
+  const context = { state: { ...sampleState({ nodes: [node] }), ...state } }
+  const { problems } = await checkProposal({ services: [service] }, context)
+  expect(problems.flatMap(({ harm }) => harm ?? [])).toEqual([])
+  return problems.map(({ code, message }) => `${code}: ${message}`)
+}
+
+it('warns about ingress ports, but not host ports, if a node lacks ip_vs', async () => {
+  const Ports = [
+    { PublishedPort: 80, TargetPort: 80 },
+    { PublishedPort: 81, TargetPort: 81, PublishMode: 'host' },
+  ]
+  const spec = specOf({}, { EndpointSpec: { Ports } })
+  expect(
+    await warningsFor(spec, { pressures: [{ kind: 'noMesh', id: node.id, amount: 0, left: 0 }] }),
+  ).toEqual([expect.stringMatching(/^plan.noMesh: Port 80\/tcp of web will not respond on node1/)])
+  expect(await warningsFor(spec)).toEqual([])
+})
+
+it('warns if an old Docker version delays the first health check', async () => {
+  const spec = specOf({ Healthcheck: { Test: ['CMD', 'true'], Interval: 300e9, StartInterval: 5e9 } })
+  const nodes = new Map([[node.id, { ...node, engineVersion: '20.10.24' }]])
+  expect(await warningsFor(spec, { nodes })).toEqual([
+    expect.stringMatching(/runs Docker 20\.10\.24, .* will wait 5m/),
+  ])
+  expect(await warningsFor(spec)).toEqual([])
+})
+
+it('warns about a port that another service publishes', async () => {
+  const other = sampleService({
+    name: 'api',
+    ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'ingress' }],
+  })
+  const spec = specOf({}, { EndpointSpec: { Ports: [{ PublishedPort: 80, TargetPort: 80 }] } })
+  expect(await warningsFor(spec, { services: new Map([[other.id, other]]) })).toEqual([
+    'plan.portTaken: web’s port 80/tcp is already used by api.',
+  ])
+})
+
+it('warns if a start-first update needs a host port that the old task holds', async () => {
+  const Ports = [{ PublishedPort: 80, TargetPort: 80, PublishMode: 'host' }]
+  const spec = specOf({}, { EndpointSpec: { Ports }, UpdateConfig: { Order: 'start-first' } })
+  const web = sampleService({
+    id: 's1',
+    name: 'web',
+    ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }],
+  })
+  const state = sampleState({
+    nodes: [node],
+    services: [web],
+    tasks: [sampleTask({ serviceId: web.id, nodeId: node.id })],
+  })
+  const check = async (restarts: boolean) => {
+    const services = [{ id: web.id, name: web.name, before: spec, after: spec, restarts }]
+    return (await checkProposal({ services }, { state })).problems.map(({ code }) => code)
+  }
+  expect([await check(true), await check(false)]).toEqual([['plan.startFirst'], []])
+})
+
+it('only warns if the registry is unreachable', async () => {
+  const failure = { kind: 'unreachable', reason: 'timeout' } as const
+  const lookup = { image: 'web:1', platforms: null, warning: 'No response.', failure }
+  expect(await warningsFor(specOf(), {}, lookup)).toEqual(['plan.imageUnresolved: No response.'])
+})
+
+it('separates the problems that a change causes from those that the service already has', async () => {
+  const before = specOf({ Image: 'postgres:17' })
+  const after = { ...before, EndpointSpec: { Ports: [{ PublishedPort: 5432, TargetPort: 5432 }] } }
+  const engine = await fakeEngine(() => ({ body: [] }))
+  onTestFinished(() => engine.close())
+  const services = [{ id: 's1', name: 'web', before, after, restarts: true }]
+  expect(await checkProposal({ services }, { engine: engine.engine })).toMatchObject({
+    problems: [{ code: 'plan.databasePort' }],
+    existingProblems: [{ code: 'plan.databaseMount' }],
+  })
+})
+
+it.each([
+  [[], true],
+  [['-c', 'max_connections=200'], true],
+  [['postgres', '-c', 'fsync=off'], true],
+  [['/etc/redis.conf'], true],
+  [['sh', '-c', 'sleep 1 && exec docker-entrypoint.sh postgres'], true],
+  [['sh', '-c', 'TZ=UTC redis-server --save 60 1'], true],
+  [['pg_dump', '-U', 'postgres'], false],
+  [['bash', '-c', 'while true; do pg_dump -U postgres; sleep 1d; done'], false],
+  [['redis-server', '/sentinel.conf', '--sentinel'], false],
+])('tells whether the command %j starts a database server', (command, isServer) => {
+  expect(runsServer(command)).toBe(isServer)
+})

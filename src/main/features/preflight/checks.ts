@@ -1,0 +1,25 @@
+// Every check that runs before a service changes. To catch a new hazard, add its check here and a row to
+// `hazards.test.ts`.
+import type { Check } from './check.ts'
+import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
+import { checkDataLocation, checkUnmountedData } from './checkData.ts'
+import { checkImage } from './checkImage.ts'
+import { checkPlacement, checkStartFirst, checkStartInterval } from './checkPlacement.ts'
+import { checkExposure, checkPortConflicts, checkRoutingMesh } from './checkPorts.ts'
+import { checkRoutes } from './checkRoutes.ts'
+
+export const CHECKS: readonly Check[] = [
+  checkDatabaseVersion,
+  checkDatabaseFolder,
+  checkDatabaseMount,
+  checkDataLocation,
+  checkUnmountedData,
+  checkImage,
+  checkRoutes,
+  checkPortConflicts,
+  checkRoutingMesh,
+  checkPlacement,
+  checkStartFirst,
+  checkStartInterval,
+  checkExposure,
+]

@@ -1,0 +1,93 @@
+// Gathers the facts about a proposed change, and runs every check on it.
+import type { ActionContext } from '../../core/actions/defineAction.ts'
+import { isSpecChange, type Proposal, type ProposedService } from '../../core/actions/proposal.ts'
+import { lookUpImage } from '../../core/images/resolveImage.ts'
+import { retryDuringElection } from '../../core/state/leaderElection.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
+import { readMountedTasks, type MountedTask } from '../services/index.ts'
+import { assessData, mayAffectData } from './assessDataLocation.ts'
+import { assessNodeChange } from './assessNodeChange.ts'
+import type { Facts, PreflightContext, Problem } from './check.ts'
+import { CHECKS } from './checks.ts'
+
+export interface PreflightResult extends Pick<Facts, 'assessments' | 'nodes'> {
+  /** Includes the services that a node change affects. */
+  readonly services: readonly ProposedService[]
+  /** The problems that the change causes. */
+  readonly problems: readonly Problem[]
+  /** The problems that the services already have. These never refuse a change. */
+  readonly existingProblems: readonly Problem[]
+}
+
+const LOOKUP_TIMEOUT_MS = 15_000
+
+export async function runPreflight(proposal: Proposal, context: PreflightContext): Promise<PreflightResult> {
+  const { services, ...location } = await locateData(proposal, context)
+  const facts = {
+    ...context,
+    ...location,
+    managesData: proposal.managesData === true,
+    readRunningTasks: createTaskReader(context),
+  }
+  const found = await runChecks(services, facts)
+  const unchanged = (found.length === 0 ? [] : services)
+    .filter(isSpecChange)
+    .map(({ id, name, before }) => ({ id, name, before, after: before, restarts: false, lookup: null }))
+  const baseline = await runChecks(unchanged, { ...facts, nodes: context.state.nodes, assessments: [] })
+  const known = new Set(baseline.map(keyOf))
+  return {
+    services,
+    ...location,
+    problems: found.filter((each) => !known.has(keyOf(each))),
+    existingProblems: found.flatMap((each) => (known.has(keyOf(each)) ? { ...each, harm: undefined } : [])),
+  }
+}
+
+export async function createPreflightContext(
+  { engine, tools, signal }: ActionContext,
+  lastLocation: PreflightContext['lastLocation'] = () => null,
+): Promise<PreflightContext> {
+  return {
+    engine,
+    signal,
+    state: await tools.clusterState(signal),
+    isUnattended: tools.caller.ruleId !== undefined,
+    lastLocation,
+    nodeHost: (nodeId, each) => tools.nodeHost(nodeId, each),
+    readVolumes: (names, nodeIds) => tools.findVolumes(names, nodeIds, signal),
+    lookUpImage: async (image) =>
+      lookUpImage(engine, image, await tools.logins(image), LOOKUP_TIMEOUT_MS, signal),
+  }
+}
+
+const keyOf = ({ code, item, message }: Problem): string => `${code} ${item} ${message}`
+
+async function runChecks(services: readonly ProposedService[], facts: Facts): Promise<Problem[]> {
+  if (services.length === 0) return []
+  return (await Promise.all(CHECKS.map(async (check) => check(services, facts)))).flat()
+}
+
+async function locateData(
+  { services = [], node, managesData = false }: Proposal,
+  context: PreflightContext,
+): Promise<Pick<PreflightResult, 'services' | 'nodes' | 'assessments'>> {
+  const { engine, state, signal } = context
+  const changes = managesData ? [] : services.filter(isSpecChange).filter(mayAffectData)
+  if (node === undefined && changes.length === 0) return { services, nodes: state.nodes, assessments: [] }
+  // The cluster state may not show yet that a node was just drained or labeled.
+  const current = await retryDuringElection(() => listNodes(engine, signal), signal)
+  const nodes = new Map(current.map((each) => [each.id, each]))
+  if (node !== undefined) return assessNodeChange(node, managesData, nodes, context)
+  return { services, nodes, assessments: await assessData(changes, { ...context, nodes }, signal) }
+}
+
+function createTaskReader({ engine, signal }: PreflightContext): Facts['readRunningTasks'] {
+  const cache = new Map<string, Promise<MountedTask[]>>()
+  return async ({ id }) => {
+    if (id === null) return []
+    const tasks =
+      cache.get(id) ?? readMountedTasks(engine, { service: [id], 'desired-state': ['running'] }, signal)
+    cache.set(id, tasks)
+    return (await tasks).filter(({ state }) => state === 'running' || state === 'starting')
+  }
+}

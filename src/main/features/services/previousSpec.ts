@@ -1,0 +1,43 @@
+// Finds the version that a rollback restores. Removing a temporary placement constraint is an update, so it
+// overwrites Docker's previous spec. Such a constraint therefore includes the ID of a task that ran before.
+import { AppError } from '../../../shared/errors.ts'
+import { getPath, recordOf } from '../../../shared/util/json.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { imageOf, rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { imageLabel } from '../../core/compose/convert/conversionContext.ts'
+
+/** No node has this label, so the constraint is always met. */
+const PREFIX = 'node.labels.swarmdeck.previous-task!='
+
+export const previousTaskConstraint = (taskId = 'none'): string => PREFIX + taskId
+export const isPreviousTaskConstraint = (constraint: string): boolean => constraint.startsWith(PREFIX)
+
+const findTaskId = (spec: RawSpec): string | undefined =>
+  spec.TaskTemplate.Placement?.Constraints?.find(isPreviousTaskConstraint)?.slice(PREFIX.length)
+
+/** Returns `service.PreviousSpec` itself if Docker's own rollback restores the right version. */
+export async function readPreviousSpec(
+  engine: Engine,
+  { Spec: spec, PreviousSpec: previous }: RawService,
+  signal: AbortSignal,
+): Promise<RawSpec | null> {
+  const taskId = previous && findTaskId(spec) === undefined ? findTaskId(previous) : undefined
+  if (taskId === undefined) return previous ?? null
+  const request = { method: 'GET', path: `/tasks/${encodeURIComponent(taskId)}`, about: 'a task' } as const
+  const task = await engineRequest(engine, request, signal).catch((error: unknown) => {
+    if (error instanceof AppError && error.code === 'engine.notFound') return null
+    throw error
+  })
+  if (task === null) return null
+  const template = recordOf(getPath(task, 'Spec'))
+  const Placement = {
+    ...recordOf(template['Placement']),
+    Constraints: spec.TaskTemplate.Placement?.Constraints,
+  }
+  const restored = rawSpec.parse({ ...spec, TaskTemplate: { ...template, Placement } })
+  const labels = recordOf(spec['Labels'])
+  if (!(imageLabel in labels) || imageOf(restored) === imageOf(spec)) return restored
+  return { ...restored, Labels: { ...labels, [imageLabel]: withoutDigest(imageOf(restored)) } }
+}
