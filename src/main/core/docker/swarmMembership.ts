@@ -11,7 +11,7 @@ import { requestJson } from './readRequests.ts'
 import { toJoinError, toLeaveError, toMembershipError, isStillJoining } from './membershipError.ts'
 import { flag, labelMap, list, oneOf, parseRecord, text } from './fieldSchemas.ts'
 import { waitUntil } from '../jobs/waitUntil.ts'
-import { withPort } from '../state/savedSwarmAddresses.ts'
+import { withPort } from './savedSwarmAddresses.ts'
 
 export interface InitOptions {
   /** Address or interface, with or without a port. */

@@ -9,7 +9,7 @@ import type { StepsSummary, StepProgress, Outcome, Step } from '../../core/actio
 import type { Shell } from '../../core/hosts/host.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import { hostOf } from '../../core/state/savedSwarmAddresses.ts'
+import { hostOf } from '../../core/docker/savedSwarmAddresses.ts'
 import { isAvailableManager } from '../nodes/index.ts'
 import { assertCanBackUp, quorumWithout, type RemainingQuorum } from './backupQuorumCheck.ts'
 import {

@@ -4,7 +4,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { hostOf } from '../../core/state/savedSwarmAddresses.ts'
+import { hostOf } from '../../core/docker/savedSwarmAddresses.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { isActiveManager } from './restartChecks.ts'
 import type { ClusterTools } from './clusterTools.ts'

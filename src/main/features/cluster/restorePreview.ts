@@ -11,7 +11,7 @@ import {
   requireDockerService,
   type RaftNodeInfo,
 } from './raftState/inspectNode.ts'
-import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedSwarmAddresses.ts'
+import { chooseAdvertiseAddress, hostOf } from '../../core/docker/savedSwarmAddresses.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'

@@ -20,7 +20,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
-import { hostOf } from '../../core/state/savedSwarmAddresses.ts'
+import { hostOf } from '../../core/docker/savedSwarmAddresses.ts'
 import { changeRoleWithRetry, preparePromotion, describeRoleEffects } from '../nodes/index.ts'
 import {
   removeRedirectScript,

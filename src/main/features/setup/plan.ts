@@ -8,7 +8,7 @@ import {
   type SetupStep,
 } from '../../../shared/model/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { joinHostPort } from '../../core/state/savedSwarmAddresses.ts'
+import { joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'
 import { overlayOptions } from './overlayOptions.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'

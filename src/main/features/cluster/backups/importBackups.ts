@@ -6,7 +6,7 @@ import { createGunzip } from 'node:zlib'
 import { z } from 'zod'
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { hostOf, parseSavedAddresses } from '../../../core/state/savedSwarmAddresses.ts'
+import { hostOf, parseSavedAddresses } from '../../../core/docker/savedSwarmAddresses.ts'
 import { isKeyEncrypted } from '../raftState/decryptNodeKey.ts'
 import {
   archiveSuffix,

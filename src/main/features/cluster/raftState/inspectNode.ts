@@ -4,7 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Shell } from '../../../core/hosts/host.ts'
 import type { EngineService } from './dockerServiceCommands.ts'
 import { inspectScript } from './inspectScript.ts'
-import { parseSavedAddresses, type SavedAddresses } from '../../../core/state/savedSwarmAddresses.ts'
+import { parseSavedAddresses, type SavedAddresses } from '../../../core/docker/savedSwarmAddresses.ts'
 
 export interface RaftNodeInfo {
   /** Docker's data directory (DockerRootDir). */

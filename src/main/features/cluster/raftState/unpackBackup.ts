@@ -7,7 +7,7 @@ import {
   adaptAddresses,
   parseSavedAddresses,
   type SavedAddresses,
-} from '../../../core/state/savedSwarmAddresses.ts'
+} from '../../../core/docker/savedSwarmAddresses.ts'
 import { isKeyEncrypted, decryptNodeKey } from './decryptNodeKey.ts'
 import type { WorkDir } from './workDir.ts'
 

@@ -7,7 +7,7 @@ import type { LostAddress } from '../../../../shared/model/swarm.ts'
 import { forceNewCommand } from '../../../../shared/actions/cluster.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { hostOf, portOf, joinHostPort } from '../../../core/state/savedSwarmAddresses.ts'
+import { hostOf, portOf, joinHostPort } from '../../../core/docker/savedSwarmAddresses.ts'
 import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
 import { readMembership } from '../../../core/docker/swarmMembership.ts'
 
