@@ -13,7 +13,7 @@ export interface ActionRegistry<Tools = ActionTools> {
   readonly run: (action: Action, context: ActionContext<Tools>) => Promise<AcceptedAction>
 }
 
-const UNUSED_ENGINE: Engine = {
+export const UNUSED_ENGINE: Engine = {
   get docker(): never {
     throw new AppError('internal', 'This action opens its own connections.')
   },

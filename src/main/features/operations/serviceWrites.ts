@@ -17,6 +17,7 @@ import {
 import type { PreflightResult } from '../preflight/index.ts'
 import { isPreviousTaskConstraint, toNewService, toSpecChange } from '../services/index.ts'
 import { constraintsOf, createUpdatePin, pinService } from '../storage/index.ts'
+import { UNUSED_ENGINE } from './actionRegistry.ts'
 
 type Context = Pick<ActionContext, 'engine' | 'signal'>
 
@@ -64,11 +65,8 @@ export class ServiceWrites {
   }
 
   guard(engine: Engine): Engine {
-    const intercept = (request: EngineRequest, signal: AbortSignal) =>
-      this.#intercept(request, { engine, signal })
-    // Do not spread the engine, because the placeholder of an action without an engine throws when it is read.
-    const guarded: Engine = Object.setPrototypeOf({ intercept }, engine)
-    return guarded
+    if (engine === UNUSED_ENGINE) return engine
+    return { ...engine, intercept: (request, signal) => this.#intercept(request, { engine, signal }) }
   }
 
   async #runCheck(proposal: Proposal, context: Context): Promise<PreflightResult> {
