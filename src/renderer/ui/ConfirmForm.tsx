@@ -61,6 +61,8 @@ export interface ConfirmFormProps {
    * not move when its length changes.
    */
   readonly fields?: ReactNode
+  /** Certain harm, shown before the consequences. */
+  readonly risks?: ReactNode
   /** Additional fields, shown between the consequences and the command. */
   readonly children?: ReactNode
   /** Set to true if `fields` or `children` contains a `data-autofocus` field, which then gets the initial focus. */
@@ -88,6 +90,7 @@ export function ConfirmForm({
   errorAction,
   afterError,
   fields,
+  risks,
   children,
   hasField = false,
 }: ConfirmFormProps) {
@@ -129,6 +132,7 @@ export function ConfirmForm({
       noValidate
     >
       {fields}
+      {risks}
       {intro !== undefined && intro !== '' && <p className={classes.intro}>{intro}</p>}
       {changed.length > 0 && (
         <div className={classes.changed}>

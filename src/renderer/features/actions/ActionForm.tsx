@@ -196,14 +196,16 @@ export function ActionForm(props: ActionFormProps) {
       afterError={refusal === null ? undefined : afterError?.(refusal)}
       hasField={hasField}
       fields={isFieldsFirst && content}
+      risks={
+        <RiskNotice
+          connectionId={connectionId}
+          consent={consent}
+          consentLabel={props.consentLabel}
+          isRule={isLater}
+        />
+      }
     >
       {!isFieldsFirst && content}
-      <RiskNotice
-        connectionId={connectionId}
-        consent={consent}
-        consentLabel={props.consentLabel}
-        isRule={isLater}
-      />
       {canSchedule && !isEditing && (preview !== null || !isInputReady) && (
         <TriggerPicker
           trigger={ruleSaver.trigger}

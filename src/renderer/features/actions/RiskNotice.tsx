@@ -101,7 +101,7 @@ export function RiskNotice({
         {isRule && <p>The rule will fail as long as this risk exists.</p>}
         {!isRule && (
           <Checkbox
-            label={consentLabel ?? (losesData ? 'Continue without the current data' : 'Continue anyway')}
+            label={consentLabel ?? (losesData ? 'Accept the risk of data loss' : 'Continue anyway')}
             checked={isAccepted}
             onChange={(event) => setAccepted(event.currentTarget.checked)}
           />

@@ -311,7 +311,7 @@ describe('an action that leaves data behind', () => {
   const restart = { kind: 'service.restart', service: 'db' } as const
   const risk = { service: 'db', volumes: ['data'], text: 'db moves.', detail: '' }
   const confirm = () => screen.findByRole('button', { name: 'Restart' })
-  const consent = () => screen.findByRole('checkbox', { name: /without the current data/ })
+  const consent = () => screen.findByRole('checkbox', { name: /risk of data loss/ })
 
   it('is sent only after the checkbox is selected', async () => {
     const { run } = open([restart], { preview: () => preview({ confirm: 'Restart', dataRisks: [risk] }) })

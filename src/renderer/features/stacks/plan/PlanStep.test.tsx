@@ -232,7 +232,7 @@ describe('a plan that would run services without their current data', () => {
     const dataRisks = [{ service: 'shop_db', volumes: ['db'], text: 'It moves.', detail: '' }]
     const run = vi.fn(() => operation())
     renderPlan({ ...stubPlan({ dataRisks }), 'actions.run': run })
-    const consent = await screen.findByRole('checkbox', { name: /without the current data/ })
+    const consent = await screen.findByRole('checkbox', { name: /risk of data loss/ })
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
     expect(run).not.toHaveBeenCalled()
     await userEvent.click(consent)
