@@ -56,6 +56,14 @@ describe('variables', () => {
     expect(JSON.stringify(check)).not.toContain('hush')
   })
 
+  it('in a password hash get the advice to escape the dollar signs', () => {
+    const labels = web('    labels: {users: "me:$apr1$salt$Hash", other: "$$apr1$$x$NOBODY"}\n')
+    const hints = loadStack(source({ 'stack.yml': labels })).problems.map(({ hint }) =>
+      hint.includes('as $$'),
+    )
+    expect(hints).toEqual([true, true, true, false])
+  })
+
   it('are not read from .env if readsDotEnv is false, as in docker stack deploy', () => {
     const given = source(
       {

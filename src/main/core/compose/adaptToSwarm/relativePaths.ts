@@ -63,7 +63,8 @@ function mapStrings(node: YAMLMap, key: string, inner: string, change: (text: st
 
 function rebaseMount(item: unknown, convertPath: (path: string) => string): unknown {
   if (isMap(item)) {
-    if (textIn(item, 'type') !== 'bind') return item
+    // The type may be a variable, but a source that starts with a dot is always a path.
+    if (textIn(item, 'type') !== 'bind' && textIn(item, 'source')?.startsWith('.') !== true) return item
     // In a long-syntax bind mount, a source without `./` is also a relative path. Skip sources that start with a
     // variable, because they may be absolute.
     for (const key of ['source', 'src'])

@@ -9,6 +9,9 @@ import type { Entry, Leaf, MapTree, Span, Tree } from './yamlTree.ts'
 import { placeOf } from './yamlTree.ts'
 import type { Variables } from './variables.ts'
 
+/** The prefix of a hash from htpasswd or crypt, such as `$apr1$` or `$2y$`, with unescaped dollar signs. */
+const PASSWORD_HASH_PATTERN = /(?<!\$)\$(?:apr1|2[aby]|[156y]|argon2\w*|pbkdf2[\w-]*)\$(?!\$)/
+
 export function interpolate(tree: MapTree, variables: Variables, problems: Problems): MapTree {
   const entries = new Map<string, Entry>()
   for (const [key, entry] of tree.entries) {
@@ -61,7 +64,9 @@ function interpolateLeaf(
         path,
         span,
         `The variable ${name} is not set, so an empty string is used.`,
-        `Set ${name}, or add a default: \${${name}:-default}.`,
+        PASSWORD_HASH_PATTERN.test(text)
+          ? 'This value looks like a password hash. Write each $ in it as $$.'
+          : `Set ${name}, or add a default: \${${name}:-default}.`,
       )
     }
   }

@@ -39,6 +39,8 @@ it.each([
   'x-mounts: &mounts [a:/a]\nservices:\n  web:\n    volumes: *mounts\n',
   'x-base: &base { volumes: [a:/a] }\nservices:\n  web:\n    <<: *base\n',
   'services:\n  web:\n    <<: *missing\n',
+  'services:\n  web: &web\n    image: a\n  worker:\n    <<: *web\n',
+  'services:\n  web:\n    volumes: &mounts\n      - a:/a\n  worker:\n    volumes: *mounts\n',
 ])('reports that the mount cannot be added to %j', (text) => {
   expect(() => mountInWeb(text)).toThrow('cannot be added to web automatically')
 })

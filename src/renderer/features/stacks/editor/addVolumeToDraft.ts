@@ -105,6 +105,6 @@ export function sourceWithVolume(
     if (mounted.trimEnd() !== text.trimEnd()) return withText(withEntry, path, mounted)
   }
   throw new AppError('stack.fileUnchanged', `The mount cannot be added to ${mount.service} automatically.`, {
-    hint: 'Clear the “Mount in service” field, then add the mount in the editor. This is necessary if the service uses inline YAML, inherits its mounts or is not in the Compose files.',
+    hint: 'Clear the “Mount in service” field, then add the mount in the editor. This is necessary if the service uses inline YAML, shares its mounts through a YAML anchor or is not in the Compose files.',
   })
 }

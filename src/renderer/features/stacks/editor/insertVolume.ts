@@ -1,7 +1,7 @@
 // Adds a volume declaration or mount to a Compose file. The text is edited line by line instead of being parsed
 // and serialized, which preserves the user's comments, key order and spacing.
 import { isMap, isNode, isScalar, parseDocument } from 'yaml'
-import { getPath } from '../../../../shared/util/json.ts'
+import { getPath, recordOf, type Json } from '../../../../shared/util/json.ts'
 
 /** A key and the lines nested under it. */
 interface Block {
@@ -114,30 +114,28 @@ export const withVolume = (text: string, name: string, entry: readonly string[])
     return insertLines(lines, end, declaration(childIndent))
   })
 
-/**
- * Returns true if the service has a `volumes` list, even one inherited through a YAML merge key (`<<`). Also
- * returns true if the file's aliases cannot be resolved.
- */
-function mayHaveMounts(text: string, service: string): boolean {
+/** Returns the services with aliases and merge keys expanded, or null if an alias cannot be resolved. */
+function readServices(text: string): Json | null {
   try {
-    return Array.isArray(
-      getPath(
-        parseDocument(text, { merge: true }).toJS({ maxAliasCount: 10_000 }),
-        'services',
-        service,
-        'volumes',
-      ),
-    )
+    return recordOf(getPath(parseDocument(text, { merge: true }).toJS({ maxAliasCount: 10_000 }), 'services'))
   } catch {
-    return true
+    return null
   }
 }
 
 /**
- * Mounts the volume in the service. Does nothing if the file does not define the service, or defines it in a
- * form that cannot be edited line by line, such as `web: { image: nginx }`.
+ * Mounts the volume in the service. Does nothing if the file does not define the service, defines it in a form that
+ * cannot be edited line by line, such as `web: { image: nginx }`, or shares it with others through a YAML anchor.
  */
-export const withMount = (text: string, service: string, volume: string, target: string): string =>
+export function withMount(text: string, service: string, volume: string, target: string): string {
+  const mounted = insertMount(text, service, `${volume}:${target}`)
+  const [before, after] = [text, mounted].map((each) =>
+    JSON.stringify({ ...readServices(each), [service]: null }),
+  )
+  return before === after ? mounted : text
+}
+
+const insertMount = (text: string, service: string, mount: string): string =>
   editLines(text, (lines) => {
     const services = findBlock(lines, 'services', topLevel(lines))
     if (services === null) return lines
@@ -147,7 +145,6 @@ export const withMount = (text: string, service: string, volume: string, target:
       indent: services.child,
     })
     if (serviceBlock === null || !opensBlock(lines[serviceBlock.at] ?? '')) return lines
-    const mount = `${volume}:${target}`
     const mounts = findBlock(lines, 'volumes', {
       from: serviceBlock.at + 1,
       to: serviceBlock.end,
@@ -155,7 +152,9 @@ export const withMount = (text: string, service: string, volume: string, target:
     })
     // Leave the service unchanged if it may inherit its mounts, because a new `volumes` key would replace
     // them.
-    if (mounts === null && mayHaveMounts(text, service)) return lines
+    const expanded = readServices(text)
+    if (mounts === null && (expanded === null || Array.isArray(getPath(expanded, service, 'volumes'))))
+      return lines
     if (mounts === null)
       return insertLines(lines, serviceBlock.end, [
         `${spaces(serviceBlock.child)}volumes:`,

@@ -56,12 +56,13 @@ const isRelative = (source: string): boolean =>
   source === '.' || source === '..' || /^\.{1,2}\//.test(source) || source.startsWith('~')
 
 function adaptMount(context: RuleContext, item: unknown, index: number): readonly unknown[] {
-  if (isMap(item) && !['bind', 'volume', 'tmpfs', 'npipe', 'cluster'].includes(textIn(item, 'type') ?? '')) {
+  const type = isMap(item) ? expandVariables(context, textIn(item, 'type') ?? '') : null
+  if (type !== null && !['bind', 'volume', 'tmpfs', 'npipe', 'cluster'].includes(type)) {
     const { on } = context.propose({
       key: 'volumes',
       idSuffix: `volumes.${index}`,
       effect: 'refused',
-      title: `A mount of type ${textIn(item, 'type') ?? 'unknown'} is removed because Swarm does not support it`,
+      title: `A mount of type ${type || 'unknown'} is removed because Swarm does not support it`,
       reason: 'Swarm supports volumes, bind mounts, tmpfs mounts and named pipes.',
       hint: 'Put the content in the image or in a volume.',
       switchable: false,

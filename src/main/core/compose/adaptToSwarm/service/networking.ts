@@ -268,7 +268,8 @@ function adaptLinks(context: RuleContext): void {
 function adaptContainerName(context: RuleContext): void {
   const { node, service } = context
   if (!hasKey(node, 'container_name')) return
-  const name = textIn(node, 'container_name') ?? ''
+  const written = textIn(node, 'container_name') ?? ''
+  const name = expandVariables(context, written)
   const isValidAlias = name !== service && /^[A-Za-z0-9][A-Za-z0-9_.-]*$/.test(name)
   const isReachable = isValidAlias && !definitionsOf(context).some(isOnNodeNetwork)
   const { on } = context.propose({
@@ -280,7 +281,7 @@ function adaptContainerName(context: RuleContext): void {
   })
   if (!on) return
   dropKey(node, 'container_name')
-  if (isReachable) addAlias(context, name)
+  if (isReachable) addAlias(context, written)
 }
 
 /**

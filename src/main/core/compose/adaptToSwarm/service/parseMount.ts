@@ -1,6 +1,6 @@
 // Parses a service mount in the short or long syntax.
 import { isMap } from 'yaml'
-import { expandPath, type RuleContext } from '../ruleContext.ts'
+import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
 import { textIn, textOf } from '../yamlNodes.ts'
 
 export interface Mount {
@@ -13,17 +13,22 @@ export interface Mount {
 
 /** Like `parseMount`, but interpolates variables in the source. */
 export function resolveMount(context: RuleContext, item: unknown): Mount | null {
-  const mount = parseMount(item)
+  const mount = parseMount(context, item)
   return mount === null ? null : { ...mount, source: expandPath(context, mount.source) }
 }
 
 /** Returns null for a mount without a source, and for a long-syntax mount that is not a bind mount. */
-export function parseMount(item: unknown): Mount | null {
+export function parseMount(context: RuleContext, item: unknown): Mount | null {
   if (isMap(item)) {
     const source = textIn(item, 'source') ?? textIn(item, 'src')
-    if (textIn(item, 'type') !== 'bind' || source === null) return null
+    if (expandVariables(context, textIn(item, 'type') ?? '') !== 'bind' || source === null) return null
     const target = textIn(item, 'target') ?? ''
-    return { source, target, options: [], readOnly: textIn(item, 'read_only') === 'true' }
+    return {
+      source,
+      target,
+      options: [],
+      readOnly: expandVariables(context, textIn(item, 'read_only') ?? '') === 'true',
+    }
   }
   const [source = '', target, options = ''] = splitMount(textOf(item) ?? '')
   if (target === undefined) return null

@@ -43,7 +43,7 @@ export function dropOverriddenMounts(context: RuleContext): void {
       key: 'volumes',
       idSuffix: `volumes.${index}.covered`,
       effect: 'dropped',
-      title: `${parseMount(item)?.source ?? 'The mount'} at ${targetOf(item)} is overridden by ${override.file.path}`,
+      title: `${parseMount(context, item)?.source ?? 'The mount'} at ${targetOf(item)} is overridden by ${override.file.path}`,
       reason: 'If several files define a mount at the same path, the last file wins.',
       switchable: false,
       at: item,

@@ -103,7 +103,7 @@ function adaptLegacyLogging(context: RuleContext): void {
 function adaptPlatform(context: RuleContext): void {
   const { node } = context
   if (!hasKey(node, 'platform')) return
-  const value = textIn(node, 'platform') ?? ''
+  const value = expandVariables(context, textIn(node, 'platform') ?? '')
   const [os = '', arch] = value.split('/', 2)
   const nodeArch =
     arch === undefined ? undefined : ({ amd64: 'x86_64', arm64: 'aarch64', '386': 'i686' }[arch] ?? arch)

@@ -2,12 +2,12 @@
 import { isMap, type YAMLMap } from 'yaml'
 import { networkKeySupport } from '../keySupport.ts'
 import { dropUnsupportedKeys } from '../service/unsupportedKeys.ts'
-import type { RuleContext } from '../ruleContext.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { dropKey, hasKey, keyOf, mapIn, seqIn, setKey, textIn, plainScalar } from '../yamlNodes.ts'
 
 export function adaptNetwork(context: RuleContext, name: string): void {
   const { node } = context
-  const driver = textIn(node, 'driver')
+  const driver = expandVariables(context, textIn(node, 'driver') ?? '')
   if (driver === 'bridge' || driver === 'default') {
     const { on } = context.propose({
       key: 'driver',
@@ -17,7 +17,7 @@ export function adaptNetwork(context: RuleContext, name: string): void {
       switchable: false,
     })
     if (on) setKey(node, 'driver', plainScalar('overlay'))
-  } else if (driver !== null && ['macvlan', 'ipvlan', 'host', 'none'].includes(driver)) {
+  } else if (['macvlan', 'ipvlan', 'host', 'none'].includes(driver)) {
     const { on } = context.propose({
       key: 'driver',
       effect: 'refused',

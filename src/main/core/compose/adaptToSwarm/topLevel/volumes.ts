@@ -13,7 +13,9 @@ export function adaptVolume(context: RuleContext, name: string): void {
   const folder = boundFolder(context)
   if (folder === null && ['driver', 'driver_opts', 'external'].some((key) => hasKey(node, key))) {
     const isLocal =
-      textIn(node, 'driver') === 'local' && !hasKey(node, 'driver_opts') && !hasKey(node, 'external')
+      expandVariables(context, textIn(node, 'driver') ?? '') === 'local' &&
+      !hasKey(node, 'driver_opts') &&
+      !hasKey(node, 'external')
     if (isLocal) stack.localVolumes.add(name)
     return
   }
