@@ -47,6 +47,8 @@ export const deployNewest = describeAction(
         message: 'Remove the credentials from the URL, and save them as Git credentials instead.',
       })
       .optional(),
+    /** Resolves all conflicts between the commit and the edits that were made in Swarmdeck. */
+    onConflict: z.enum(['keepEdits', 'useRepository']).optional(),
     acceptDataLoss,
     acceptOutage,
   }),

@@ -10,6 +10,8 @@ import {
   adaptChoices,
   composeProblem,
   gitLocation,
+  mergeChoices,
+  mergeConflict,
   planItem,
   resolveImage,
   serviceDrift,
@@ -189,14 +191,19 @@ export const stacksContract = {
   /**
    * Returns the stack files from the latest commit or template version, with local edits reapplied. Secrets
    * and configs with changed content get a new name. Set `from` to read a different repository, branch or
-   * path. The stack tracks that location once the files are deployed.
+   * path. The stack tracks that location once the files are deployed. A conflict that `choices` does not resolve
+   * keeps the local edit.
    * Throws AppError `compose.invalid` if the stack came from a template and its saved variables are
    * lost. Can also fail with `input.invalid` or a `git.*` error.
    */
-  newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {
-    needs: ({ from }) => ({ sources: toSources('repository', from?.url) }),
-    stacks: scopedByField('stack'),
-  }),
+  newestFiles: command(
+    onStack.extend({ from: gitLocation.optional(), choices: mergeChoices.optional() }),
+    z.object({ source: stackSource, conflicts: z.array(mergeConflict) }),
+    {
+      needs: ({ from }) => ({ sources: toSources('repository', from?.url) }),
+      stacks: scopedByField('stack'),
+    },
+  ),
   /**
    * Lists removed stacks that Swarmdeck had deployed, most recent first. Each entry includes the stack's last
    * revision.

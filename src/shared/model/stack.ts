@@ -120,6 +120,24 @@ export const stackSource = z.object({
 export type StackSource = z.infer<typeof stackSource>
 export type StackSourceInput = z.input<typeof stackSource>
 
+/** A key that was changed both in Swarmdeck (`ours`) and in the repository or template (`theirs`). */
+export const mergeConflict = z.object({
+  /** Changes if either value changes, so that a choice never applies to values that the user has not seen. */
+  id: z.string(),
+  file: z.string(),
+  /** A YAML path, a variable's name or a line number. Empty if the whole file conflicts. */
+  key: z.string(),
+  /** Secrets are masked. Null if that side deleted the key. */
+  ours: z.string().nullable(),
+  theirs: z.string().nullable(),
+})
+export type MergeConflict = z.infer<typeof mergeConflict>
+
+const mergeSide = z.enum(['ours', 'theirs'])
+/** The side to use for all conflicts, or for each conflict by its ID. */
+export const mergeChoices = z.union([mergeSide, z.record(z.string().max(64), mergeSide)])
+export type MergeChoices = z.infer<typeof mergeChoices>
+
 /** A range in a file. Lines and columns are 1-based, and the end is exclusive. */
 export const composeLocation = z.object({
   file: z.string(),

@@ -6,9 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { contextFromFolder } from '../../features/images/buildContext.ts'
 import { withClone } from './cloneRepository.ts'
-import { createGitRunner } from './runGit.ts'
 import { validateGitAddress, parseRepositoryUrl } from './gitAddress.ts'
-import { mergeFiles } from '../../features/stacks/files/fetchNewestFiles.ts'
 import { readStackFolder } from '../../features/stacks/files/readStackFolder.ts'
 
 const { signal } = new AbortController()
@@ -87,11 +85,6 @@ test('a build gets symbolic links and executable bits from the index, also in su
     'lib/run.sh': { mode: 0o755, content: { size: '#!/bin/sh\n'.length } },
     'lib/start.sh': { content: { kind: 'link', target: 'run.sh' } },
   })
-})
-
-test('a file that was deployed with CRLF keeps its edits and is converted to LF', async () => {
-  const [ours, base, theirs] = [{ text: 'A\r\nb\r\nc\r\n' }, { text: 'a\nb\nc\n' }, { text: 'a\nb\nC\n' }]
-  expect(await mergeFiles(ours, base, theirs, home, createGitRunner(home, { env }, signal))).toBe('A\nb\nC\n')
 })
 
 test('a path with a drive letter counts as a local repository only on Windows', () => {

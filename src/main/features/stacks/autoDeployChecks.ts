@@ -9,7 +9,7 @@ import { type FieldDigests } from '../services/index.ts'
 import type { PendingPlan, DesiredService } from './pendingPlans.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
-type BlockReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBack'
+type BlockReason = 'variableUnset' | 'majorVersion' | 'rolledBack'
 
 const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
 const LOOKUP_HINT =

@@ -2,9 +2,9 @@
 // replicas, so that deploys finish immediately.
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
+import { testStack } from '../../../testing/stacks/testStack.ts'
 import { TestRepository } from '../../../testing/stacks/repositoryFixture.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
@@ -31,20 +31,7 @@ afterEach(() => repository.remove())
 const compose = (image: string, more = ''): string =>
   `services:\n  main:\n    image: ${image}\n    deploy: { replicas: 0 }\n${more}`
 
-async function run(input: ActionInput, ruleId?: string): Promise<Operation> {
-  const context = { ...app.context, caller: { ...app.context.caller, ...(ruleId && { ruleId }) } }
-  const { id } = await app.handlers.actions.run({ connectionId, action: action.parse(input) }, context)
-  const stop = new AbortController()
-  try {
-    for await (const _ of app.handlers.actions.watch(undefined, { ...context, signal: stop.signal })) {
-      const operation = await app.handlers.actions.get({ operationId: id }, context)
-      if (operation.state !== 'running') return operation
-    }
-  } finally {
-    stop.abort()
-  }
-  throw new Error('The stream of operations ended.')
-}
+const run = (input: ActionInput, ruleId?: string) => testStack(app, connectionId, stack).run(input, ruleId)
 const runRule = () => run({ kind: 'stack.deployNewest', stack }, 'rule')
 
 async function deployFirst(files: Record<string, string>, edit = (source: StackSource) => source) {
@@ -148,6 +135,41 @@ it('does not deploy rewritten history if edits made in Swarmdeck would be lost',
   await deployFirst({ 'shop/compose.yml': compose('web:1') }, withLocalEdit)
   repository.squash('Squash')
   await expect(runRule()).rejects.toMatchObject({ details: { reason: 'editsUnknown' } })
+})
+
+it('keeps edits next to the lines that a commit changes, and holds back a conflict until it is resolved', async () => {
+  const file = (image: string, signups: string, theme: string): string =>
+    compose(image, `    environment:\n      SIGNUPS: "${signups}"\n      THEME: ${theme}\n`)
+  const withVolume = (text: string): string =>
+    `${text.replace('    deploy', '    volumes: [files:/data]\n    deploy')}volumes: { files: {} }\n`
+  const { savedText } = testStack(app, connectionId, stack)
+  await deployFirst({ 'shop/compose.yml': file('web:1', 'true', 'light') }, (source) => ({
+    ...source,
+    files: [{ path: 'compose.yml', text: withVolume(file('web:1', 'false', 'light')), encoding: 'utf8' }],
+  }))
+  repository.commit('Update', { 'shop/compose.yml': file('web:2', 'true', 'dark') })
+  await runRule()
+  expect(await savedText()).toBe(withVolume(file('web:2', 'false', 'dark')))
+
+  repository.commit('Invite', { 'shop/compose.yml': file('web:2', 'invite', 'blue') })
+  const conflict = {
+    file: 'compose.yml',
+    key: 'services.main.environment.SIGNUPS',
+    ours: 'false',
+    theirs: 'invite',
+  }
+  for (const attempt of [runRule, () => run({ kind: 'stack.deployNewest', stack })])
+    await expect(attempt()).rejects.toMatchObject({
+      code: 'stack.blocked',
+      details: { reason: 'conflict', conflicts: [conflict] },
+    })
+  const { conflicts } = await app.handlers.stacks.newestFiles({ connectionId, stack }, app.context)
+  expect(conflicts).toMatchObject([conflict])
+  const { log } = await run({ kind: 'stack.deployNewest', stack, onConflict: 'keepEdits' })
+  expect(log.map(({ text }) => text)).toContain(`Kept the conflicting edit to ${conflict.key} in compose.yml`)
+  repository.commit('Theme', { 'shop/compose.yml': file('web:2', 'invite', 'red') })
+  await runRule()
+  expect(await savedText()).toBe(withVolume(file('web:2', 'false', 'red')))
 })
 
 it('follows a moved file, and keeps variables, secrets and edits', async () => {

@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
-import type { StackPlan } from '../../../shared/model/stack.ts'
+import type { MergeConflict, StackPlan } from '../../../shared/model/stack.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,6 +12,8 @@ import { checkUnattendedPlan, deployBlockedError } from './autoDeployChecks.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 
 type DeployNewestAction = ActionOf<'stack.deployNewest'>
+
+const SIDES = { keepEdits: 'ours', useRepository: 'theirs' } as const
 
 /**
  * Throws AppError `stack.blocked` if the deploy would remove a service or needs manual review.
@@ -30,18 +32,14 @@ export async function deployNewest(
   const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
   const history = stacks.revisions.list(swarmId, stack)
   const lastRevision = history[0] ?? getLastGitRevision(history, stack)
-  const { source, dropsEdits } = await readNewestFiles(
+  const choices = action.onConflict && SIDES[action.onConflict]
+  const { source, conflicts, isBaseMissing } = await readNewestFiles(
     history,
-    { ...request, from: action.from },
-    stacks.git,
+    { ...request, from: action.from, choices },
+    stacks,
     signal,
   )
-  if (isUnattended && dropsEdits)
-    throw deployBlockedError(
-      stack,
-      'editsUnknown',
-      `the stack’s files were edited in Swarmdeck. The edits cannot be merged, because the repository no longer has the deployed commit.`,
-    )
+  if (conflicts.length > 0 && choices === undefined) throw conflictError(stack, conflicts, isBaseMissing)
   // Cloning can take minutes, so the cluster state is read again.
   const state = await tools.clusterState(signal)
   const pendingPlan = await planNewest(
@@ -73,7 +71,29 @@ export async function deployNewest(
     if (!(error instanceof AppError) || error.details?.['majorVersion'] === undefined) throw error
     throw deployBlockedError(stack, 'majorVersion', error.message, error.hint)
   })
-  return { ...accepted, warnings: [...accepted.warnings, ...describeRevertedDrift(pendingPlan.plan)] }
+  const resolved = conflicts.map(
+    (each) => `${choices === 'ours' ? 'Kept' : 'Replaced'} the conflicting edit to ${describeConflict(each)}`,
+  )
+  return {
+    ...accepted,
+    warnings: [...accepted.warnings, ...resolved, ...describeRevertedDrift(pendingPlan.plan)],
+  }
+}
+
+const describeConflict = ({ file, key }: MergeConflict): string => (key === '' ? file : `${key} in ${file}`)
+
+function conflictError(stack: string, conflicts: readonly MergeConflict[], isBaseMissing: boolean): AppError {
+  const subject = formatList(conflicts.map(describeConflict), 5)
+  const explanation = isBaseMissing
+    ? `the edits that were made to ${subject} in Swarmdeck cannot be merged, because the repository no longer has the deployed commit.`
+    : `${subject} changed both in Swarmdeck and in the repository.`
+  return new AppError('stack.blocked', `The newest commit of ${stack} was not deployed: ${explanation}`, {
+    hint: 'Open the plan and choose which version to use. In a script, set “onConflict” to “keepEdits” or “useRepository”.',
+    details: {
+      reason: isBaseMissing ? 'editsUnknown' : 'conflict',
+      conflicts: conflicts.map(({ file, key, ours, theirs }) => ({ file, key, ours, theirs })),
+    },
+  })
 }
 
 const stackRemovedError = (stack: string): AppError =>
@@ -118,7 +138,11 @@ export async function deployNewestPreview(
     intro: `Swarmdeck will plan the changes and deploy the newest files from ${git.ref === '' ? 'the default branch' : git.ref}.`,
     consequences: [
       consequence('ok', 'Only services that changed will be updated.', ''),
-      consequence('idle', 'Nothing will be deployed if the files have errors or would remove a service.', ''),
+      consequence(
+        'idle',
+        'Nothing will be deployed if the files have errors, conflict with your edits or would remove a service.',
+        '',
+      ),
     ],
     commands: [],
     confirm: `Deploy ${stack}`,

@@ -7,6 +7,7 @@ import { renderForDiff } from '../../core/compose/export/renderForDiff.ts'
 import { checkInWorker, loadInWorker } from '../../core/compose/loadInWorker.ts'
 import { stackRequests } from '../../core/compose/buildDeployRequests.ts'
 import { loadStackRequests, compareRequests } from './compareRevisions.ts'
+import type { MergedSource } from './files/mergeStackFiles.ts'
 import { findStackDrift } from './stackDrift.ts'
 import { maskItems, findSecretValues, maskText } from './maskVariables.ts'
 import { readLiveSwarm } from './readLiveSwarm.ts'
@@ -21,7 +22,7 @@ import type { BranchChanges } from './branchChanges.ts'
 import {
   getTrackedLocation,
   getLastGitRevision,
-  readNewestSource,
+  readNewestFiles,
   renameChangedObjects,
 } from './planLatestCommit.ts'
 import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
@@ -175,24 +176,28 @@ export function stackPlanHandlers({
     newestFiles: async (request, { signal }) => {
       const context = await getPlanContext(request.connectionId, signal)
       const deployedSource = await getLastDeployedSource(request.connectionId, request.stack, signal)
-      if (deployedSource?.template === undefined)
-        return { source: await readNewestSource(context, request, signal) }
+      const finish = async ({ source, conflicts }: MergedSource) => ({
+        source: await renameChangedObjects(context, request, source, signal),
+        conflicts,
+      })
+      if (deployedSource?.template === undefined) {
+        const history = stacks.revisions.list(context.state.info?.swarmId ?? '', request.stack)
+        return finish(await readNewestFiles(history, request, stacks, signal))
+      }
       const { template } = deployedSource
       const inherited = withInheritedVariables(deployedSource, stacks)
       // Fail if the saved variables were lost. Otherwise, the template would generate a new password that the
       // existing database does not accept.
       if (inherited.lost !== null && inherited.lost.revision !== null)
         assertNoLostVariables(inherited.lost, new Set(inherited.lost.names), { variables: [] })
-      const source = await upgradeTemplate(
+      const upgraded = await upgradeTemplate(
         await library.find(template),
         { ...deployedSource, template },
         request.stack,
-        inherited.source.env,
         await library.readTarget(request.connectionId, request.stack, template.answers.domain, signal),
-        stacks.git,
-        signal,
+        { choices: request.choices, variables: inherited.source.env, git: stacks.git, signal },
       )
-      return { source: await renameChangedObjects(context, request, source, signal) }
+      return finish(upgraded)
     },
     removed: async ({ connectionId }, { signal }) => {
       const { info, services, networks } = await clusters.get(connectionId).feed.synced(signal)

@@ -10,7 +10,7 @@ import { PendingPlans } from './pendingPlans.ts'
 import { revisionTable } from './revisionTable.ts'
 import { createFingerprintStore, createVariableStore } from './stackTools.ts'
 import { openDatabase } from '../../core/store/database.ts'
-import { readNewestSource } from './planLatestCommit.ts'
+import { readNewestFiles, renameChangedObjects } from './planLatestCommit.ts'
 
 const cleanups: Array<() => unknown> = []
 afterEach(async () => {
@@ -90,7 +90,10 @@ it('a renamed config keeps its name until its content changes', async () => {
   }
   const newest = async () => {
     const { signal } = new AbortController()
-    const source = await readNewestSource(context, { connectionId: 'c', stack: 'shop' }, signal)
+    const request = { connectionId: 'c', stack: 'shop' }
+    const history = context.stacks.revisions.list(context.state.info?.swarmId ?? '', request.stack)
+    const merged = await readNewestFiles(history, request, context.stacks, signal)
+    const source = await renameChangedObjects(context, request, merged.source, signal)
     return [source.files.map(({ text }) => text), source.git?.commit]
   }
 

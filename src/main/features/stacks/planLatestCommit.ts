@@ -5,16 +5,17 @@ import {
   lastReadFromGit,
   type GitLocation,
   type GitOrigin,
+  type MergeChoices,
   type StackSource,
 } from '../../../shared/model/stack.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { withInheritedVariables } from './inheritedVariables.ts'
-import type { GitDeps } from '../../core/git/runGit.ts'
 import { fetchNewestFiles, type NewestFiles } from './files/fetchNewestFiles.ts'
 import { readRepository } from './files/readRepository.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { planSource, type PlanRequest, type PlanContext } from './planFromFiles.ts'
 import type { StoredRevision } from './revisionTable.ts'
+import type { StackTools } from './stackTools.ts'
 
 /** True if the stack has any services. Automatic deploys check this to avoid recreating a removed stack. */
 export const hasStackServices = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
@@ -40,6 +41,7 @@ interface NewestRequest {
   readonly stack: string
   /** Overrides the stack's repository URL, branch or path. */
   readonly from?: { readonly [Key in keyof GitLocation]?: string | undefined } | undefined
+  readonly choices?: MergeChoices | undefined
 }
 
 /**
@@ -63,7 +65,7 @@ export function getTrackedLocation(
 export async function readNewestFiles(
   history: readonly StoredRevision[],
   request: NewestRequest,
-  deps: GitDeps,
+  stacks: Pick<StackTools, 'git' | 'variables'>,
   signal: AbortSignal,
 ): Promise<NewestFiles> {
   const location = getTrackedLocation(history, request)
@@ -71,22 +73,17 @@ export async function readNewestFiles(
   const { git } = document.source
   if (git === undefined) {
     // This is the stack's first deploy from Git, so carry over only the previous revision's variables.
-    const { source } = await readRepository(location, deps, signal)
-    return { source: { ...source, variablesOf: revision.id }, dropsEdits: false }
+    const { source } = await readRepository(location, stacks.git, signal)
+    return { source: { ...source, variablesOf: revision.id }, conflicts: [], isBaseMissing: false }
   }
   const deployedSource = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
-  return fetchNewestFiles(deployedSource, location, deps, signal)
-}
-
-export async function readNewestSource(
-  context: PlanContext,
-  request: NewestRequest,
-  signal: AbortSignal,
-): Promise<StackSource> {
-  const { stacks, state } = context
-  const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
-  const { source } = await readNewestFiles(history, request, stacks.git, signal)
-  return renameChangedObjects(context, request, source, signal)
+  const variables = stacks.variables.get(revision.id, document.variables) ?? {}
+  return fetchNewestFiles(deployedSource, location, {
+    choices: request.choices,
+    variables,
+    git: stacks.git,
+    signal,
+  })
 }
 
 /** Renames secrets and configs whose content has changed, because Docker cannot update them. */
@@ -121,7 +118,10 @@ export async function planNewest(
   signal: AbortSignal,
 ): Promise<PendingPlan> {
   const { stacks, state } = context
-  const [lastRevision] = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const [lastRevision] = history
+  // Revisions from an edit, a rollback or a rotation have no plan.
+  const lastPlan = history.find(({ document }) => document.plan !== null)?.document.plan
   const resolved = withInheritedVariables(
     await renameChangedObjects(context, request, request.source, signal),
     stacks,
@@ -129,7 +129,7 @@ export async function planNewest(
   const createPlan = (prune: boolean): Promise<PendingPlan> =>
     planSource(
       context,
-      { ...request, ...resolved, prune, resolveImage: lastRevision?.document.plan?.resolveImage ?? 'always' },
+      { ...request, ...resolved, prune, resolveImage: lastPlan?.resolveImage ?? 'always' },
       signal,
     )
   const pending = await createPlan(true)

@@ -6,6 +6,7 @@ import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { deployByCli, removeStack } from '../../../testing/lab/labStack.ts'
+import { testStack } from '../../../testing/stacks/testStack.ts'
 
 const docker = (...args: string[]): string => dockerOn(1, ...args)
 const stack = 'labst'
@@ -490,6 +491,38 @@ networks:
       await lab.app.handlers.registries.logOut({ server }, lab.context)
     }
   })
+
+  it('keeps the saved file true through rollbacks and rotations', async () => {
+    const saved = testStack(lab.app, lab.connectionId, stack)
+    const changes = async () => (await saved.redeploy()).filter((each) => !each.startsWith('plan.'))
+    await deploy(stackFile({ replicas: 1 }))
+    const original = await saved.savedText()
+    const setImage = (name: string, image: string) =>
+      lab.runToEnd({
+        kind: 'service.image',
+        service: `${stack}_${name}`,
+        image: `registry.lab:5000/${image}`,
+        stackFile: true,
+      })
+    expect((await setImage('web', 'crash:1.0')).state).toBe('rolledBack')
+    await expect.poll(saved.savedText).toBe(original)
+    expect(await changes()).toEqual([])
+
+    await setImage('web', 'web:2.0')
+    expect(await saved.savedText()).toContain('web:2.0')
+    expect(await changes()).toEqual([])
+    await lab.runToEnd({ kind: 'service.rollback', service: `${stack}_web` })
+    expect([await saved.savedText(), await changes()]).toEqual([original, []])
+
+    const data = { from: 'text', text: 'new' } as const
+    await lab.runToEnd({ kind: 'secret.rotate', secret: `${stack}_key`, data })
+    await lab.runToEnd({ kind: 'config.rotate', config: `${stack}_motd`, data })
+    expect(await saved.savedText()).toMatch(/name: labst_key_v2[^]*name: labst_motd_v2/)
+    expect(await changes()).toEqual([])
+    await clean()
+    docker('secret', 'rm', `${stack}_key_v2`)
+    docker('config', 'rm', `${stack}_motd_v2`)
+  }, 400_000)
 })
 
 /** Fills in the default values that the API's input schema would normally add. */

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
-import { demoStack } from '../../../testing/stacks/demoStack.ts'
+import { testStack } from '../../../testing/stacks/testStack.ts'
 import { TestRepository } from '../../../testing/stacks/repositoryFixture.ts'
 
 beforeAll(startFastClock)
@@ -11,7 +11,7 @@ let app: TestApp
 let connectionId: string
 let stack: string
 let service: string
-let shop: ReturnType<typeof demoStack>
+let shop: ReturnType<typeof testStack>
 let stackCount = 0
 
 beforeAll(async () => {
@@ -23,7 +23,7 @@ afterAll(() => app.close())
 beforeEach(() => {
   stack = `shop${(stackCount += 1)}`
   service = `${stack}_web`
-  shop = demoStack(app, connectionId, stack)
+  shop = testStack(app, connectionId, stack)
 })
 
 const compose = (web = 'web:1', api = 'api:1', onFailure = 'pause'): string => `services:

@@ -8,7 +8,7 @@ import type { GitLocation, GitOrigin, StackSource } from '../../../../shared/mod
 import { relativePosixPath } from '../../../core/platform/paths.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
 import { getHeadCommit, listRefs } from '../../../core/git/queryGit.ts'
-import type { Git, GitDeps } from '../../../core/git/runGit.ts'
+import type { GitDeps } from '../../../core/git/runGit.ts'
 import { resolveLinks } from '../../../core/git/gitIndex.ts'
 import { readStackFolder } from './readStackFolder.ts'
 
@@ -22,17 +22,16 @@ export interface RepositoryStack {
 }
 
 /**
- * Clones the repository, passes the stack's files to the `use` callback, and then deletes the clone.
+ * Clones the repository, reads the stack's files, and then deletes the clone.
  * Throws a `git.*` error if cloning fails, and `input.invalid` if there is no stack at the given path.
  */
-export function withRepositoryStack<T>(
+export function readRepository(
   { url, ref, path }: GitLocation,
   deps: GitDeps,
   signal: AbortSignal,
-  use: (stack: RepositoryStack, root: string, git: Git) => T | Promise<T>,
-): Promise<T> {
+): Promise<RepositoryStack> {
   const readAt = new Date().toISOString()
-  return withClone({ url, ref, path }, deps, signal, async (target, root, git, index) => {
+  return withClone({ url, ref, path }, deps, signal, async (target, root, _, index) => {
     const files = await readStackFolder(target, signal, root, index)
     const commit = await getHeadCommit(root, deps, signal)
     const folder = (await stat(target)).isFile() ? dirname(target) : target
@@ -49,15 +48,9 @@ export function withRepositoryStack<T>(
       composeDigest: digestComposeFiles(files),
     }
     const paths = resolved.flatMap((each) => (each === null ? [] : relativePosixPath(root, each)))
-    return use({ source: { ...files, git: origin }, commit, paths }, root, git)
+    return { source: { ...files, git: origin }, commit, paths }
   })
 }
-
-export const readRepository = (
-  location: GitLocation,
-  deps: GitDeps,
-  signal: AbortSignal,
-): Promise<RepositoryStack> => withRepositoryStack(location, deps, signal, (stack) => stack)
 
 /**
  * Returns null if the commit no longer exists, such as after a force push. Throws a `git.*` error if the

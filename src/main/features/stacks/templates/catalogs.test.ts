@@ -308,7 +308,7 @@ it('offers a newer template version, keeping passwords and manual edits', async 
   const created = await make(url, 'notes', { port: 20_080 })
   const files = created.files.map((file) => ({
     ...file,
-    text: file.text.replace('    volumes:', '    hostname: own\n    volumes:'),
+    text: file.text.replace(/image: .*\n/, '$&    hostname: own\n'),
   }))
   const plan = await app.handlers.stacks.plan(
     { connectionId, stack: 'new', source: { ...created, files }, prune: false, resolveImage: 'never' },

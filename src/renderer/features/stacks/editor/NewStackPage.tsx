@@ -238,8 +238,7 @@ function FromGit({ onStart }: { readonly onStart: StartHandler }) {
       title="From Git"
       submitLabel="Read repository"
       initial={{ url: getParam('url'), ref: getParam('ref'), path: getParam('path') }}
-      readFiles={(location) => client.stacks.readGit(location)}
-      onRead={(source, location) => onStart(source, suggestGitName(location))}
+      onSubmit={async (location) => onStart(await client.stacks.readGit(location), suggestGitName(location))}
     />
   )
 }
@@ -248,15 +247,13 @@ interface RepositoryFormProps {
   readonly title: string
   readonly submitLabel: string
   readonly initial: GitLocation
-  readonly readFiles: (location: GitLocation) => Promise<StackSource>
-  readonly onRead: (source: StackSource, location: GitLocation) => void
+  readonly onSubmit: (location: GitLocation) => Promise<void>
   readonly children?: ReactNode
 }
 
 export function RepositoryForm(props: RepositoryFormProps) {
-  const { title, submitLabel, initial, onRead, children } = props
+  const { title, submitLabel, initial, onSubmit: read, children } = props
   const form = useFormState({ initial, validate: (values) => validIf(values.url.trim() !== '', values) })
-  const read = async (location: GitLocation) => onRead(await props.readFiles(location), location)
   return (
     <SourcePanel
       title={title}

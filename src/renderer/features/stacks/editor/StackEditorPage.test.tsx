@@ -162,13 +162,34 @@ describe('an existing stack', () => {
     const answers = {
       ...deployed,
       'stacks.plan': () => plan(),
-      'stacks.newestFiles': () => ({ source: newest }),
+      'stacks.newestFiles': () => ({ source: newest, conflicts: [] }),
     }
     const view = renderEditor('/c/c1/stacks/shop/edit?step=plan&files=newest', answers)
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
     expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: newest }])
     await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
     expect(readDraft(key)?.source.files[0]?.text).toContain('mine')
+  })
+
+  it('plans the latest files only after each conflict is resolved', async () => {
+    const conflict = { id: 'a', file: 'compose.yml', key: 'services.a.image', ours: 'mine', theirs: null }
+    const merged = source('services: {}')
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=plan&files=newest', {
+      ...deployed,
+      'stacks.plan': () => plan(),
+      'stacks.newestFiles': ({ choices }) => ({
+        source: choices === undefined ? source('services: {a: {image: mine}}') : merged,
+        conflicts: [conflict],
+      }),
+    })
+    expect(await screen.findByRole('button', { name: 'Show plan' })).toBeDisabled()
+    await userEvent.click(
+      screen.getByRole('radio', { name: 'Use the repository’s version', description: 'Removed' }),
+    )
+    await userEvent.click(screen.getByRole('button', { name: 'Show plan' }))
+    expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
+    expect(view.inputsOf('stacks.newestFiles').at(-1)).toMatchObject({ choices: { a: 'theirs' } })
+    expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: merged }])
   })
 
   it('asks for another Git path if the latest files cannot be read, and plans with the new path', async () => {
@@ -180,7 +201,7 @@ describe('an existing stack', () => {
       'stacks.plan': () => plan(),
       'stacks.newestFiles': ({ from }) => {
         if (from === undefined) throw new AppError('input.invalid', 'There is no old in /srv/shop.')
-        return { source: moved }
+        return { source: moved, conflicts: [] }
       },
     })
     const path = await screen.findByRole('textbox', { name: 'Path in the repository' })

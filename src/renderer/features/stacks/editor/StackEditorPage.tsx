@@ -1,14 +1,15 @@
 // The page for editing, planning and deploying a stack's files. Lazy-loaded because it includes the code editor.
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useEffect, useMemo } from 'react'
+import { useEffect, useMemo, useState } from 'react'
 import { useNavigate, useParams, useSearchParams } from 'react-router'
-import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { GitLocation, StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../../api/clusterHooks.ts'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
-import { DetailPage } from '../../../ui/DetailPage.tsx'
+import { DetailBody, DetailPage } from '../../../ui/DetailPage.tsx'
 import { useGitOrigin } from '../GitAutoDeployControls.tsx'
+import { MergeConflictsForm, type ConflictChoices } from './MergeConflictsForm.tsx'
 import { NewStackPage, RepositoryForm } from './NewStackPage.tsx'
 import { draftKey, isDeployed, isDirty } from './stackDraft.ts'
 import { StackEditorSteps } from './StackEditorSteps.tsx'
@@ -86,9 +87,10 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   )
   const currentDraft = isDraftDeployed ? null : (draft ?? initialDraft)
   const wantsNewest = search.get('files') === 'newest'
+  const [merge, setMerge] = useState<{ from?: GitLocation; choices?: ConflictChoices }>({})
   const latestFilesQuery = useQuery({
-    queryKey: ['c', connectionId, 'newestFiles', stack],
-    queryFn: ({ signal }) => client.stacks.newestFiles({ connectionId, stack }, { signal }),
+    queryKey: ['c', connectionId, 'newestFiles', stack, merge],
+    queryFn: ({ signal }) => client.stacks.newestFiles({ connectionId, stack, ...merge }, { signal }),
     enabled: wantsNewest,
     staleTime: 0,
     gcTime: 0,
@@ -100,11 +102,15 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const replaceFiles = (source: StackSource) => {
     if (draft !== null && !isDraftDeployed && isDirty(draft)) discard(address.editStack(connectionId, stack))
     setDraft({ name: stack, source, begun: '' })
+    setMerge({})
     search.delete('files')
     setSearch(search, { replace: true })
   }
+  const conflicts = (wantsNewest && latestFilesQuery.data?.conflicts) || []
+  const hasConflicts = conflicts.some(({ id }) => merge.choices?.[id] === undefined)
   useEffect(() => {
-    if (wantsNewest && latestFilesQuery.data !== undefined) replaceFiles(latestFilesQuery.data.source)
+    if (wantsNewest && latestFilesQuery.data !== undefined && !hasConflicts)
+      replaceFiles(latestFilesQuery.data.source)
     // Run this effect only when newly fetched files arrive.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [latestFilesQuery.data])
@@ -117,21 +123,35 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     return (
       <DetailPage
         head={<DetailHeader crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />}
-        loading={wantsSource ? null : `Reading the ${wantsNewest ? 'latest ' : ''}files of ${stack}`}
+        loading={
+          wantsSource || hasConflicts ? null : `Reading the ${wantsNewest ? 'latest ' : ''}files of ${stack}`
+        }
         errorTitle={`The ${wantsNewest ? 'latest ' : ''}files of ${stack} could not be read.`}
         error={activeQuery.error}
         onRetry={() => void activeQuery.refetch()}
       >
+        {hasConflicts && (
+          <DetailBody>
+            <MergeConflictsForm
+              conflicts={conflicts}
+              origin={latestFilesQuery.data?.source.template === undefined ? 'repository' : 'template'}
+              onResolve={(choices) => setMerge({ ...merge, choices })}
+            />
+          </DetailBody>
+        )}
         {offersSource && (
           <div className={classes.beginnings}>
             <RepositoryForm
               title="Change the repository, branch or path"
               submitLabel="Show plan"
               initial={{ url: gitOrigin.url, ref: gitOrigin.ref, path: gitOrigin.path }}
-              readFiles={async (from) =>
-                (await client.stacks.newestFiles({ connectionId, stack, from })).source
-              }
-              onRead={replaceFiles}
+              onSubmit={async (from) => {
+                const latest = await client.stacks.newestFiles({ connectionId, stack, from })
+                if (latest.conflicts.length === 0) return replaceFiles(latest.source)
+                setMerge({ from })
+                search.set('files', 'newest')
+                setSearch(search, { replace: true })
+              }}
             >
               <p className={classes.quiet}>
                 The change takes effect when you deploy the plan. The stack keeps its variables, secrets and

@@ -1,10 +1,10 @@
-// A stack on the demo cluster, deployed and changed through the application's handlers.
+// Deploys and changes a stack through the application's handlers.
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import { stackSource, type StackPlan, type StackSourceInput } from '../../shared/model/stack.ts'
 import type { TestApp } from '../appFixture.ts'
 
-export function demoStack({ handlers, context }: TestApp, connectionId: string, stack: string) {
+export function testStack({ handlers, context }: TestApp, connectionId: string, stack: string) {
   const { actions, stacks } = handlers
   const ofStack = { connectionId, stack }
   const run = async (input: ActionInput | null, ruleId?: string): Promise<Operation> => {

@@ -1,0 +1,153 @@
+// Merges the edits that were made in Swarmdeck (ours) into newer files from Git or a template (theirs).
+import { createHash } from 'node:crypto'
+import { posix } from 'node:path'
+import type { MergeChoices, MergeConflict, StackFile, StackSource } from '../../../../shared/model/stack.ts'
+import { getPath, recordOf, textOf } from '../../../../shared/util/json.ts'
+import { YamlFile } from '../../../core/compose/adaptToSwarm/yamlFile.ts'
+import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import type { GitDeps } from '../../../core/git/runGit.ts'
+import { findSecretValues } from '../maskVariables.ts'
+import { redactDotEnv } from '../stripSecretsFromFiles.ts'
+import { maskConflictValue } from './maskConflictValue.ts'
+import type { ResolveConflict } from './mergeEntries.ts'
+import { mergeEnvFile } from './mergeEnvFile.ts'
+import { mergeLines } from './mergeLines.ts'
+import { mergeYaml } from './mergeYaml.ts'
+import { parseComposeRoot } from './referencedFiles.ts'
+
+export interface MergeOptions {
+  /** Unresolved conflicts keep the edit that was made in Swarmdeck. */
+  readonly choices?: MergeChoices | undefined
+  /** The variables of the last deploy. */
+  readonly variables: StackSource['env']
+  readonly git: GitDeps
+  readonly signal: AbortSignal
+}
+
+export interface MergedSource {
+  readonly source: StackSource
+  /** All conflicts, including those that `choices` resolves. */
+  readonly conflicts: MergeConflict[]
+}
+
+/** Returns a file as it was before the edits: undefined if it did not exist, or null if its content is unknown. */
+export type FindBase = (path: string) => StackFile | undefined | null
+
+const findFile = ({ files }: StackSource, path: string) => files.find((file) => file.path === path)
+const normalize = (text: string): string =>
+  text
+    .replace(/^\uFEFF/, '')
+    .replace(text.includes('\n') ? /\r\n/g : /\r/g, '\n')
+    .replace(/(?<=[^\n])$/, '\n')
+const isSame = (a?: StackFile | null, b?: StackFile | null): boolean =>
+  a && b ? normalize(a.text) === normalize(b.text) : a === b
+
+/** Returns `ours` with the merged files. */
+export async function mergeStackFiles(
+  findBase: FindBase,
+  ours: StackSource,
+  theirs: StackSource,
+  options: MergeOptions,
+): Promise<MergedSource> {
+  const { choices = {}, variables } = options
+  const secretValues = findSecretValues([{ ...ours, env: variables }, theirs])
+  const files: StackFile[] = []
+  const conflicts: MergeConflict[] = []
+  for (const path of new Set([...theirs.files, ...ours.files].map((file) => file.path))) {
+    const [mine, other] = [findFile(ours, path), findFile(theirs, path)]
+    // Secret files and unused files are not stored, so a missing file is not a deletion.
+    if (mine === undefined) {
+      if (other !== undefined) files.push(other)
+      continue
+    }
+    const found: MergeConflict[] = []
+    const resolve: ResolveConflict = (key, ...values) => {
+      if (isGeneratedEdit(key, mine, values[1])) return 'theirs'
+      const id = createHash('sha256')
+        .update(JSON.stringify([path, key, values]))
+        .digest('hex')
+        .slice(0, 16)
+      const [left = null, right = null] = values.map(
+        (value) => value && maskConflictValue(key, value, secretValues),
+      )
+      found.push({ id, file: path, key, ours: left, theirs: right })
+      return typeof choices === 'string' ? choices : (choices[id] ?? 'ours')
+    }
+    const original = findBase(path)
+    const base = original && path === '.env' ? redactLike(original, ours, variables) : original
+    const isCompose = ours.compose.includes(path) || theirs.compose.includes(path)
+    const forced = isCompose && other ? findIgnoredFiles(findBase, mine, other, theirs) : []
+    let merged: StackFile | undefined | null = null
+    if (isSame(mine, base) || isSame(mine, other)) merged = other
+    else if (other && base !== null && [base, mine, other].every((each) => each?.encoding !== 'base64')) {
+      const texts = [normalize(base?.text ?? ''), normalize(mine.text), normalize(other.text)] as const
+      let text: string | null = null
+      if (isSame(other, base) && forced.length === 0) text = texts[1]
+      else if (isCompose || /\.ya?ml$/i.test(path)) text = mergeYaml(texts, resolve, forced)
+      else if (/(?:^|[./])env(?:\.\w+)?$/.test(path)) text = mergeEnvFile(texts, resolve)
+      if (text === null) found.length = 0
+      // A line merge could combine two valid Compose files into one that means something else.
+      if (text === null && !(isCompose && texts.every((each) => new YamlFile(path, each).root !== null)))
+        text = await mergeLines(texts, resolve, options.git, options.signal)
+      if (text !== null) merged = { ...other, text: withLineEndings(text, other.text) }
+    } else if (isSame(other, base)) merged = mine
+    if (merged === null) merged = resolve('', formatFile(mine), formatFile(other)) === 'ours' ? mine : other
+    if (merged !== undefined) files.push(merged)
+    conflicts.push(...found)
+  }
+  return { source: { ...ours, files }, conflicts }
+}
+
+const formatFile = (file?: StackFile): string | null =>
+  file?.encoding === 'base64'
+    ? `Binary file (${Buffer.byteLength(file.text, 'base64')} bytes)`
+    : (file?.text ?? null)
+
+/** Restores the line endings, byte order mark and final newline of `model`. */
+function withLineEndings(text: string, model: string): string {
+  const ended = model.endsWith('\n') ? text : text.replace(/\n$/, '')
+  const mark = model.startsWith('\uFEFF') ? '\uFEFF' : ''
+  return mark + (model.includes('\r\n') ? ended.replaceAll('\n', '\r\n') : ended)
+}
+
+/**
+ * The stored `.env` has only the names of secrets. This removes the same values from the base, so that their
+ * removal does not count as an edit.
+ */
+function redactLike(base: StackFile, ours: StackSource, variables: StackSource['env']): StackFile {
+  const lines = findFile(ours, base.path)?.text.split('\n') ?? []
+  const names = new Set(lines.map((line) => line.replace(/^[\s#]*(?:export\s+)?/, '').trim()))
+  const committed = dotEnvOf({ ...ours, files: [base] })
+  const isRedacted = (name: string): boolean =>
+    name !== '' && names.has(name) && [undefined, committed.get(name)].includes(variables[name])
+  return redactDotEnv(base, committed, isRedacted)
+}
+
+/** Swarmdeck gives a secret or config a versioned name when its file changes. That name is not the user's edit. */
+function isGeneratedEdit(key: string, ours: StackFile, theirs: string | null): boolean {
+  const [, section, name = '', isName] = /^(secrets|configs)\.(.+?)(\.name)?$/.exec(key) ?? []
+  if (section === undefined || (isName === undefined && theirs !== null)) return false
+  const declaration = recordOf(getPath(parseComposeRoot(ours.text), section, name))
+  return 'file' in declaration && /v\d+$/.test(textOf(declaration['name']))
+}
+
+/**
+ * A rotation makes a secret or config external. If its file then changes in the repository, that change would have
+ * no effect. Returns the paths of such declarations.
+ */
+function findIgnoredFiles(
+  findBase: FindBase,
+  ours: StackFile,
+  theirs: StackFile,
+  source: StackSource,
+): string[] {
+  const [mine, other] = [parseComposeRoot(ours.text), parseComposeRoot(theirs.text)]
+  return ['secrets', 'configs'].flatMap((section) =>
+    Object.entries(recordOf(other[section])).flatMap(([key, declaration]) => {
+      const path = posix.normalize(textOf(getPath(declaration, 'file')))
+      const base = findBase(path)
+      const isChanged = base && base.text !== findFile(source, path)?.text
+      return isChanged && getPath(mine, section, key, 'external') ? [`${section}.${key}`] : []
+    }),
+  )
+}
