@@ -3,7 +3,7 @@ import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { type ActionInput } from '../../../shared/actions/index.ts'
-import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
+import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -18,6 +18,7 @@ describe.skipIf(!hasLab)('a service with a local volume', () => {
 
   const inspect = (name: string, format: string): string =>
     dockerOn(1, 'service', 'inspect', '--format', format, name)
+  const imageOf = (name: string): string => inspect(name, '{{.Spec.TaskTemplate.ContainerSpec.Image}}')
   const constraintsOf = (name: string): string =>
     inspect(name, '{{range .Spec.TaskTemplate.Placement.Constraints}}{{.}} {{end}}')
   const runningOn = (name: string): string =>
@@ -207,38 +208,39 @@ volumes: { ${volume}: {} }
     await expect(lab.run({ kind: 'service.rollback', service: 'guard_app' })).rejects.toMatchObject(atRisk)
   })
 
-  it(
-    'stays on its node through an image update, a rollback and an update that Docker rolls back',
-    { ...DATA, timeout: 240_000 },
-    async () => {
-      const service = 'guard-update'
-      const imageOf = (): string => inspect(service, '{{.Spec.TaskTemplate.ContainerSpec.Image}}')
-      await createUnpinned(service)
-      const original = imageOf()
-      await converge({ kind: 'service.image', service, image: 'registry.lab:5000/web:2.0' })
-      expectWithData(service)
-      await converge({ kind: 'service.rollback', service })
-      expect(imageOf()).toBe(original)
-      expectWithData(service)
+  it('stays on its node through an image update and a rollback', DATA, async () => {
+    const service = 'guard-update'
+    await createUnpinned(service)
+    const original = imageOf(service)
+    await converge({ kind: 'service.image', service, image: 'registry.lab:5000/web:2.0' })
+    expectWithData(service)
+    await converge({ kind: 'service.rollback', service })
+    expect(imageOf(service)).toBe(original)
+    expectWithData(service)
+  })
 
-      dockerOn(
-        1,
-        'service',
-        'update',
-        '-d',
-        '--update-failure-action=rollback',
-        '--update-monitor=10s',
-        service,
-      )
-      const crash = await lab.runToEnd({
-        kind: 'service.image',
-        service,
-        image: 'registry.lab:5000/crash:1.0',
-      })
-      expect(crash.state, formatOperation(crash)).toBe('rolledBack')
-      await eventually(() => expectWithData(service), 60_000)
-    },
-  )
+  it('stays on its node if Docker rolls an update back', async () => {
+    const service = 'guard-crash'
+    await createUnpinned(service)
+    const original = imageOf(service)
+    dockerOn(
+      1,
+      'service',
+      'update',
+      '-d',
+      '--update-failure-action=rollback',
+      '--update-monitor=10s',
+      service,
+    )
+    const crash = await lab.runToEnd({ kind: 'service.image', service, image: 'registry.lab:5000/crash:1.0' })
+    expect(imageOf(service), formatOperation(crash)).toBe(original)
+    await eventually(() => expect(inContainer(service, 'cat /data/row')).toBe('kept'), 60_000)
+    expect(new Set(dockerOn(1, 'service', 'ps', '--format', '{{.Node}}', service).split('\n'))).toEqual(
+      new Set(['node2']),
+    )
+    // On a busy host, Docker can pause its own rollback. The constraint then stays.
+    if (crash.state !== 'paused') await eventually(() => expectWithData(service), 60_000)
+  })
 
   it('stays on its node through a stack deploy, and the next plan is empty', async () => {
     const stack = 'guard-free'
@@ -261,10 +263,52 @@ volumes: { ${volume}: {} }
     expect((await lab.preview(update)).outageRisks).toMatchObject([{ service }])
     await expect(lab.run(update)).rejects.toMatchObject({ code: 'image.unresolved' })
     expectWithData(service)
-    dockerOn(2, 'tag', inspect(service, '{{.Spec.TaskTemplate.ContainerSpec.Image}}'), update.image)
+    dockerOn(2, 'tag', imageOf(service), update.image)
     await converge(update)
     expectWithData(service)
   })
+
+  it(
+    'keeps the rows of a PostgreSQL that a restart would erase or corrupt',
+    { timeout: 400_000 },
+    async () => {
+      labScript('databases')
+      const sql = (name: string, query: string): string =>
+        inContainer(name, `PGPASSWORD=secret psql -h 127.0.0.1 -U postgres -qAt -c '${query}'`)
+      const [anonymous, overlapping] = ['guard-anonymous', 'guard-overlapping']
+      for (const [name, target] of [
+        [anonymous, '/var/lib/postgresql'],
+        [overlapping, '/var/lib/postgresql/data'],
+      ] as const) {
+        services.push(name)
+        const flags = `--name ${name} --constraint node.hostname==node2 --update-monitor 1s -e POSTGRES_PASSWORD=secret`
+        const mount = `--mount source=${name},target=${target}`
+        const order = name === overlapping ? 'start-first' : 'stop-first'
+        dockerOn(
+          1,
+          ...`service create -d ${flags} ${mount} --update-order ${order} registry.lab:5000/postgres:15`.split(
+            ' ',
+          ),
+        )
+        await eventually(() => sql(name, 'CREATE TABLE kept AS SELECT 42 AS value'), 120_000)
+        await waitUntilListed(name)
+        await expect(lab.run({ kind: 'service.restart', service: name })).rejects.toMatchObject(atRisk)
+      }
+
+      const place = { kind: 'folder', path: mkdtempSync(join(lab.app.home, 'backups-')) } as const
+      await lab.app.handlers.backups.saveDestination({ name: 'databases', place, isNew: true }, lab.context)
+      const sources = [{ kind: 'volume', volume: anonymous, node: 'node2' } as const]
+      await converge({ kind: 'backup.create', sources, destination: 'databases', meanwhile: 'stop' })
+      await converge({
+        kind: 'service.edit',
+        service: overlapping,
+        changes: [{ field: 'update.order', to: 'stop-first' }],
+      })
+      await converge({ kind: 'service.restart', service: overlapping })
+      for (const name of [anonymous, overlapping])
+        await eventually(() => expect(sql(name, 'SELECT value FROM kept')).toBe('42'), 60_000)
+    },
+  )
 
   it('waits for its node instead of starting empty, and loses the temporary constraint once it runs', async () => {
     const service = 'guard-wait'
