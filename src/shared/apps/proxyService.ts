@@ -54,19 +54,24 @@ export const READ_TIMEOUT_ARGS = ['web', 'websecure'].map(
   (entryPoint) => `--entryPoints.${entryPoint}.transport.respondingTimeouts.readTimeout=30m`,
 )
 
+/** Keeps Traefik from dropping requests while tasks are replaced. */
+export const TASK_SWITCH_ARGS = [
+  // When Docker shuts down a task, it waits only 2 seconds before stopping the container. Refresh every
+  // second, so that Traefik stops routing to the task before then.
+  '--providers.swarm.refreshSeconds=1',
+  '--providers.providersThrottleDuration=0',
+  // Connections to a removed task hang instead of being refused. A short timeout lets Traefik try another
+  // task quickly.
+  '--serversTransport.forwardingTimeouts.dialTimeout=1s',
+]
+
 export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): string[] {
   return [
     '--global.checkNewVersion=false',
     '--providers.swarm.endpoint=unix:///var/run/docker.sock',
     '--providers.swarm.exposedByDefault=false',
     `--providers.swarm.network=${proxyNetwork.name}`,
-    // When Docker shuts down a task, it waits only 2 seconds before stopping the container. Refresh every
-    // second, so that Traefik stops routing to the task before then.
-    '--providers.swarm.refreshSeconds=1',
-    '--providers.providersThrottleDuration=0',
-    // Connections to a removed task hang instead of being refused. A short timeout lets Traefik try another
-    // task quickly.
-    '--serversTransport.forwardingTimeouts.dialTimeout=1s',
+    ...TASK_SWITCH_ARGS,
     ...(domain === '' ? [] : [`${defaultRule}=Host(\`{{ .Name }}.${domain}\`)`]),
     '--entryPoints.web.address=:80',
     '--entryPoints.websecure.address=:443',

@@ -139,6 +139,8 @@ export const traefikSettings = z.object({
   constraints: z.string(),
   entryPointNames: z.array(z.string()),
   ruleSyntax: z.enum(['v2', 'v3']),
+  /** Whether an entry point requests certificates for its routers. */
+  hasDefaultResolver: z.boolean(),
 })
 export type TraefikSettings = z.infer<typeof traefikSettings>
 

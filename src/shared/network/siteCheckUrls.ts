@@ -26,7 +26,11 @@ export interface SiteTarget {
 export const isCheckDisabled = ({ labels }: Labeled): boolean =>
   /^(?:false|off)$/i.test(labels[CHECK_LABEL]?.trim() ?? '')
 
-export const mayHaveSites = ({ labels }: Labeled): boolean =>
+export const mayHaveSites = ({
+  labels,
+  hasContainerRouters,
+}: Pick<Service, 'labels' | 'hasContainerRouters'>): boolean =>
+  hasContainerRouters === true ||
   Object.keys(labels).some((key) => key === CHECK_LABEL || key.startsWith('traefik.'))
 
 export function findSiteTargets(service: Labeled, proxy?: Labeled & ProxyPorts): SiteTarget[] {
@@ -50,7 +54,7 @@ export function findSiteTargets(service: Labeled, proxy?: Labeled & ProxyPorts):
   return [...targets.values()]
 }
 
-const hostAndPath = (url: string): string => url.replace(/^\w+:\/\/([^/:]+)(?::\d+)?/, '$1')
+export const hostAndPath = (url: string): string => url.replace(/^\w+:\/\/([^/:]+)(?::\d+)?/, '$1')
 const hostOf = (url: string): string => hostAndPath(url).replace(/\/.*/, '')
 
 function parseUrl(text: string): Omit<SiteTarget, 'router'> {

@@ -58,6 +58,7 @@ function readSettings(container: Json): TraefikSettings | null {
     network: options.get(`providers.${provider}.network`) ?? '',
     constraints: options.get(`providers.${provider}.constraints`) ?? '',
     entryPointNames: names.length > 0 ? [...new Set(names)] : ['http'],
+    hasDefaultResolver: keys.some((key) => key.endsWith('.http.tls.certresolver')),
     ruleSyntax: provider === 'docker' || options.get('core.defaultrulesyntax') === 'v2' ? 'v2' : 'v3',
   }
 }

@@ -96,8 +96,8 @@ export interface AcceptedAction {
   /** A final check that runs after the change has converged. If it throws, the operation fails with that error. */
   readonly verify?: (tools: StepTools, signal: AbortSignal) => Promise<void>
   /**
-   * Checks that the service's websites still respond after the change has converged. Multi-step actions omit
-   * this field and run the check as one of their steps.
+   * Checks that the service's websites still respond after the change has converged. Stack and app deploys
+   * omit this field and run the check themselves.
    */
   readonly siteGuard?: SiteGuard | undefined
   readonly onEnd?: (state: OperationState, detail: string) => void

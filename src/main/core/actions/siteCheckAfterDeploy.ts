@@ -13,11 +13,14 @@ export interface SiteVerdict {
 export const unverifiedSuffix = (verdict: SiteVerdict | null): string =>
   verdict?.isUnverified === true ? `. ${verdict.detail}` : ''
 
-/** Checks that the websites still work, and yields progress messages. Call after the deploy has converged. */
-export type SiteGuard = (signal: AbortSignal) => AsyncGenerator<string, SiteVerdict>
+/**
+ * Checks that the websites still work, and yields progress messages. Call after the deploy has converged.
+ * Returns null if there is no website to check.
+ */
+export type SiteGuard = (signal: AbortSignal) => AsyncGenerator<string, SiteVerdict | null>
 
 export interface GuardedDeploy {
-  /** IDs or names of the services whose sites are checked. */
+  /** IDs or names of the services in the deploy, including those that it creates. */
   readonly services: readonly string[]
   /** The IDs of the services that the deploy does not update. These services are never rolled back. */
   readonly unchanged?: readonly string[]
@@ -33,7 +36,7 @@ export async function* runSiteGuard<Update>(
   guard: SiteGuard,
   toUpdate: (detail: string) => Update,
   signal: AbortSignal,
-): AsyncGenerator<Update, SiteVerdict> {
+): AsyncGenerator<Update, SiteVerdict | null> {
   const messages = guard(signal)
   for (;;) {
     const next = await messages.next()
@@ -54,8 +57,14 @@ export async function* withSiteGuard<Status extends Pick<StepStatus, 'state' | '
     }
     const toUpdate = (detail: string): Status => ({ ...status, state: 'running', detail, log: [detail] })
     const verdict = yield* runSiteGuard(guard, toUpdate, signal)
-    yield verdict.state === 'converged'
-      ? { ...status, detail: status.detail + unverifiedSuffix(verdict), log: [verdict.detail, ...status.log] }
-      : { ...status, ...verdict, log: [verdict.detail] }
+    if (verdict === null) yield status
+    else
+      yield verdict.state === 'converged'
+        ? {
+            ...status,
+            detail: status.detail + unverifiedSuffix(verdict),
+            log: [verdict.detail, ...status.log],
+          }
+        : { ...status, ...verdict, log: [verdict.detail] }
   }
 }

@@ -5,6 +5,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { isTraefik, readProxySettings } from '../../../shared/apps/proxyService.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { ActionTools } from '../actions/actionTools.ts'
+import { parseGoDuration } from '../compose/load/units.ts'
 import type { Engine } from '../docker/engine.ts'
 import { execInContainer } from '../docker/containerExec.ts'
 import type { ClusterState } from '../state/clusterState.ts'
@@ -74,6 +75,34 @@ export async function findProxy(
     }
   }
   return null
+}
+
+const DEFAULT_REFRESH_MS = 15_000
+const DEFAULT_THROTTLE_MS = 2000
+
+/** Returns how long Traefik may take to apply a change to a service. Assumes the defaults if its settings cannot be read. */
+export async function readRefreshDelayMs(
+  getEngine: (signal: AbortSignal) => Promise<Engine>,
+  service: Service,
+  state: ProxyClusterState,
+  tools: FindTools,
+  signal: AbortSignal,
+): Promise<number> {
+  const options = await getEngine(signal)
+    .then((engine) => readService(engine, service.id, signal))
+    .then(({ Spec }) =>
+      readOptions(service, containerSpecSchema.parse(Spec.TaskTemplate.ContainerSpec), state, tools, signal),
+    )
+    .catch((): TraefikOptions => new Map())
+  const readMs = (name: RegExp): number | null => {
+    const [, text = ''] = [...options].find(([key]) => name.test(key)) ?? []
+    const nanoseconds = parseGoDuration(/^\d+$/.test(text) ? `${text}s` : text)
+    return nanoseconds === null ? null : nanoseconds / 1e6
+  }
+  return (
+    (readMs(/^providers\.(?:swarm\.|docker\.swarmMode)refreshSeconds$/i) || DEFAULT_REFRESH_MS) +
+    (readMs(/^providers\.providersThrottleDuration$/i) ?? DEFAULT_THROTTLE_MS)
+  )
 }
 
 /** A configuration file takes precedence over arguments, and arguments over environment variables. */

@@ -143,8 +143,9 @@ export async function deployApp(
       if (startResult.state === 'stopped' || startResult.state === 'superseded') return startResult
       ;({ finding: portProblem } = startResult)
       if (startResult.state === 'failed') throw withStageHint(startResult.error, plan)
-      if (siteGuard !== undefined) {
+      if (siteGuard !== undefined)
         siteVerdict = yield* runSiteGuard(siteGuard, (detail) => ({ detail, log: [detail] }), stopSignal)
+      if (siteVerdict !== null) {
         const { state, detail } = siteVerdict
         if (state === 'stopped') return { state }
         if (state !== 'converged')

@@ -7,6 +7,7 @@ import {
   maskForAudit,
 } from '../../../shared/actions/index.ts'
 import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
+import { proxyName } from '../../../shared/apps/proxyService.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
@@ -347,6 +348,10 @@ export class Operations {
 
 /** Returns the service that the action deploys in a single update, or null for other actions. */
 function findUpdatedService(action: Action): string | null {
-  if (action.kind === 'app.switch') return action.app
-  return action.kind === 'service.image' || action.kind === 'service.edit' ? action.service : null
+  const { kind } = action
+  if (kind === 'app.switch' || kind === 'app.settings' || kind === 'app.settle') return action.app
+  if (kind === 'service.image' || kind === 'service.edit' || kind === 'service.rollback')
+    return action.service
+  if (kind === 'service.create') return action.draft.name
+  return kind === 'app.proxy' ? proxyName : null
 }

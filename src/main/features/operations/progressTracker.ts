@@ -89,7 +89,7 @@ export class ProgressTracker {
     }
     try {
       let journaledState = ''
-      for await (const status of run(clusterAccess, signal)) {
+      for await (const status of withSiteGuard(run(clusterAccess, signal), accepted.siteGuard, signal)) {
         if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
         this.#update(id, connectionId, status)
         const currentState = [

@@ -37,7 +37,7 @@ export async function deployPlan(
 ): Promise<AcceptedAction> {
   const { plan } = pendingPlan
   if (plan.blocked) throw blockedError(pendingPlan)
-  const services = pendingPlan.services.flatMap((each) => each.live?.id ?? [])
+  const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
   const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
   const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
   const live = await readLiveSwarm(engine, signal)

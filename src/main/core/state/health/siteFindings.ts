@@ -26,7 +26,9 @@ export function siteFindings({
     describe: (first: MonitoredSite, names: string, count: number) => Omit<SiteFinding, 'link'>,
   ): SiteFinding[] =>
     [...Map.groupBy(affected, findOwner)].flatMap(([id, group]) => {
-      const names = [...new Set(group.map(({ url }) => url.replace(/^https?:\/\//, '')))]
+      const names = [
+        ...new Set(group.map(({ url, service }) => url.replace(/^https?:\/\//, '') || `of ${service}`)),
+      ]
       const link = { kind: 'service' as const, id, name: services.get(id)?.name ?? id }
       return group[0] === undefined ? [] : { ...describe(group[0], listNames(names), names.length), link }
     })

@@ -1,21 +1,21 @@
 // Requests a service's URL and, if the site does not respond, diagnoses why.
 import { stripVTControlCharacters } from 'node:util'
-import { readAppAddress, routerLabelPrefix } from '../../../../shared/apps/appAddress.ts'
+import { readAppAddress } from '../../../../shared/apps/appAddress.ts'
+import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../../shared/model/app.ts'
 import { isTooOldFor, readProxySettings } from '../../../../shared/apps/proxyService.ts'
-import { findSiteTargets } from '../../../../shared/network/siteCheckUrls.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readLogs } from '../../../core/logs/readLogs.ts'
-import { isWorking, type ProbeResult } from './probeSite.ts'
-import { portKey } from '../../../core/proxy/traefikLabels.ts'
+import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
 import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Site } from './diagnoseSite.ts'
 import { readListeners } from '../watchPort.ts'
-import { findProxyOf, type ServiceSite } from './listSites.ts'
+import { findProxyOf, listSites, type ServiceSite } from './listSites.ts'
 import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
 import { getPublicAddress, hasAddress, pickPublicNode } from './nodeAddress.ts'
+import { isAnsweredByProxy, readRouterOptions } from './routerOptions.ts'
 
 export interface CheckTools {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
@@ -30,12 +30,24 @@ export interface CheckTools {
 }
 
 export interface SiteHistory {
-  /** The IP address at which the site last worked. */
+  /** The IP address at which the site last worked, or `UNRESOLVED`. */
   readonly workingAddress: string | null
+  /** Lists the sites that have worked before. They show whether the whole proxy has failed. */
+  readonly listKnownSites: () => readonly ServiceSite[]
 }
 
-export interface SiteResult {
+/** Stands for the address of a site that works on Traefik's node, but whose name has never resolved. */
+const UNRESOLVED = 'unresolved'
+
+export interface SiteResponse {
   readonly probe: ProbeResult
+  /** The new value for `SiteHistory.workingAddress`. */
+  readonly workingAddress: string | null
+  /** True if the name has never resolved, so that the request went directly to Traefik's node. */
+  readonly isUnresolved: boolean
+}
+
+export interface SiteResult extends SiteResponse {
   readonly check: SiteCheck
 }
 
@@ -45,11 +57,33 @@ interface CheckedSite extends ServiceSite {
 }
 
 const DIAGNOSTICS_TIMEOUT_MS = 10_000
+const MAX_OTHER_SITES = 3
+
+export async function requestSite(
+  target: ServiceSite,
+  state: ClusterState,
+  tools: CheckTools,
+  signal: AbortSignal,
+  lastAddress: string | null,
+): Promise<SiteResponse> {
+  let probe = await tools.probe(target, signal)
+  // The name may exist only in the visitors' network.
+  const isUnresolved =
+    probe.kind === 'noRecord' && (lastAddress ?? UNRESOLVED) === UNRESOLVED && target.proxy !== undefined
+  if (isUnresolved) {
+    const { proxy } = describeSite(target, state, await tools.sshAddresses().catch(() => null))
+    const node = pickPublicNode(proxy?.nodes ?? [])
+    const direct = node && (await tools.probe(target, signal, getPublicAddress(node) ?? node.address))
+    if (direct !== undefined && (hasResponded(direct) || direct.kind === 'stalled')) probe = direct
+  }
+  const address = isWorking(probe) && 'address' in probe ? probe.address : null
+  const workingAddress = address !== null && isUnresolved ? UNRESOLVED : (address ?? lastAddress)
+  return { probe, workingAddress, isUnresolved }
+}
 
 /**
  * Sends a request to the site and diagnoses any problem.
- * @param history the address at which the site last worked. Set only for background checks, which skip
- * diagnostics for a working site.
+ * @param history omitted for a check that the user requests. Other checks skip diagnostics for a working site.
  */
 export async function checkSite(
   target: CheckedSite,
@@ -58,23 +92,34 @@ export async function checkSite(
   signal: AbortSignal,
   history?: SiteHistory,
 ): Promise<SiteResult> {
-  const probe = await tools.probe(target, signal)
+  const result =
+    history === undefined
+      ? { probe: await tools.probe(target, signal), workingAddress: null, isUnresolved: false }
+      : await requestSite(target, state, tools, signal, history.workingAddress)
+  const { probe, workingAddress, isUnresolved } = result
   const response = probe.kind === 'answer' ? probe : null
   const works = history !== undefined && isWorking(probe)
   // If the site works while the Traefik service is stopped, another proxy must be serving the site. Ignore
   // Traefik in that case.
   const proxy = works && target.proxy?.running === 0 ? undefined : target.proxy
   const isKnownAddress =
-    works || [...state.nodes.values()].some(({ address }) => address === response?.address)
+    !isUnresolved && (works || [...state.nodes.values()].some(({ address }) => address === response?.address))
   const sshAddresses = isKnownAddress ? null : await tools.sshAddresses().catch(() => null)
   const site = {
     ...describeSite({ ...target, proxy }, state, sshAddresses),
-    workingAddress: (works ? response?.address : history?.workingAddress) ?? null,
+    workingAddress,
+    isUnresolved,
+    isAnsweredByProxy: isAnsweredByProxy(probe, target, state),
   }
   const limit = AbortSignal.any([signal, AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS)])
-  const diagnostics = works
-    ? noDiagnostics
-    : await collectDiagnostics(probe, site, target, state, tools, limit)
+  const [diagnostics, isProxyBroken] = works
+    ? [noDiagnostics, false]
+    : await Promise.all([
+        collectDiagnostics(probe, site, target, state, tools, limit),
+        history !== undefined &&
+          workingAddress !== null &&
+          failsForAllSites(probe, target, history, (other) => requestSite(other, state, tools, limit, null)),
+      ])
   signal.throwIfAborted()
   // Background checks skip the certificate comparison if the site's certificate is trusted. A CDN serves its
   // own certificate, and the mismatch would raise a false "DNS points elsewhere" alert.
@@ -82,20 +127,47 @@ export async function checkSite(
   const check = diagnoseSite(
     probe,
     site,
-    mayBeCdn ? { ...diagnostics, matchesOurCertificate: null } : diagnostics,
+    { ...diagnostics, isProxyBroken, ...(mayBeCdn && { matchesOurCertificate: null }) },
     Date.now(),
   )
   return {
-    probe,
+    ...result,
     check: { ...check, ...(response && { code: response.code, responseMs: response.responseMs }) },
   }
+}
+
+/** The mistakes that a change to Traefik's own settings causes for every service at once. */
+const PROXY_PROBLEMS: readonly unknown[] = [undefined, 'notEnabled', 'unknownEntryPoint', 'network']
+
+/** Whether the other services behind the same proxy have lost their routes in the same way. */
+async function failsForAllSites(
+  probe: ProbeResult,
+  { service, proxy, problem }: ServiceSite,
+  { listKnownSites }: SiteHistory,
+  request: (site: ServiceSite) => Promise<SiteResponse>,
+): Promise<boolean> {
+  const hasNoRoute = (result: ProbeResult): boolean =>
+    problem === undefined ? result.kind === 'answer' && result.isPlain404 : !isWorking(result)
+  if (proxy === undefined || !PROXY_PROBLEMS.includes(problem?.kind) || !hasNoRoute(probe)) return false
+  const others = listKnownSites().filter(
+    (other) => other.proxy?.id === proxy.id && other.service.id !== service.id && other.service.running > 0,
+  )
+  if (problem !== undefined && others.some((other) => other.problem === undefined)) return false
+  const similar = others.filter((other) => other.problem?.kind === problem?.kind)
+  const sample = [...new Map(similar.map((other) => [other.service.id, other])).values()].slice(
+    0,
+    MAX_OTHER_SITES,
+  )
+  const responses = await Promise.all(sample.map(request)).catch(() => [])
+  return responses.length > 0 && responses.every((each) => hasNoRoute(each.probe))
 }
 
 /**
  * @param domain one of the app's domains. If undefined, the app's main URL is used.
  * @throws AppError `engine.notFound` if the app has no URL or does not use `domain`
  */
-export function findAppSite(app: App, domain: string | undefined, { services }: ClusterState): CheckedSite {
+export function findAppSite(app: App, domain: string | undefined, state: ClusterState): CheckedSite {
+  const { services } = state
   const service = services.get(app.serviceId)
   const domains = readAppAddress(app.name, service?.labels ?? {})?.domains ?? []
   if (service === undefined || app.url === null || (domain !== undefined && !domains.includes(domain)))
@@ -107,18 +179,28 @@ export function findAppSite(app: App, domain: string | undefined, { services }: 
   if (domain !== undefined) url.hostname = domain
   const isRouted = service.labels['traefik.enable'] === 'true'
   const proxy = isRouted ? findProxyOf(service, services) : undefined
-  const route = findSiteTargets(service, proxy).find(
-    (each) => each.router === app.name && new URL(each.url).hostname === url.hostname,
+  const route = listSites(state).find(
+    (each) =>
+      each.service === service && each.router === app.name && new URL(each.url).hostname === url.hostname,
   )
   if (route !== undefined) url.port = new URL(route.url).port
-  return { url: url.href, query: '', router: isRouted ? app.name : null, service, proxy, appPort: app.port }
+  return {
+    url: url.href,
+    query: '',
+    router: isRouted ? app.name : null,
+    service,
+    proxy,
+    problem: route?.problem,
+    appPort: app.port,
+  }
 }
 
 function describeSite(
-  { url, router, service, proxy: traefik, appPort }: CheckedSite,
+  target: CheckedSite,
   { nodes, tasks }: ClusterState,
   sshAddresses: ReadonlyMap<string, string> | null,
 ): Site {
+  const { url, router, service, proxy: traefik, problem, appPort } = target
   const all = [...nodes.values()].map((node) => ({ ...node, sshAddress: sshAddresses?.get(node.id) }))
   const traefikNodeIds = findRunningNodes(tasks, traefik?.id)
   // Traefik is reachable on every node if its ports use the routing mesh. Assume the same if Traefik's tasks
@@ -127,14 +209,15 @@ function describeSite(
     traefik !== undefined &&
     traefik.running > 0 &&
     (traefikNodeIds.size === 0 || traefik.ports.some(({ mode }) => mode === 'ingress'))
-  const port =
-    router === null
-      ? undefined
-      : service.labels[portKey(service.labels[`${routerLabelPrefix(router)}.service`] ?? router)]
+  const { port, portLabel, hasResolver } = readRouterOptions(target)
   return {
     app: service.name,
     port: Number(port ?? appPort) || null,
+    portLabel: readAppRecord(service.labels) === null ? portLabel : undefined,
     url: new URL(url),
+    problem,
+    hasNoResolver: !hasResolver && traefik?.traefik?.hasDefaultResolver === false,
+    hasHealthCheck: service.healthCheckMs > 0,
     source: router !== null ? 'route' : appPort === undefined ? 'label' : undefined,
     isRunning: service.running > 0,
     isStarting: service.health === 'starting',
@@ -146,6 +229,7 @@ function describeSite(
             name: traefik.name,
             nodes: all.filter(({ id, state }) => (isOnAnyNode ? state === 'ready' : traefikNodeIds.has(id))),
             staging: readProxySettings(traefik.labels)?.staging ?? false,
+            ignoresServices: traefik.traefik?.provider === null,
             isTooOld: all.some(
               ({ id, engineVersion }) => traefikNodeIds.has(id) && isTooOldFor(engineVersion, traefik.image),
             ),
@@ -158,7 +242,7 @@ function describeSite(
  */
 async function collectDiagnostics(
   probe: ProbeResult,
-  { url, proxy, source, workingAddress }: Site,
+  { url, proxy, source, workingAddress, problem }: Site,
   target: ServiceSite,
   state: ClusterState,
   tools: CheckTools,
@@ -174,7 +258,7 @@ async function collectDiagnostics(
   }
   if (probe.kind === 'refused' && source === undefined)
     return { ...noDiagnostics, listeners: await tryOrNull(listeners) }
-  if (probe.kind !== 'answer' || proxy === null) return noDiagnostics
+  if (probe.kind !== 'answer' || proxy === null || problem !== undefined) return noDiagnostics
   const { code, certificate, isPlain404, address } = probe
   const traefikNode = pickPublicNode(proxy.nodes)
   const isOtherAddress = address !== workingAddress && !proxy.nodes.some((each) => hasAddress(each, address))
@@ -187,7 +271,7 @@ async function collectDiagnostics(
     const { proxy: traefik, router } = target
     const isUnexplained = isPlain404 || (certificate !== null && !certificate.trusted)
     if (!isUnexplained || traefik === undefined) return null
-    const keywords = isPlain404 ? [`${router}@swarm`, `routerName=${router}`] : [url.hostname]
+    const keywords = isPlain404 ? [`=${router}@`, `"${router}@`, `routername=${router} `] : [url.hostname]
     return findTraefikError(tools.engine, traefik.id, keywords, signal)
   }
   return {
@@ -208,8 +292,10 @@ async function findTraefikError(
   let last: string | null = null
   for await (const item of readLogs(engine, query, signal))
     if (item.kind === 'lines')
-      for (const { text } of item.lines)
-        if (keywords.some((word) => text.includes(word))) last = parseTraefikError(text) ?? last
+      for (const { text } of item.lines) {
+        const line = `${stripVTControlCharacters(text).toLowerCase()} `
+        if (keywords.some((word) => line.includes(word))) last = parseTraefikError(text) ?? last
+      }
   return last
 }
 

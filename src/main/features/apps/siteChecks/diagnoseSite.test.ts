@@ -135,14 +135,14 @@ test('diagnoses an app that listens on the wrong port or address', () => {
   expect(diagnose(bad).text).toBe('shop is not responding on port 3000')
   expect(hint([{ port: 8080, isLocal: false }])).toMatch('The app listens on port 8080.')
   expect(hint([{ port: 3000, isLocal: true }])).toMatch('Configure the app to listen on 0.0.0.0.')
-  expect(hint([])).toMatch('The app is not listening on any port.')
+  expect(hint([])).toMatch(/not listening on any port yet.* add a health check/)
 })
 
 test("distinguishes a missing Traefik route from the app's own 404", () => {
   const missing = { ...response, code: 404 }
   expect(diagnose({ ...missing, isPlain404: true })).toMatchObject({
     status: 'warn',
-    text: 'Traefik has no route yet',
+    cause: 'route',
   })
   expect(diagnose(missing)).toMatchObject({ status: 'ok', text: 'Responds with 404' })
   const proxy = { name: 'traefik', nodes: [node1], staging: false, isTooOld: true }

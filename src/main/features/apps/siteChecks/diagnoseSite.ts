@@ -1,8 +1,9 @@
 // Turns the result of probing a URL into a diagnosis and a suggested fix.
 import { isIP } from 'node:net'
 import type { SiteCheck } from '../../../../shared/model/app.ts'
+import type { RouteProblem } from '../../../../shared/network/routeProblems.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
-import type { Certificate, ProbeResult } from './probeSite.ts'
+import { isWorking, portOf, type Certificate, type ProbeResult } from './probeSite.ts'
 import type { Listener } from '../healthCheck.ts'
 import { isPrivateAddress } from '../../../../shared/network/subnets.ts'
 import { getPublicAddress, hasAddress, pickPublicNode, type NodeAddress } from './nodeAddress.ts'
@@ -11,7 +12,17 @@ export interface Site {
   readonly app: string
   /** The container port that the app is expected to listen on. Null if unknown. */
   readonly port: number | null
+  /** The label that sets `port`. Omitted for an app, which has a setting for its port. */
+  readonly portLabel?: string | undefined
   readonly url: URL
+  readonly problem?: Pick<RouteProblem, 'message' | 'hint'> | undefined
+  /** True if the name has never resolved, so that the request went directly to Traefik's node. */
+  readonly isUnresolved?: boolean
+  /** True if the proxy denied access, so that the request never reached the app. */
+  readonly isAnsweredByProxy?: boolean
+  /** True if neither the router nor an entry point requests certificates. */
+  readonly hasNoResolver?: boolean
+  readonly hasHealthCheck?: boolean
   /** Where the URL comes from. Omitted for an app's published port. */
   readonly source?: 'route' | 'label' | undefined
   /**
@@ -32,6 +43,8 @@ export interface Site {
     readonly staging: boolean
     /** True if Docker rejects Traefik's API version, which prevents Traefik from discovering services. */
     readonly isTooOld: boolean
+    /** True if Traefik has no provider for Swarm services. */
+    readonly ignoresServices?: boolean
   } | null
 }
 
@@ -42,6 +55,8 @@ export interface Diagnostics {
   readonly listeners: readonly Listener[] | null
   /** The last error about this domain or app in Traefik's log. */
   readonly traefikError: string | null
+  /** True if the other sites behind the proxy fail in the same way. */
+  readonly isProxyBroken?: boolean
 }
 export const noDiagnostics: Diagnostics = { matchesOurCertificate: null, listeners: null, traefikError: null }
 
@@ -65,6 +80,60 @@ const expiresSoon = ({ validFrom, validTo }: Certificate, now: number): boolean 
   validTo.getTime() - now <
   Math.min(WARN_BEFORE_EXPIRY_MS, (validTo.getTime() - (validFrom?.getTime() ?? 0)) / 6)
 
+const result = (
+  status: SiteCheck['status'],
+  cause: SiteCheck['cause'],
+  text: string,
+  hint = '',
+  extra: Partial<SiteCheck> = {},
+): SiteCheck => ({ status, ...(cause && { cause }), text, hint, record: null, certificate: null, ...extra })
+
+export const describeProblem = ({ message, hint }: NonNullable<Site['problem']>): SiteCheck =>
+  result('bad', 'route', message.replace(/\.$/, ''), hint)
+
+/** Explains why Traefik has no route. Returns null if the site has not failed for that reason. */
+function diagnoseRoute(probe: ProbeResult, site: Site, diagnostics: Diagnostics): SiteCheck | null {
+  const { proxy, problem } = site
+  const response = probe.kind === 'answer' ? probe : null
+  // A catch-all router may serve its own 404 page.
+  const hasProblem = problem !== undefined && (!isWorking(probe) || response?.code === 404)
+  if (proxy === null || (!hasProblem && response?.isPlain404 !== true)) return null
+  if (proxy.isTooOld)
+    return result(
+      'bad',
+      'proxy',
+      'Traefik is too old',
+      `Docker Engine 29 rejects this Traefik version, so Traefik cannot discover services. Update ${proxy.name} to 3.6.1 or newer.`,
+    )
+  if (proxy.ignoresServices === true)
+    return result(
+      'bad',
+      'proxy',
+      `${proxy.name} does not read Swarm services`,
+      'Start Traefik with --providers.swarm. Traefik 2 needs --providers.docker.swarmMode instead.',
+    )
+  if (diagnostics.isProxyBroken === true)
+    return result(
+      'bad',
+      'proxy',
+      `${proxy.name} has lost its routes`,
+      `${problem?.message ?? diagnostics.traefikError ?? ''} Check the settings and logs of ${proxy.name}.`.trim(),
+    )
+  if (problem !== undefined) return describeProblem(problem)
+  if (!site.isRunning) return null
+  if (diagnostics.traefikError !== null)
+    return result('bad', 'route', 'Traefik rejected the route', diagnostics.traefikError)
+  // Other Go servers send the same 404 as Traefik. Treat it as a failure only if the URL has worked before.
+  return site.workingAddress
+    ? result(
+        'bad',
+        'route',
+        'Traefik has no route',
+        `Check the Traefik labels of ${site.app} and the logs of ${proxy.name}.`,
+      )
+    : null
+}
+
 export function diagnoseSite(
   probe: ProbeResult,
   site: Site,
@@ -73,13 +142,6 @@ export function diagnoseSite(
 ): SiteCheck {
   const { url, proxy, nodes } = site
   const { hostname } = url
-  const result = (
-    status: SiteCheck['status'],
-    cause: SiteCheck['cause'],
-    text: string,
-    hint = '',
-    extra: Partial<SiteCheck> = {},
-  ): SiteCheck => ({ status, ...(cause && { cause }), text, hint, record: null, certificate: null, ...extra })
   const target = pickPublicNode(proxy?.nodes ?? [])
   const targetAddress = target && (getPublicAddress(target) ?? target.address)
   const record =
@@ -104,16 +166,22 @@ export function diagnoseSite(
       `${proxy.name} is not running`,
       `Start ${proxy.name} to make its domains reachable again.`,
     )
-  if (probe.kind === 'noRecord')
-    return result(
-      'bad',
-      'dns',
-      'No DNS record',
-      `Create a DNS record that points to ${target?.hostname ?? 'the swarm'}.${privateAddressHint}`,
-      {
-        record,
-      },
-    )
+  const noRecordResult = (extra: Partial<SiteCheck> = {}): SiteCheck =>
+    site.isUnresolved === true
+      ? result(
+          'warn',
+          'dns',
+          'No DNS record',
+          `This computer cannot resolve ${hostname}. ${isWorking(probe) ? `The route works on ${target?.hostname}. ` : ''}Create a DNS record, unless the name is internal.`,
+          { ...extra, record },
+        )
+      : result(
+          'bad',
+          'dns',
+          'No DNS record',
+          `Create a DNS record that points to ${target?.hostname ?? 'the swarm'}.${privateAddressHint}`,
+          { record },
+        )
   if (probe.kind === 'dns')
     return result(
       'warn',
@@ -129,8 +197,12 @@ export function diagnoseSite(
       `This computer has no route to ${hostname}, or the SSH server does not allow TCP forwarding.`,
     )
 
+  const routeFailure = diagnoseRoute(probe, site, diagnostics)
+  if (probe.kind === 'noRecord') return routeFailure ?? noRecordResult()
+  if (probe.kind === 'clientCertificate')
+    return result('ok', undefined, 'Asks for a client certificate (app not checked)')
+
   const { address } = probe
-  const port = url.port || (url.protocol === 'https:' ? '443' : '80')
   const node = nodes.find((each) => hasAddress(each, address))
   const destination = node?.hostname ?? address
   const isOtherAddress =
@@ -154,6 +226,8 @@ export function diagnoseSite(
       { record },
     )
   if (probe.kind !== 'answer') {
+    if (routeFailure !== null) return routeFailure
+    const port = probe.port ?? portOf(url)
     if (mayBeNat)
       return result(
         'bad',
@@ -235,6 +309,15 @@ export function diagnoseSite(
           ...(expiresSoon(servedCertificate, now) && { expiresSoon: true }),
         }
   const extra = { certificate }
+  if (routeFailure !== null) return { ...routeFailure, ...extra }
+  if (probe.isRedirectLoop === true)
+    return result(
+      'bad',
+      'service',
+      'Redirects in a loop',
+      `Check the URL setting of ${site.app}, and that it trusts the proxy’s X-Forwarded-Proto header.`,
+      extra,
+    )
   if (isGatewayError(code) && site.port !== null)
     return result(
       'bad',
@@ -252,26 +335,6 @@ export function diagnoseSite(
     )
   if (code >= 500)
     return result('bad', 'service', `Responds with ${code}`, `Check the logs of ${site.app}.`, extra)
-  if (isPlain404 && proxy?.isTooOld === true)
-    return result(
-      'bad',
-      'proxy',
-      'Traefik is too old',
-      `Docker Engine 29 rejects this Traefik version, so Traefik cannot discover services. Update ${proxy.name} to 3.6.1 or newer.`,
-      extra,
-    )
-  if (isPlain404 && proxy !== null && diagnostics.traefikError !== null)
-    return result('bad', 'route', 'Traefik rejected the route', diagnostics.traefikError, extra)
-  // Traefik sends this 404 for a missing route, but other Go servers send the same response. Treat it as a
-  // failure only if the URL has worked before.
-  if (isPlain404 && proxy !== null && site.workingAddress)
-    return result(
-      'bad',
-      'route',
-      'Traefik has no route',
-      `Check the Traefik labels of ${site.app} and the logs of ${proxy.name}.`,
-      extra,
-    )
   if (certificate?.expiresSoon === true) {
     const hint =
       diagnostics.traefikError ?? 'Renew the certificate. If Traefik manages it, check Traefik’s logs.'
@@ -285,22 +348,30 @@ export function diagnoseSite(
           extra,
         )
   }
+  if (site.isUnresolved === true) return noRecordResult(extra)
   if (isPlain404 && proxy !== null)
     return result(
       'warn',
       'route',
-      'Traefik has no route yet',
-      'Traefik picks up new labels within 15 seconds. If the 404 lasts longer, it comes from the app itself.',
+      'Responds with 404',
+      `Either Traefik has no route for this URL yet, or ${site.app} has no page at this path.`,
       extra,
     )
   if (servedCertificate !== null && isDefaultCertificate(servedCertificate))
-    return result(
-      'warn',
-      'certificate',
-      NO_CERTIFICATE_TEXT,
-      diagnostics.traefikError ??
-        'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.',
-    )
+    return site.hasNoResolver === true
+      ? result(
+          'warn',
+          'certificate',
+          'No certificate is configured',
+          'Traefik serves its default certificate. Set the router’s tls.certresolver label, or add a certificate to Traefik.',
+        )
+      : result(
+          'warn',
+          'certificate',
+          NO_CERTIFICATE_TEXT,
+          diagnostics.traefikError ??
+            'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.',
+        )
   if (certificate !== null && servedCertificate?.trusted === false) {
     return certificate.staging
       ? result(
@@ -318,7 +389,10 @@ export function diagnoseSite(
           extra,
         )
   }
-  return result('ok', undefined, code === 401 ? 'Asks for a password' : `Responds with ${code}`, '', extra)
+  const text = code === 401 ? 'Asks for a password' : `Responds with ${code}`
+  return site.isAnsweredByProxy === true
+    ? result('ok', undefined, `${text} (app not checked)`, `Traefik answers instead of ${site.app}.`, extra)
+    : result('ok', undefined, text, '', extra)
 }
 
 type Reason = [text: string, hint: string]
@@ -336,14 +410,19 @@ function explainRefusal(site: Site, { listeners }: Diagnostics, node: string): R
 
 /** @param symptom the observed failure, such as "Traefik returned 502" */
 function explainNoResponse(
-  { app, port }: Site,
+  { app, port, portLabel, hasHealthCheck }: Site,
   listeners: readonly Listener[] | null,
   symptom: string,
 ): Reason {
   const text = `${app} is not responding on port ${port}`
+  const startupHint = hasHealthCheck === true ? '' : ' If it needs more time to start, add a health check.'
   if (listeners === null)
-    return [text, `${symptom}. Check that the app listens on that port on all addresses (0.0.0.0).`]
-  if (listeners.length === 0) return [text, 'The app is not listening on any port. Check its logs.']
+    return [
+      text,
+      `${symptom}. Check that the app listens on that port on all addresses (0.0.0.0).${startupHint}`,
+    ]
+  if (listeners.length === 0)
+    return [text, `The app is not listening on any port yet. Check its logs.${startupHint}`]
   const listener = listeners.find((each) => each.port === port)
   if (listener?.isLocal === true)
     return [
@@ -357,9 +436,10 @@ function explainNoResponse(
     ]
   if (listener !== undefined)
     return [text, `The app is listening on the configured port, but ${symptom}. Check the app’s logs.`]
+  const fix =
+    portLabel === undefined
+      ? 'Change the app’s port setting, or configure the app to listen on $PORT.'
+      : `Change the label ${portLabel}.`
   const others = formatList(listeners.map((each) => String(each.port)))
-  return [
-    text,
-    `The app listens on ${listeners.length === 1 ? 'port' : 'ports'} ${others}. Change the app’s port setting, or configure the app to listen on $PORT.`,
-  ]
+  return [text, `The app listens on ${listeners.length === 1 ? 'port' : 'ports'} ${others}. ${fix}`]
 }

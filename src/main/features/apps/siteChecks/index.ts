@@ -10,15 +10,19 @@ import type { ActionTools, GetTools } from '../../../core/actions/actionTools.ts
 import type { Core } from '../../../core/core.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
+import { readRefreshDelayMs } from '../../../core/proxy/findProxy.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { listRawServices } from '../../../core/state/read/rawServices.ts'
+import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
 import { storedDocument } from '../../../core/store/database.ts'
+import type { DeployView } from './affectedSites.ts'
 import { checkSite, findAppSite } from './checkSite.ts'
 import { createCheckTools } from './siteCheckTransport.ts'
 import { guardDeploy, type DeployGuardDeps } from './checkSitesAfterDeploy.ts'
-import { listSites, type ListedSite } from './listSites.ts'
+import { isRequested, listSites, type ListedSite } from './listSites.ts'
 import { prepareRollback } from './prepareRollback.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 
-const PROBE_TIMEOUT_MS = 20_000
 const CHECKS_OFF = 'Site checks are off'
 
 export type Sites = ReturnType<typeof createSites>
@@ -33,11 +37,43 @@ export function createSites(core: Core, getTools: GetTools) {
   const stateOf = (id: string) => clusters.get(id).feed.state
   const monitors = new Map<string, SiteMonitor>()
 
-  function sitesOf(id: string): ListedSite[] {
-    const sites = listSites(stateOf(id).services)
+  function sitesOf(id: string, state = stateOf(id)): ListedSite[] {
+    const sites = listSites(state)
     return sites.length === 0 || isEnabled(id)
       ? sites
       : sites.map((site) => ({ ...site, skipped: CHECKS_OFF }))
+  }
+
+  async function isReachable(id: string, signal: AbortSignal): Promise<boolean> {
+    if (deps.isOnline?.() === false && !clusters.connection(id).demo) return false
+    // Test the connection with a real request, because the cached connection state takes a while to reflect a
+    // network failure.
+    const request = { method: 'GET', path: '/version', about: 'the Docker version' } as const
+    await engineRequest(await clusters.engine(id, signal), request, signal)
+    return true
+  }
+
+  async function readDeployView(
+    id: string,
+    references: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<DeployView> {
+    const findIds = ({ services }: ClusterState): string[] =>
+      [...services.values()].flatMap((each) =>
+        references.has(each.id) || references.has(each.name) ? each.id : [],
+      )
+    const cached =
+      findIds(stateOf(id)).length < references.size
+        ? await clusters.get(id).feed.current(signal)
+        : stateOf(id)
+    const ids = new Set(findIds(cached))
+    const raw =
+      ids.size === 0 ? [] : await listRawServices(await clusters.engine(id, signal), [...ids], signal)
+    const services = raw.map((each) => normalizeService(each))
+    const others = [...cached.services.values()].filter((each) => !ids.has(each.id))
+    // The deployed services come first, so that the limit of checks per cluster never skips them.
+    const state = { ...cached, services: new Map([...services, ...others].map((each) => [each.id, each])) }
+    return { state, services, sites: sitesOf(id, state) }
   }
 
   function monitorOf(id: string): SiteMonitor {
@@ -52,14 +88,7 @@ export function createSites(core: Core, getTools: GetTools) {
         ),
         check: (site, history, signal) =>
           checkSite(site, stateOf(id), createCheckTools(core, id), signal, history),
-        isReachable: async (signal) => {
-          if (deps.isOnline?.() === false && !clusters.connection(id).demo) return false
-          // Test the connection with a real request, because the cached connection state takes a while to reflect a
-          // network failure.
-          const request = { method: 'GET', path: '/version', about: 'the Docker version' } as const
-          await engineRequest(await clusters.engine(id, signal), request, signal)
-          return true
-        },
+        isReachable: (signal) => isReachable(id, signal),
       })
     monitors.set(id, monitor)
     return monitor
@@ -88,27 +117,24 @@ export function createSites(core: Core, getTools: GetTools) {
     // Skip the demo cluster, because its sites are simulated and a deploy cannot break them.
     if (!isEnabled(id) || clusters.connection(id).demo) return undefined
     const { feed } = clusters.get(id)
-    const { services: all } = feed.state.synced ? feed.state : await feed.synced(signal)
+    if (!sitesOf(id, feed.state.synced ? feed.state : await feed.synced(signal)).some(isRequested))
+      return undefined
     const references = new Set(deploy.services)
-    const services = [...all.values()].filter((each) => references.has(each.id) || references.has(each.name))
-    const ids = new Set(services.map((each) => each.id))
-    const updated = services.filter((each) => deploy.unchanged?.includes(each.id) !== true)
-    const { probe, engine } = createCheckTools(core, id)
+    const tools = createCheckTools(core, id)
+    const { engine, host } = tools
     const guardDeps: DeployGuardDeps = {
-      sites: () => sitesOf(id).filter(({ service, skipped }) => skipped === null && ids.has(service.id)),
-      readStatus: async (site, stop) => {
-        const limit = AbortSignal.any([stop, AbortSignal.timeout(PROBE_TIMEOUT_MS)])
-        const result = await probe(site, limit).catch(() => null)
-        // Ignore Traefik's own 404 page. Traefik sends it if the service has no route, so the response does
-        // not come from the site.
-        return result?.kind === 'answer' && !result.isPlain404 ? result.code : null
-      },
+      tools,
+      unchanged: deploy.unchanged ?? [],
+      readView: (stop) => readDeployView(id, references, stop),
+      readRefreshDelayMs: (proxy, stop) =>
+        readRefreshDelayMs(engine, proxy, stateOf(id), { nodeHost: host }, stop),
+      isReachable: (stop) => isReachable(id, stop),
       onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),
       prepareRollback:
         deploy.isAutomatic === true || caller.ruleId !== undefined
-          ? () =>
+          ? (services) =>
               prepareRollback(
-                updated,
+                services,
                 { engine, state: () => stateOf(id) },
                 getTools(connection, caller),
                 signal,

@@ -25,7 +25,10 @@ test.each([
   ['admin', {}, 'http://a.test:81/x', 'http://a.test:81/x'],
   ['web', { Args }, 'https://a.test/x', 'https://a.test/x'],
 ])('finds the published port of the entry points "%s" (%#)', (entryPoints, container, check, expected) => {
-  const TaskTemplate = { ContainerSpec: { Image: 'traefik:v3.7', ...container } }
+  const TaskTemplate = {
+    ContainerSpec: { Image: 'traefik:v3.7', ...container },
+    Networks: [{ Target: 'edge' }],
+  }
   const proxy = normalizeService({
     ID: 'edge',
     Version: { Index: 1 },
@@ -34,10 +37,11 @@ test.each([
   })
   const labels = {
     'swarmdeck.check': check,
+    'traefik.http.services.a.loadbalancer.server.port': '80',
     'traefik.http.routers.a.rule': 'Host(`a.test`) && Path(`/x`)',
     ...(entryPoints !== '' && { 'traefik.http.routers.a.entrypoints': entryPoints }),
   }
-  const sites = listSites(sampleState({ services: [proxy, sampleService({ labels })] }).services)
+  const sites = listSites(sampleState({ services: [proxy, sampleService({ labels, networks: ['edge'] })] }))
   expect(sites.map(({ url, skipped }) => skipped?.split('.')[0] ?? url)).toEqual([expected])
 })
 
@@ -47,6 +51,6 @@ test.each([
   [{ 'traefik.http.routers.b.rule': 'Host(`a.test`)' }, 'http://a.test'],
 ])('skips a conditional route, unless another URL replaces it: %j', (others, expected) => {
   const labels = { 'traefik.http.routers.a.rule': 'Host(`a.test`) && PathRegexp(`^/v[12]`)', ...others }
-  const sites = listSites(sampleState({ services: [sampleService({ labels })] }).services)
+  const sites = listSites(sampleState({ services: [sampleService({ labels })] }))
   expect(sites.map(({ url, skipped }) => skipped?.split('.')[0] ?? url)).toEqual([expected])
 })

@@ -105,3 +105,15 @@ test.each([
   await expect(rollBack(signal)).rejects.toMatchObject({ code })
   expect(service.Spec).toBe(specs.at(-1))
 })
+
+test('rolls back a service that was pinned for the duration of the deploy', async () => {
+  const pin = (spec: RawSpec): RawSpec => ({
+    ...spec,
+    Labels: { 'swarmdeck.pin': 'node' },
+    TaskTemplate: { ...spec.TaskTemplate, Placement: { Constraints: ['node.id==node'] } },
+  })
+  const { service, deploy, rollBack } = await prepare(specOf('a'))
+  for (const build of ['a', 'b']) deploy(pin(specOf(build)))
+  expect(await rollBack(signal)).toEqual(['web'])
+  expect(imageOf(service.Spec)).toContain(digest('a'))
+})

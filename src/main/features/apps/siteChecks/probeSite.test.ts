@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { createServer } from 'node:http'
+import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { probeSite } from './probeSite.ts'
@@ -9,17 +9,23 @@ const signal = new AbortController().signal
 const loopback = { resolve: async () => ({ address: '127.0.0.1', family: 4 }) }
 
 /** @param status the HTTP status to respond with, or null to get the URL of a closed port */
-async function startSite(status: number | null, body = ''): Promise<string> {
-  const server = createServer((request, response) => {
-    const isExpected =
-      request.url === '/shop' && request.headers.host?.startsWith('shop.example.com:') === true
-    response.writeHead(isExpected ? (status ?? 500) : 400, { location: '/elsewhere' })
-    response.end(body)
-  }).listen(0, '127.0.0.1')
+const startSite = (status: number | null, body = ''): Promise<string> =>
+  startServer(
+    status === null
+      ? null
+      : (request, response) => {
+          const isExpected =
+            request.url === '/shop' && request.headers.host?.startsWith('shop.example.com:') === true
+          response.writeHead(isExpected ? status : 400, { location: 'http://other.test/' }).end(body)
+        },
+  )
+
+async function startServer(respond: RequestListener | null): Promise<string> {
+  const server = createServer(respond ?? undefined).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const address: AddressInfo | string | null = server.address()
   if (address === null || typeof address === 'string') throw new Error('no port')
-  if (status === null) server.close()
+  if (respond === null) server.close()
   else onTestFinished(() => void server.close())
   return `http://shop.example.com:${address.port}/shop`
 }
@@ -55,8 +61,30 @@ test('distinguishes a missing record, a DNS failure and a closed port', async ()
   })
 })
 
-test('does not follow a redirect', async () => {
+test('follows redirects only on the same host', async () => {
+  const probeRedirect = async (location: string) =>
+    probeSite(
+      await startServer((_, response) => response.writeHead(302, { location }).end()),
+      loopback,
+      signal,
+    )
+  expect(await probeRedirect(await startSite(500))).toMatchObject({ code: 500 })
+  expect(await probeRedirect('/shop')).toMatchObject({ code: 302, isRedirectLoop: true })
+  const closed = await startSite(null)
+  expect(await probeRedirect(closed)).toMatchObject({ kind: 'refused', port: new URL(closed).port })
   expect(await probeSite(await startSite(302), loopback, signal)).toMatchObject({ code: 302 })
+})
+
+test('does not mistake a cookie check for a redirect loop', async () => {
+  const url = await startServer(({ headers }, response) =>
+    response
+      .writeHead(headers.cookie === 'seen=1' ? 200 : 302, {
+        location: '/shop',
+        'set-cookie': 'seen=1; Path=/',
+      })
+      .end(),
+  )
+  expect(await probeSite(url, loopback, signal)).toMatchObject({ code: 200 })
 })
 
 test('validates the address that the name resolves to', async () => {

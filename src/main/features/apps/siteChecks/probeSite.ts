@@ -1,4 +1,4 @@
-// Sends one request to a URL and reports the status and certificate. The response body is never returned.
+// Requests a URL and reports the status and certificate. The response body is never returned.
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import http, { type IncomingMessage } from 'node:http'
@@ -11,6 +11,7 @@ import { bareHost } from '../../../core/dockerEndpoints/endpoint.ts'
 import { isBlockedAddress } from './blockedAddress.ts'
 
 const TIMEOUT_MS = 8000
+const MAX_REDIRECTS = 10
 const MAX_HEADER_BYTES = 64 * 1024
 const errorWithCode = z.object({ code: z.string() })
 
@@ -33,11 +34,13 @@ export type ProbeResult =
   | { readonly kind: 'blocked' }
   /**
    * `silent` means that connecting timed out. `stalled` means that the connection succeeded, but the response
-   * timed out.
+   * timed out. `clientCertificate` means that the server requires one.
    */
   | {
-      readonly kind: 'refused' | 'silent' | 'stalled' | 'unreachable' | 'handshake'
+      readonly kind: 'refused' | 'silent' | 'stalled' | 'unreachable' | 'handshake' | 'clientCertificate'
       readonly address: string
+      /** The port that failed, if a redirect led to it. */
+      readonly port?: string
     }
   | {
       readonly kind: 'answer'
@@ -49,6 +52,9 @@ export type ProbeResult =
        * Other Go servers send the same text.
        */
       readonly isPlain404: boolean
+      readonly isRedirectLoop?: boolean
+      /** True if the response asks for a password with Traefik's default realm. */
+      readonly hasTraefikRealm?: boolean
       /** Null if the URL uses plain HTTP. */
       readonly certificate: Certificate | null
     }
@@ -69,23 +75,29 @@ export const resolveLocally = (host: string) => lookup(host, { order: 'ipv4first
 export const resolveWithTimeout = (host: string, resolve: ProbeOptions['resolve'] = resolveLocally) =>
   Promise.race([resolve(host), once(AbortSignal.timeout(TIMEOUT_MS), 'abort').then(() => null)])
 
-/** Whether the site itself responded without a server error. */
+/** Whether the site responded without a server error. */
 export const isWorking = (probe: ProbeResult): boolean =>
-  probe.kind === 'answer' && probe.code < 500 && !probe.isPlain404
+  probe.kind === 'answer'
+    ? probe.code < 500 && !probe.isPlain404 && probe.isRedirectLoop !== true
+    : probe.kind === 'clientCertificate'
 
-/** Sends one GET without credentials, and does not follow redirects. Rejects only if `signal` is aborted. */
+export const hasResponded = ({ kind }: ProbeResult): boolean =>
+  kind === 'answer' || kind === 'clientCertificate'
+
+export const portOf = ({ port, protocol }: URL): string => port || (protocol === 'https:' ? '443' : '80')
+
+/** Sends a GET without credentials, and follows redirects on the same host. Rejects only if `signal` is aborted. */
 export async function probeSite(
   url: string,
   { resolve, at, connect, blocksLoopback = false }: ProbeOptions,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
   signal.throwIfAborted()
-  const { hostname, host, port, protocol, pathname, search } = new URL(url)
-  const name = bareHost(hostname)
-  const isDomain = net.isIP(name) === 0
+  let target = new URL(url)
+  const name = bareHost(target.hostname)
   let address = at ?? name
   try {
-    if (at === undefined && isDomain) {
+    if (at === undefined && net.isIP(name) === 0) {
       const found = await resolveWithTimeout(name, resolve)
       if (found === null) return { kind: 'dns' }
       address = found.address
@@ -97,25 +109,54 @@ export async function probeSite(
   // Validate the resolved IP address and connect to that same address. A second DNS lookup could return a
   // different address.
   if (isBlockedAddress(address, blocksLoopback)) return { kind: 'blocked' }
+  // Some apps set a cookie and redirect to the same page. Without the cookie, that would look like a loop.
+  const cookies = new Map<string, string>()
+  let certificate: Certificate | null = null
+  for (let redirects = 0; ; redirects += 1) {
+    const { result, location } = await sendRequest(target, address, cookies, connect, signal)
+    if (result.kind !== 'answer')
+      return redirects > 0 && 'address' in result ? { ...result, port: portOf(target) } : result
+    certificate ??= result.certificate
+    const next = location === undefined ? null : URL.parse(location, target.href)
+    if (next?.hostname !== target.hostname || !/^https?:$/.test(next.protocol))
+      return { ...result, certificate }
+    if (redirects === MAX_REDIRECTS) return { ...result, certificate, isRedirectLoop: true }
+    target = next
+  }
+}
+
+/** Adds the cookies that the response sets to `cookies`. */
+async function sendRequest(
+  url: URL,
+  address: string,
+  cookies: Map<string, string>,
+  connect: ProbeOptions['connect'],
+  signal: AbortSignal,
+): Promise<{ readonly result: ProbeResult; readonly location?: string | undefined }> {
+  const name = bareHost(url.hostname)
   const timeout = AbortSignal.timeout(TIMEOUT_MS)
   const deadline = AbortSignal.any([signal, timeout])
   const startedAt = performance.now()
   let tunnel: Duplex | undefined
   let isConnected = false
   try {
-    const secure = protocol === 'https:'
-    const target = { host: address, port: Number(port || (secure ? 443 : 80)) }
+    const secure = url.protocol === 'https:'
+    const target = { host: address, port: Number(portOf(url)) }
     tunnel = await connect?.(address, target.port, deadline)
     // Accept invalid certificates so that both the certificate problem and the response can be reported.
     const tlsOptions = {
       ...target,
       socket: tunnel,
       rejectUnauthorized: false,
-      ...(isDomain && { servername: name }),
+      ...(net.isIP(name) === 0 && { servername: name }),
     }
     const request = http.get({
-      path: pathname + search,
-      headers: { host, 'user-agent': 'Swarmdeck site check' },
+      path: url.pathname + url.search,
+      headers: {
+        host: url.host,
+        'user-agent': 'Swarmdeck site check',
+        ...(cookies.size > 0 && { cookie: [...cookies.values()].join('; ') }),
+      },
       signal: deadline,
       // Accept large headers and lines that end in LF instead of CRLF, as browsers do. The lenient parser is safe
       // here, because the connection is never reused.
@@ -134,17 +175,28 @@ export async function probeSite(
     const code = response.statusCode ?? 0
     const isPlain404 = code === 404 && (await readFirstChunk(response)).trim() === '404 page not found'
     response.destroy()
-    return { kind: 'answer', address, code, responseMs, isPlain404, certificate }
+    const { location, 'set-cookie': newCookies = [], 'www-authenticate': challenge = '' } = response.headers
+    for (const [pair = ''] of newCookies.map((each) => each.split(';')))
+      cookies.set(pair.replace(/=.*/, ''), pair)
+    const realm = code === 401 && challenge.includes('realm="traefik"') && { hasTraefikRealm: true }
+    return {
+      result: { kind: 'answer', address, code, responseMs, isPlain404, certificate, ...realm },
+      location: code >= 300 && code < 400 ? location : undefined,
+    }
   } catch (error) {
     signal.throwIfAborted()
-    if (timeout.aborted) return { kind: isConnected ? 'stalled' : 'silent', address }
-    const code = errorWithCode.safeParse(error).data?.code ?? ''
-    if (code === 'ENETUNREACH' || code === 'ENETDOWN') return { kind: 'offline' }
-    if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) return { kind: 'handshake', address }
-    return { kind: code === 'ECONNREFUSED' ? 'refused' : 'unreachable', address }
+    if (timeout.aborted) return { result: { kind: isConnected ? 'stalled' : 'silent', address } }
+    return { result: toFailure(errorWithCode.safeParse(error).data?.code ?? '', address) }
   } finally {
     tunnel?.destroy()
   }
+}
+
+function toFailure(code: string, address: string): ProbeResult {
+  if (code === 'ENETUNREACH' || code === 'ENETDOWN') return { kind: 'offline' }
+  if (code.endsWith('_ALERT_CERTIFICATE_REQUIRED')) return { kind: 'clientCertificate', address }
+  if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) return { kind: 'handshake', address }
+  return { kind: code === 'ECONNREFUSED' ? 'refused' : 'unreachable', address }
 }
 
 async function readFirstChunk(response: IncomingMessage): Promise<string> {

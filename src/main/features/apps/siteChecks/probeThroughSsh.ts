@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import { bareHost } from '../../../core/dockerEndpoints/endpoint.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { probeSite, resolveLocally, type ProbeOptions, type ProbeResult } from './probeSite.ts'
+import { hasResponded, probeSite, resolveLocally, type ProbeOptions, type ProbeResult } from './probeSite.ts'
 
 const LOOKUP_TIMEOUT_MS = 4000
 /**
@@ -51,11 +51,11 @@ export async function probeThroughSsh(
   }
   const result = await probeSite(url, { ...options, resolve, connect }, signal)
   const isAddress = options.at !== undefined || isIP(bareHost(new URL(url).hostname)) !== 0
-  if (result.kind === 'answer' || result.kind === 'blocked' || isAddress) return result
+  if (hasResponded(result) || result.kind === 'blocked' || isAddress) return result
   // Also try from this computer. A server behind NAT often cannot reach its own public address, although
   // visitors can.
   const direct = await probeSite(url, options, signal)
-  return direct.kind === 'answer' ? direct : result
+  return hasResponded(direct) ? direct : result
 }
 
 /**

@@ -5,6 +5,7 @@ import { checkSite } from './checkSite.ts'
 import { listSites } from './listSites.ts'
 import type { ProbeResult } from './probeSite.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
+import { readRouteFacts } from '../../../../shared/network/traefikSettings.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 
 const { signal } = new AbortController()
@@ -13,31 +14,48 @@ const address = '203.0.113.9'
 const ok = { kind: 'answer', address, code: 200, isPlain404: false, certificate: null } as const
 const unavailable = () => Promise.reject(new Error('unavailable'))
 
+const labels = {
+  'traefik.http.routers.web.rule': 'Host(`a.test`)',
+  'traefik.http.routers.web.service': 'web',
+  'traefik.http.services.web.loadbalancer.server.port': '80',
+}
+const notFound = { ...ok, code: 404, isPlain404: true }
+
 function withCertificate(ageDays: number, daysLeft: number): ProbeResult {
   const inDays = (days: number) => new Date(Date.now() + days * 86_400_000)
   const names = { trusted: true, subject: 'a.test', issuer: 'CA', fingerprint: '' }
   return { ...ok, certificate: { ...names, validFrom: inDays(-ageDays), validTo: inDays(daysLeft) } }
 }
 
-function startMonitor(saved: Record<string, string> = {}, count = 1, service: Partial<Service> = {}) {
+function startMonitor(
+  saved: Record<string, string> = {},
+  count = 1,
+  service: Partial<Service> = {},
+  proxy: Partial<Service> = {},
+) {
   const state = sampleState({
     nodes: [sampleNode({})],
     services: [
       ...Array.from({ length: count }, (_, index) =>
         sampleService({
           id: `web${index || ''}`,
-          labels: { 'traefik.http.routers.web.rule': 'Host(`a.test`)' },
+          name: `web${index || ''}`,
+          labels,
+          networks: ['edge'],
           ...service,
         }),
       ),
       sampleService({
         id: 'edge',
+        name: 'edge',
         image: 'traefik:v3.7',
+        networks: ['edge'],
+        ...proxy,
         ports: [{ target: 80, published: 80, protocol: 'tcp', mode: 'host' }],
       }),
     ],
   })
-  const sites = listSites(state.services)
+  const sites = listSites(state)
   let response: ProbeResult = ok
   let now = 0
   const network = { isOnline: true, requests: 0, stallMs: 0 }
@@ -84,11 +102,13 @@ test.each<[ProbeResult, ...string[]]>([
   [{ kind: 'silent', address: '203.0.113.10' }, 'siteDown dns web'],
   [{ kind: 'refused', address }, 'siteDown proxy edge'],
   [{ kind: 'stalled', address }, 'siteDown service web'],
-  [{ ...ok, code: 404, isPlain404: true }, 'siteDown route web'],
+  [{ ...ok, code: 302, isRedirectLoop: true }, 'siteDown service web'],
+  [notFound, 'siteDown route web'],
   [withCertificate(91, -1), 'siteDown certificate web'],
   [withCertificate(80, 10), 'siteCertificate certificate web'],
   [withCertificate(3, 3)],
   [{ ...ok, code: 401 }],
+  [{ kind: 'clientCertificate', address }],
   [{ kind: 'dns' }],
   [{ kind: 'offline' }],
 ])('names the cause of result %#', async (result, ...findings) => {
@@ -108,8 +128,38 @@ test('reports neither a failure nor a recovery while Swarmdeck is offline', asyn
   expect(await respond({ kind: 'noRecord' })).toEqual(['siteDown service web'])
 })
 
+test('only warns about a name that has never resolved', async () => {
+  const { respond, read } = startMonitor()
+  expect(await respond({ kind: 'noRecord' })).toEqual([])
+  expect(read().sites).toMatchObject([{ state: 'pending', text: 'No DNS record' }])
+})
+
+test('blames the proxy if all of its sites lose their routes', async () => {
+  const { respond } = startMonitor({}, 5)
+  await respond(ok)
+  expect(await respond(notFound)).toEqual(['siteDown proxy edge'])
+})
+
+const withArgs = (...Args: string[]) =>
+  readRouteFacts({ TaskTemplate: { ContainerSpec: { Image: 'traefik:v3.7', Args } } })
+const withLabel = (key: string, value: string) => ({ labels: { ...labels, [`traefik.http.${key}`]: value } })
+
+test.each<[string, Partial<Service>, ...string[]]>([
+  ['name no port', withLabel('services.web.loadbalancer.server.port', '')],
+  ['lacks the label traefik.enable', {}, '--providers.swarm.exposedByDefault=false'],
+  ['container labels', { labels: {}, hasContainerRouters: true }],
+  ['must be in backticks', withLabel('routers.web.rule', "Host('a.test')")],
+  ['the entry point https', withLabel('routers.web.entrypoints', 'https')],
+  ['share no network', { networks: ['other'] }],
+])('reports a new site with the mistake "%s"', async (mistake, service, ...args) => {
+  const proxy = withArgs('--providers.swarm', '--entryPoints.web.address=:80', ...args)
+  const { respond, read } = startMonitor({}, 1, service, proxy)
+  expect(await respond(notFound)).toEqual(['siteDown route web'])
+  expect(siteFindings(read())[0]?.because).toContain(mistake)
+})
+
 test('skips excluded and stopped services, and limits the number of checks', () => {
-  const labels = {
+  const many = {
     'swarmdeck.check': Array.from({ length: 30 }, (_, index) => `http://a.test/${index}`).join(),
   }
   const services = [
@@ -117,16 +167,15 @@ test('skips excluded and stopped services, and limits the number of checks', () 
       id: 'off',
       labels: { 'swarmdeck.check': 'false', 'traefik.http.routers.a.rule': 'Host(`a.test`)' },
     }),
-    sampleService({ id: 'stopped', labels, mode: { kind: 'replicated', replicas: 0 } }),
-    ...Array.from({ length: 12 }, (_, index) => sampleService({ id: String(index), labels })),
+    sampleService({ id: 'stopped', labels: many, mode: { kind: 'replicated', replicas: 0 } }),
+    ...Array.from({ length: 12 }, (_, index) => sampleService({ id: String(index), labels: many })),
   ]
-  const checked = listSites(sampleState({ services }).services).filter(({ skipped }) => skipped === null)
+  const checked = listSites(sampleState({ services })).filter(({ skipped }) => skipped === null)
   expect(checked).toHaveLength(200)
   expect([...new Set(checked.map(({ service }) => service.id))].join('')).toBe('0123456789')
 })
 
 test("does not mistake Traefik's 404 for a recovery after Swarmdeck restarts", async () => {
-  const notFound = { ...ok, code: 404, isPlain404: true }
   const saved = {}
   const first = startMonitor(saved)
   expect(await first.respond(notFound)).toEqual([])

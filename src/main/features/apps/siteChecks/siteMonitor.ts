@@ -4,8 +4,9 @@ import type { MonitoredSite } from '../../../../shared/model/site.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import type { SiteHistory, SiteResult } from './checkSite.ts'
-import type { ListedSite } from './listSites.ts'
-import { isWorking } from './probeSite.ts'
+import { describeProblem } from './diagnoseSite.ts'
+import { isRequested, type ListedSite } from './listSites.ts'
+import { hasResponded } from './probeSite.ts'
 
 export const CHECK_INTERVAL_MS = 60_000
 export const POLLS_PER_INTERVAL = 12
@@ -43,6 +44,7 @@ export interface SiteMonitorDeps {
 type Outcome = Omit<MonitoredSite, 'url' | 'serviceId' | 'service' | 'stack' | 'proxyId'>
 
 interface SiteRecord {
+  site: ListedSite
   outcome: Outcome
   workingAddress: string | null
   /** The number of consecutive failed checks that have not been reported yet. */
@@ -95,15 +97,23 @@ export class SiteMonitor {
     if (record.dueAt !== Infinity) record.dueAt = 0
   }
 
-  describe({ key, url, service, proxy, skipped }: ListedSite): MonitoredSite {
+  describe(site: ListedSite): MonitoredSite {
+    const { url, service, proxy } = site
     return {
       url,
       serviceId: service.id,
       service: service.name,
       stack: service.stack,
       proxyId: proxy?.id ?? null,
-      ...(skipped === null ? (this.#records.get(key)?.outcome ?? PENDING) : unchecked('skipped', skipped)),
+      ...this.#outcomeOf(site),
     }
+  }
+
+  #outcomeOf({ key, url, problem, skipped }: ListedSite): Outcome {
+    if (skipped !== null) return unchecked('skipped', skipped)
+    if (url !== '' || problem === undefined) return this.#records.get(key)?.outcome ?? PENDING
+    const { status: _, ...details } = describeProblem(problem)
+    return { ...details, state: 'down', checkedAt: null }
   }
 
   /** Checks the sites that are due, and forgets sites that are no longer listed. Calls may overlap. Never rejects. */
@@ -111,13 +121,15 @@ export class SiteMonitor {
     const previous = this.#records
     this.#records = new Map()
     const checks = sites.map(async (site) => {
-      if (site.skipped !== null) return
+      if (!isRequested(site)) return
       const record = previous.get(site.key) ?? {
+        site,
         outcome: PENDING,
         workingAddress: this.#savedAddresses[site.key] ?? null,
         failures: 0,
         dueAt: 0,
       }
+      record.site = site
       this.#records.set(site.key, record)
       if (record.dueAt > now) return
       record.dueAt = Infinity
@@ -138,7 +150,11 @@ export class SiteMonitor {
   }
 
   async #check(site: ListedSite, record: SiteRecord, signal: AbortSignal): Promise<void> {
-    const { probe, check } = await this.#deps.check(site, record, signal)
+    const listKnownSites = () =>
+      [...this.#records.values()].flatMap((each) => (each.workingAddress === null ? [] : [each.site]))
+    const history = { workingAddress: record.workingAddress, listKnownSites }
+    const { probe, check, workingAddress } = await this.#deps.check(site, history, signal)
+    record.workingAddress = workingAddress
     const { status, ...details } = check
     if (probe.kind === 'blocked') {
       record.outcome = unchecked('skipped', check.text, check.hint)
@@ -148,11 +164,11 @@ export class SiteMonitor {
     // A service that is still starting is neither up nor down.
     if (status === 'warn' && check.cause === 'service') return markUnknown(record, check.text, check.hint)
     const isDown = status === 'bad'
-    if (probe.kind !== 'answer') {
+    if (!hasResponded(probe)) {
       if (!isDown) return markUnknown(record, check.text, check.hint)
       if (!(await this.#deps.isReachable(signal)))
         return markUnknown(record, 'Not checked', 'Swarmdeck is offline or cannot reach the cluster.')
-    } else if (isWorking(probe)) record.workingAddress = probe.address
+    }
     // If the cause of a failure changes, confirm the new cause before reporting it. For example, a proxy has no
     // routes for a moment after it restarts.
     const isReported = record.outcome.state === 'down' && record.outcome.cause === check.cause

@@ -122,7 +122,11 @@ it.each([
   ['paperless', 'paperless', slowStart],
   ['matomo', 'matomo', { healthcheck: { test: expect.arrayContaining(['http://127.0.0.1:80/matomo.js']) } }],
   ['vikunja', 'vikunja', { user: '0' }],
-  ['traefik', 'traefik', { command: expect.arrayContaining(readTimeouts) }],
+  [
+    'traefik',
+    'traefik',
+    { command: expect.arrayContaining([...readTimeouts, '--providers.swarm.refreshSeconds=1']) },
+  ],
   [
     'adguard-home',
     'adguard',

@@ -20,7 +20,6 @@ export const DIGEST_ALIASES: ReadonlyMap<string, string> = new Map([
   ['16349d937fc9ab0f', '47b2437aaa03802f'], // paperless
   ['8d1155459fe65001', 'bc45708ded99156d'], // registry
   ['8808c26e528309bc', '6c469faa2a2b272c'], // syncthing
-  ['5abb9c1890d9a7b1', 'ce59a638178df865'], // traefik
   ['bd9d02b3dadad200', '69a79ca462f80506'], // umami
   ['1251a7b1f86ec3bb', '64bc9a2105708678'], // uptime-kuma
   ['9eb2456001a037e4', 'fcaf73616c6aa9cc'], // vaultwarden

@@ -1,7 +1,7 @@
 // Traefik as a reverse proxy with Let's Encrypt certificates. To be served by Traefik, a service joins the
 // `traefik_public` network and sets routing labels.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { READ_TIMEOUT_ARGS } from '../../../../../shared/apps/proxyService.ts'
+import { READ_TIMEOUT_ARGS, TASK_SWITCH_ARGS } from '../../../../../shared/apps/proxyService.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
 export const traefik = defineTemplate({
@@ -31,6 +31,8 @@ export const traefik = defineTemplate({
       - --providers.swarm.endpoint=unix:///var/run/docker.sock
       - --providers.swarm.exposedByDefault=false
       - --providers.swarm.network=traefik_public
+      # Follow replaced tasks quickly, so that updates drop no requests.
+      - ${TASK_SWITCH_ARGS.join('\n      - ')}
       - --entryPoints.web.address=:80
       - --entryPoints.web.http.redirections.entryPoint.to=websecure
       - --entryPoints.web.http.redirections.entryPoint.scheme=https
