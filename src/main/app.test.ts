@@ -111,11 +111,9 @@ test('connection names are unique, ignoring case', async () => {
 test('the audit log has the removal of a connection by the time that the list changes', async () => {
   const { connections, actions } = app.handlers
   const { id } = await connections.add(draft(), context)
-  let removal: Promise<void> | undefined
-  for await (const list of connections.watch(undefined, context)) {
-    removal ??= connections.remove({ id }, context)
-    if (list.length === 0) break
-  }
+  const removal = connections.remove({ id }, context)
+  // Poll without a timer, so that the check runs before the connection has finished closing.
+  while ((await connections.list(undefined, context)).length > 0);
   expect(await actions.audit({ limit: 1 }, context)).toMatchObject([{ what: 'connection.remove' }])
   await removal
 })

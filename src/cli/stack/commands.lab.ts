@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { dockerOn } from '../../testing/lab/labApp.ts'
-import { addressOfNode, hasLab, lab } from '../../testing/lab/labMachines.ts'
+import { addressOfNode, hasLab, lab, tryOn } from '../../testing/lab/labMachines.ts'
 
 const execute = promisify(execFile)
 const IMAGE = 'registry.lab:5000/web'
@@ -124,6 +124,23 @@ describe.skipIf(!hasLab)('the installed commands', { timeout: 240_000 }, () => {
     expect(dockerOn(1, 'secret', 'inspect', 'shop_token_v2')).toBe(secret)
     expect(await run('status shop')).toMatchObject({ code: 0 })
     expect(readdirSync(join(folder, 'home'))).toEqual([])
+
+    // The manual's way back to the Docker CLI.
+    const named = shop
+      .replace('"3.3"', '"3.8"')
+      .replace('./site.conf', 'site, name: shop_site_v2')
+      .replace('../token.txt', 'token, name: shop_token_v2')
+    const script = `cd "$(mktemp -d)"; printf second >site; printf second-token >token; printf %s "$1" >stack.yml`
+    expect(
+      tryOn(
+        1,
+        'sh',
+        '-c',
+        `${script}; docker stack deploy -d -c stack.yml shop && echo deployed`,
+        'sh',
+        named,
+      ),
+    ).toContain('deployed')
   })
 
   it.concurrent('exits with 1 after a rollback, and prints the log', async () => {
