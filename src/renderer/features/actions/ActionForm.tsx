@@ -15,7 +15,6 @@ import { useSaveAsRule } from '../automation/useSaveAsRule.tsx'
 import type { TriggerValues } from '../automation/useTrigger.ts'
 import { TriggerPicker } from '../automation/TriggerFields.tsx'
 import { provisionalTitle, targetOf, mergePreviews } from './actionLabels.ts'
-import { placeholderAction } from './placeholderAction.ts'
 import { RiskNotice, omitRiskError, useRiskConsent } from './RiskNotice.tsx'
 import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
 import { useDialogBlock } from './useDisabledReason.ts'
@@ -24,12 +23,13 @@ import { withConfirmationName } from './withConfirmationName.ts'
 
 export interface ActionFormProps {
   readonly connectionId: string
-  readonly actions: readonly [ActionInput, ...ActionInput[]]
+  /** Empty while the fields do not form an action yet. There is then no preview, and the button is disabled. */
+  readonly actions: readonly ActionInput[]
   /**
    * A copy of the actions without tokens and keys. It is used as the preview's cache key, which must not
    * contain secrets.
    */
-  readonly redactedActions?: readonly [ActionInput, ...ActionInput[]]
+  readonly redactedActions?: readonly ActionInput[]
   readonly onTitle?: (title: string) => void
   readonly onClose: () => void
   /** Called once Docker has accepted the actions. Default: `onClose`. */
@@ -91,16 +91,19 @@ export function ActionForm(props: ActionFormProps) {
   } = props
   const ruleSaver = useSaveAsRule(connectionId, onClose)
   const { isEditing } = ruleSaver
+  const [first] = actions
   const [changesFile, setChangesFile] = useState(
-    !isEditing || ('stackFile' in actions[0] && actions[0].stackFile === true),
+    !isEditing || (first !== undefined && 'stackFile' in first && first.stackFile === true),
   )
   const [previewActions, cacheKeyActions] = useMemo(
     () => [withStackFile(actions, changesFile), withStackFile(redactedActions, changesFile)],
     [actions, redactedActions, changesFile],
   )
   const { kind } = ruleSaver.trigger.values
-  const mayRepeatAll = actions.every(mayRepeat)
-  const isInputReady = typeof isReady === 'boolean' ? isReady : isReady(mayRepeatAll && kind !== 'now')
+  const mayRepeatAll = first !== undefined && actions.every(mayRepeat)
+  const isInputReady =
+    (first !== undefined || isDebouncing) &&
+    (typeof isReady === 'boolean' ? isReady : isReady(mayRepeatAll && kind !== 'now'))
   const {
     preview: latestPreview,
     isCurrent,
@@ -117,12 +120,13 @@ export function ActionForm(props: ActionFormProps) {
   useEffect(() => onLater?.(isLater), [onLater, isLater])
   // An autoscaling rule has no fixed replica count, so the preview's title and consequences do not apply.
   const isAutoscaling = isLater && kind === 'load'
-  const title = isAutoscaling
-    ? `Scale ${targetOf(actions[0])} based on load`
-    : ((isLater ? ruleSaver.ruleName : null) ??
-      preview?.title ??
-      props.provisional ??
-      (actions[0] === placeholderAction ? props.confirm : provisionalTitle(actions)))
+  const title =
+    isAutoscaling && first !== undefined
+      ? `Scale ${targetOf(first)} based on load`
+      : ((isLater ? ruleSaver.ruleName : null) ??
+        preview?.title ??
+        props.provisional ??
+        (isNonEmpty(actions) ? provisionalTitle(actions) : props.confirm))
   useEffect(() => {
     onTitle?.(title)
     // Omit `onTitle` from the dependencies, so that the effect runs only when the title changes.
@@ -149,6 +153,7 @@ export function ActionForm(props: ActionFormProps) {
       onConfirm={(typedName) => {
         const submittedActions =
           preview?.stackFile === undefined ? actions : withStackFile(actions, changesFile)
+        if (!isNonEmpty(submittedActions)) return
         if (isLater) ruleSaver.save(preview?.confirm ?? props.confirm, props.ruleActions ?? submittedActions)
         else run.run(submittedActions.map((each) => consent.apply(withConfirmationName(each, typedName))))
       }}
@@ -210,8 +215,8 @@ export function ActionForm(props: ActionFormProps) {
         <TriggerPicker
           trigger={ruleSaver.trigger}
           scaleTarget={
-            actions.length === 1 && actions[0].kind === 'service.scale'
-              ? { connectionId, service: actions[0].service }
+            actions.length === 1 && first?.kind === 'service.scale'
+              ? { connectionId, service: first.service }
               : null
           }
         />
@@ -238,14 +243,11 @@ const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
 ])
 
 /** Sets `stackFile` on the actions that can also update the service's stack file. */
-const withStackFile = (
-  [first, ...rest]: readonly [ActionInput, ...ActionInput[]],
-  stackFile: boolean,
-): readonly [ActionInput, ...ActionInput[]] => {
-  const withFlag = (each: ActionInput): ActionInput =>
-    CHANGES_STACK_FILE.has(each.kind) ? Object.assign({}, each, { stackFile }) : each
-  return [withFlag(first), ...rest.map(withFlag)]
-}
+const withStackFile = (actions: readonly ActionInput[], stackFile: boolean): readonly ActionInput[] =>
+  actions.map((each) => (CHANGES_STACK_FILE.has(each.kind) ? Object.assign({}, each, { stackFile }) : each))
+
+const isNonEmpty = (actions: readonly ActionInput[]): actions is readonly [ActionInput, ...ActionInput[]] =>
+  actions.length > 0
 
 export interface RunActions {
   readonly busy: boolean
@@ -323,9 +325,9 @@ const MIN_REFETCH_MS = 1_500
  */
 export function usePreview(
   connectionId: string,
-  actions: readonly [ActionInput, ...ActionInput[]],
+  actions: readonly ActionInput[],
   enabled = true,
-  redactedActions: readonly [ActionInput, ...ActionInput[]] = actions,
+  redactedActions: readonly ActionInput[] = actions,
 ): Preview {
   const client = useClient()
   const results = useQueries({
@@ -347,8 +349,11 @@ export function usePreview(
   const failedQuery = results.find((result) => result.error !== null)
   const signature = previews.map((each) => each.asOf).join()
   // `previews` is a new array on every render, so depend on the previews' timestamps instead.
-  // oxlint-disable-next-line react/exhaustive-deps
-  const merged = useMemo(() => mergePreviews(actions, previews), [actions, signature, previews.length])
+  const merged = useMemo(
+    () => (isNonEmpty(actions) ? mergePreviews(actions, previews) : null),
+    // oxlint-disable-next-line react/exhaustive-deps
+    [actions, signature, previews.length],
+  )
   const [lastPreview, setLastPreview] = useState<ActionPreview | null>(null)
   if (merged !== null && merged !== lastPreview) setLastPreview(merged)
   return {

@@ -3,7 +3,6 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm, type ActionFormProps } from './ActionForm.tsx'
-import { placeholderAction } from './placeholderAction.ts'
 
 const TYPING_DELAY_MS = 250
 
@@ -23,15 +22,13 @@ export interface DraftActionFormProps extends Omit<
   readonly masked?: Readonly<Record<string, unknown>>
 }
 
-export function DraftActionForm({
-  action = placeholderAction,
-  isReady = true,
-  masked,
-  ...props
-}: DraftActionFormProps) {
+export function DraftActionForm({ action, isReady = true, masked, ...props }: DraftActionFormProps) {
   const serialized = JSON.stringify([action, masked])
   const current = useMemo(
-    () => ({ actions: [action], redactedActions: [Object.assign({}, action, masked)] }) as const,
+    () =>
+      action === undefined
+        ? { actions: [] }
+        : { actions: [action], redactedActions: [Object.assign({}, action, masked)] },
     // oxlint-disable-next-line react/exhaustive-deps
     [serialized],
   )
@@ -40,7 +37,7 @@ export function DraftActionForm({
     <ActionForm
       {...props}
       {...debouncedActions}
-      isReady={isReady && action !== placeholderAction}
+      isReady={isReady && action !== undefined}
       isDebouncing={debouncedActions !== current}
     />
   )

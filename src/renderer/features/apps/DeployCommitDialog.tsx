@@ -13,7 +13,6 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { placeholderAction } from '../actions/placeholderAction.ts'
 import classes from './Apps.module.css'
 import { findBuiltVersion, currentVersion, formatSource } from './appDisplay.ts'
 import { CommitPicker, type CommitChoice } from './CommitPicker.tsx'
@@ -77,7 +76,7 @@ function DeployCommitDialog({
     if (version !== undefined) return { kind: 'app.switch', app: app.name, image: version.image }
     return inspectionResult === undefined ? null : toDeployAction(app, inspectionResult)
   }, [app, builtVersion, inspectionResult, isImageMissing])
-  const actions = useMemo<readonly [ActionInput]>(() => [action ?? placeholderAction], [action])
+  const actions = useMemo(() => (action === null ? [] : [action]), [action])
   const failedQuery =
     needsInspection && inspection.error !== null
       ? inspection
@@ -128,7 +127,6 @@ function DeployCommitDialog({
           actions={actions}
           onClose={control.close}
           confirm="Deploy"
-          isReady={action !== null}
           afterError={({ code }) => (code === 'image.unresolved' ? rebuildButton : null)}
           hasField
         />

@@ -20,7 +20,6 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { usePreview } from '../../actions/ActionForm.tsx'
-import { placeholderAction } from '../../actions/placeholderAction.ts'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { ImageDistributionPanel } from './ImageDistributionPanel.tsx'
 import { DetectedSettingsPanel } from './DetectedSettingsPanel.tsx'
@@ -268,8 +267,8 @@ function useDeployPreview(
   action: ActionInput | null,
   secretNames: Readonly<Record<string, string>>,
 ) {
-  const actions = useMemo<readonly [ActionInput]>(
-    () => [toPreviewAction(action ?? placeholderAction, Object.values(secretNames))],
+  const actions = useMemo(
+    () => (action === null ? [] : [toPreviewAction(action, Object.values(secretNames))]),
     [action, secretNames],
   )
   return usePreview(connectionId, actions, action !== null)

@@ -10,7 +10,6 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { ActionForm } from '../../actions/ActionForm.tsx'
-import { placeholderAction } from '../../actions/placeholderAction.ts'
 import classes from '../Apps.module.css'
 import { formatSource } from '../appDisplay.ts'
 import { GitCredentialsForm } from '../GitCredentialsForm.tsx'
@@ -64,12 +63,11 @@ function NewPreviewDialog({
       },
     ]
   }, [suggestions.data, app.name])
-  const actions = useMemo<readonly [ActionInput]>(
-    () => [
+  const actions = useMemo(
+    () =>
       groups
         .flatMap<{ value: string; input: ActionInput }>(({ items }) => items)
-        .find(({ value }) => value === selectedValue)?.input ?? placeholderAction,
-    ],
+        .flatMap(({ value, input }) => (value === selectedValue ? [input] : [])),
     [groups, selectedValue],
   )
   const loadError = suggestions.error === null || suggestions.isFetching ? null : errorData(suggestions.error)
@@ -81,7 +79,6 @@ function NewPreviewDialog({
       actions={actions}
       onClose={control.close}
       confirm="Create preview"
-      isReady={actions[0] !== placeholderAction}
       onRecheck={retry}
     >
       <Select

@@ -37,7 +37,7 @@ export function InitDialog({ connection, control }: InitDialogProps) {
   return (
     <DraftActionForm
       connectionId={connection.id}
-      action={form.data ?? placeholderAction}
+      action={form.data ?? undefined}
       onTitle={control.setTitle}
       onClose={control.close}
       // If autolock is on, keep the dialog open to show the new unlock key.
@@ -113,9 +113,6 @@ export function InitDialog({ connection, control }: InitDialogProps) {
     </DraftActionForm>
   )
 }
-
-/** The form component requires an action even while the input is invalid. This one is never previewed or run. */
-const placeholderAction: ActionInput = { kind: 'swarm.init', advertiseAddr: '0.0.0.0' }
 
 export interface InitForm {
   readonly advertiseAddr: string

@@ -142,7 +142,7 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
   return (
     <DraftActionForm
       connectionId={connection.id}
-      action={form.data ?? placeholderAction}
+      action={form.data ?? undefined}
       masked={{ joinToken: 'SWMTKN-1-…' }}
       onTitle={control.setTitle}
       onClose={control.close}
@@ -181,12 +181,6 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
     </DraftActionForm>
   )
 }
-
-/**
- * The form component requires an action even while the input is invalid. This placeholder is never previewed
- * or run.
- */
-const placeholderAction: ActionInput = { kind: 'swarm.leave' }
 
 export interface JoinForm {
   /** One or more addresses, separated by commas or spaces. */

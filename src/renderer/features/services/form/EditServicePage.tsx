@@ -33,7 +33,6 @@ import typography from '../../../ui/typography.module.css'
 import { UpgradeButton } from '../../databases/UpgradeButton.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
 import { RiskNotice, omitRiskError, useRiskConsent } from '../../actions/RiskNotice.tsx'
-import { placeholderAction } from '../../actions/placeholderAction.ts'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { CommandSection, ImageSection } from './BasicsSection.tsx'
 import { SecretsAndConfigsSection } from './SecretsAndConfigsSection.tsx'
@@ -119,10 +118,10 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
   const serviceUrl = address.service(connection.id, service.name)
   const [updatesStackFile, setUpdatesStackFile] = useState(true)
 
-  const action = useMemo<ActionInput>(
+  const action = useMemo<ActionInput | null>(
     () =>
       changes.length === 0
-        ? placeholderAction
+        ? null
         : {
             kind: 'service.edit',
             service: service.name,
@@ -134,10 +133,10 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
   )
   const [debouncedAction] = useDebouncedValue(action, 300)
   const hasErrors = Object.keys(errors).length > 0
-  const canPreview = debouncedAction !== placeholderAction && conflicts === 0
+  const canPreview = debouncedAction !== null && conflicts === 0
   const { preview, error } = usePreview(
     connection.id,
-    useMemo(() => [debouncedAction], [debouncedAction]),
+    useMemo(() => (debouncedAction === null ? [] : [debouncedAction]), [debouncedAction]),
     canPreview,
   )
 
@@ -161,7 +160,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
           : null)
   const submit = form.onSubmit(
     () => {
-      if (disabledReason !== null || run.busy || action.kind !== 'service.edit') return
+      if (disabledReason !== null || run.busy || action?.kind !== 'service.edit') return
       run.run([
         consent.apply({ ...action, stackFile: updatesStackFile && currentPreview?.stackFile !== undefined }),
       ])
