@@ -33,6 +33,11 @@ let socket: string
 const proxy = createServer((incoming, response) => {
   requests.push(incoming)
   const { method, url: path, headers } = incoming
+  if (/\/distribution\/.*private/.test(path ?? '')) {
+    response.writeHead(401, { 'content-type': 'application/json' })
+    response.end('{ "message": "unauthorized: authentication required" }')
+    return
+  }
   const outgoing = request({ socketPath: demo.socketPath, method, path, headers }, (result) => {
     response.writeHead(result.statusCode ?? 500, result.headers).flushHeaders()
     result.pipe(response)
@@ -169,6 +174,12 @@ test('lists every changed field, and nothing else', async () => {
   await run(0, 'deploy -c - long')
   const output = await run(0, 'plan -c - long', { services: { web: { ...web, environment } } })
   expect(output.split('\n').filter((line) => line.startsWith('    '))).toHaveLength(1000)
+})
+
+test('names --with-registry-auth for a private image, whether or not the service exists', async () => {
+  const stack = { services: { web: { ...web, image: `${REGISTRY}/private:1` } } }
+  expect(await run(0, 'deploy -c - private', stack)).toContain('pass --with-registry-auth')
+  expect(await run(0, 'plan -c - private', stack)).toContain('pass --with-registry-auth')
 })
 
 test('names options instead of parts of the window', async () => {

@@ -14,8 +14,6 @@ const DEFAULT_HINTS: ReadonlyArray<readonly [ErrorCode, string]> = [
 /** Parts of the window that have an equivalent on the command line. */
 const EQUIVALENTS: ReadonlyArray<readonly [name: string, sentence: string]> = [
   ['Settings ▸ Registries', 'To use registry credentials, run docker login and pass --with-registry-auth.'],
-  ['“Resolve changed images”', 'To keep the current image, pass --resolve-image changed.'],
-  ['“Do not resolve images”', 'To skip the registry, pass --resolve-image never.'],
   ['“Remove services not in the file”', 'To remove them, pass --prune.'],
   ['“Log in with”', 'The command line cannot prompt for a password, so load a key with ssh-add.'],
   [
@@ -50,7 +48,7 @@ export function withTerminalHints<T>(data: T): T {
     for (const [key, child] of Object.entries(value)) {
       const isAdvice = key === 'hint' || key === 'remedy' || (isRisk && key === 'detail')
       if (isAdvice && typeof child === 'string') Reflect.set(value, key, toTerminalHint(child))
-      else visit(child, isRisk || key === 'dataRisks')
+      else visit(child, isRisk || key.endsWith('Risks'))
     }
   }
   const copy = structuredClone(data)

@@ -31,7 +31,7 @@ export const checkImage = forEachService(async (service, facts) => {
     if (parseImage(image).digest !== null) return null
     return unresolved(
       classifyPullFailure(lookup.warning)?.remedy ??
-        'Check the image name, the registry and your credentials.',
+        'Check the image name and the registry. If the image is private, log in under Settings ▸ Registries.',
     )
   }
   if (await isOnAnyNode(service, image, facts))
@@ -44,7 +44,7 @@ export const checkImage = forEachService(async (service, facts) => {
     `The tasks of ${name} cannot start: ${missing}.`,
     failure?.kind === 'missing'
       ? 'Check the image name and tag, or push the image.'
-      : 'Check the image name and tag, push the image, or log in under Settings ▸ Registries.',
+      : 'Check the image name and tag, or push the image. If it is private, log in under Settings ▸ Registries.',
   )
   const replacesTasks =
     isNewImage && replicaCount(after) !== 0 && (await facts.readRunningTasks(service)).length > 0

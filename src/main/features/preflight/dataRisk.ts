@@ -63,7 +63,7 @@ export function findVolumeSwapRisks(
       service: name,
       volumes: [used.Source],
       text: `${name} would mount the volume ${next.Source} instead of ${used.Source} at ${used.Target}.`,
-      detail: `The data in ${used.Source} will not be copied, so the service will start with empty or old data. Keep ${used.Source} mounted, or use “Migrate” on the Storage page to copy the data.`,
+      detail: `The data in ${used.Source} will not be copied, so the service will start with empty or old data. Keep ${used.Source} mounted, or copy the data first. Use “Migrate” on the Storage page for that.`,
     }
   })
 }
