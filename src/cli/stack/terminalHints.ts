@@ -8,13 +8,13 @@ const DEFAULT_HINTS: ReadonlyArray<readonly [ErrorCode, string]> = [
   ['link.lost', 'Check the connection, then run the command again.'],
   ['connection.readOnly', 'To allow changes, turn off read-only mode for this cluster in Swarmdeck.'],
   ['swarm.locked', 'Run docker swarm unlock on the manager.'],
-  ['data.atRisk', 'Change the files, or pass --yes to deploy anyway and accept the risk.'],
 ]
 
 /** Parts of the window that have an equivalent on the command line. */
 const EQUIVALENTS: ReadonlyArray<readonly [name: string, sentence: string]> = [
   ['Settings ▸ Registries', 'To use registry credentials, run docker login and pass --with-registry-auth.'],
   ['“Remove services not in the file”', 'To remove them, pass --prune.'],
+  ['To continue anyway, confirm', 'To deploy anyway, pass --yes.'],
   ['“Log in with”', 'The command line cannot prompt for a password, so load a key with ssh-add.'],
   [
     'fingerprint in the connection settings',
