@@ -290,7 +290,7 @@ volumes: { ${volume}: {} }
             ' ',
           ),
         )
-        await eventually(() => sql(name, 'CREATE TABLE kept AS SELECT 42 AS value'), 120_000)
+        await eventually(() => void sql(name, 'CREATE TABLE kept AS SELECT 42 AS value'), 120_000)
         await waitUntilListed(name)
         await expect(lab.run({ kind: 'service.restart', service: name })).rejects.toMatchObject(atRisk)
       }

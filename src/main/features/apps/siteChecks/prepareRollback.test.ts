@@ -109,7 +109,6 @@ test.each([
 test('rolls back a service that was pinned for the duration of the deploy', async () => {
   const pin = (spec: RawSpec): RawSpec => ({
     ...spec,
-    Labels: { 'swarmdeck.pin': 'node' },
     TaskTemplate: { ...spec.TaskTemplate, Placement: { Constraints: ['node.id==node'] } },
   })
   const { service, deploy, rollBack } = await prepare(specOf('a'))

@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../../shared/model/service.ts'
-import { recordOf } from '../../../../shared/util/json.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { runToEnd, watch } from '../../../core/actions/steps.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
@@ -18,13 +17,10 @@ import { assertAccepted, createPreflightContext, runPreflight } from '../../pref
 const REQUEST_TIMEOUT_MS = 100_000
 
 /**
- * Returns the parts of a spec that identify the deployed version. Replicas, placement and Swarmdeck's own labels
- * are ignored, because autoscaling and temporary placement constraints change them without a deploy.
+ * Returns the parts of a spec that identify the deployed version. Replicas and placement are ignored, because
+ * autoscaling and temporary placement constraints change them without a deploy.
  */
-const versionOf = ({ Labels, TaskTemplate }: RawSpec) => [
-  Object.fromEntries(Object.entries(recordOf(Labels)).filter(([key]) => !key.startsWith('swarmdeck.'))),
-  { ...TaskTemplate, Placement: null },
-]
+const versionOf = ({ Labels, TaskTemplate }: RawSpec) => [Labels, { ...TaskTemplate, Placement: null }]
 const isSameVersion = (a: RawSpec, b: RawSpec): boolean => isDeepStrictEqual(versionOf(a), versionOf(b))
 
 export async function prepareRollback(
