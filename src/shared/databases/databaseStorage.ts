@@ -59,6 +59,13 @@ function isKnownImage(kind: DatabaseKind, image: string): boolean {
   return second === undefined || /[.:]|^localhost$/.test(first) || HUB_ACCOUNT.test(first)
 }
 
+/** Whether the data folder of a service's image is known without inspecting the image. */
+export function hasKnownLayout(spec: unknown): boolean {
+  const image = specRecord.safeParse(spec).data?.TaskTemplate.ContainerSpec.Image ?? ''
+  const kind = databaseKindOf(image, {})
+  return kind !== null && (isKnownImage(kind, image) || /(?:^|\/)(?:bitnami\w*|timescale)\//.test(image))
+}
+
 export interface ServerSettings {
   readonly image: string
   /** The image's environment variables, if known, followed by the service's. */

@@ -33,6 +33,8 @@ export interface SpecChange extends ProposedService {
 
 export interface Proposal {
   readonly services?: readonly ProposedService[]
+  /** The IDs of the services that the action removes. */
+  readonly removedIds?: readonly string[]
   /** A change to a node. The preflight finds the services that it affects. */
   readonly node?: {
     readonly after: SwarmNode

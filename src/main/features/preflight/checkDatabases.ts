@@ -1,8 +1,9 @@
 // Checks for changes that would erase or corrupt a database, or start a version that cannot read its data.
 import { runsServer } from '../../../shared/databases/databaseCommand.ts'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { databaseStorage, hasKnownLayout } from '../../../shared/databases/databaseStorage.ts'
 import type { AppError } from '../../../shared/errors.ts'
 import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
+import { readMounts } from '../../../shared/services/serviceSettings.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { getPath, listOf, textOf, type Json } from '../../../shared/util/json.ts'
 import { isSpecChange, type ProposedService } from '../../core/actions/proposal.ts'
@@ -59,7 +60,10 @@ export const checkDatabaseMount = forEachService(async (service, facts) => {
       ? `mount a named volume at ${mountAt}`
       : `mount ${hiddenMount.source} at ${mountAt} instead of ${hiddenMount.target}`
   const current = findUnsaved(before)
-  if (current !== null && (await stopsTasks(service, facts)))
+  // Another vendor's image may keep its data in one of the mounts.
+  const isCertain = (spec: Json | null): boolean =>
+    spec !== null && (hasKnownLayout(spec) || readMounts(spec).every(({ readOnly }) => readOnly))
+  if (current !== null && isCertain(before) && (await stopsTasks(service, facts)))
     return asDataLoss(
       warning(
         'plan.databaseMount',
@@ -73,7 +77,7 @@ export const checkDatabaseMount = forEachService(async (service, facts) => {
   return warning(
     'plan.databaseMount',
     name,
-    `${name} will lose its data whenever its task is replaced.`,
+    `${name} ${isCertain(after) ? 'will' : 'may'} lose its data whenever its task is replaced.`,
     `To keep the data, ${advise(next)}.${current === null ? '' : ' Back up the running database first, and restore it afterward.'}`,
   )
 })
@@ -125,12 +129,15 @@ export const checkDatabaseFolder = forEachService(async (service, facts) => {
     before !== null &&
     databaseStorage(before)?.mount?.source === source &&
     (await facts.readRunningTasks(service)).length > 0
-  const problem = warning(
-    'plan.sharedDatabaseFolder',
-    name,
-    `With start-first, ${overlaps ? 'this' : 'each'} update of ${name} would run two database servers on ${source}.`,
-    `${effect} Set the update order to stop-first.`,
-  )
+  const problem: Problem = {
+    edit: { kind: 'stopFirst' },
+    ...warning(
+      'plan.sharedDatabaseFolder',
+      name,
+      `With start-first, ${overlaps ? 'this' : 'each'} update of ${name} would run two database servers on ${source}.`,
+      `${effect} Set the update order to stop-first.`,
+    ),
+  }
   return isPostgres && overlaps ? asDataLoss(problem, { volumes: [source], needsStopFirst: true }) : problem
 })
 

@@ -20,11 +20,11 @@ const CODES: Record<RouteProblem['kind'], string> = {
   sharedService: 'plan.routeServiceShared',
 }
 
-export const checkRoutes: Check = (services, { state }) => {
+export const checkRoutes: Check = (services, { state, removedIds }) => {
   // Finding problems means parsing the labels of every service in the swarm.
   if (!services.some(({ after }) => /traefik/i.test(JSON.stringify(after)))) return []
   const specs = services.map(({ name, after }) => ({ name, spec: after }))
-  return findRouteFindings(specs, state).map((finding) => ({
+  return findRouteFindings(specs, state, removedIds).map((finding) => ({
     ...finding,
     harm: finding.code === 'plan.routerConflict' ? { kind: 'outage', code: 'engine.conflict' } : undefined,
   }))
@@ -34,8 +34,10 @@ export const checkRoutes: Check = (services, { state }) => {
 export function findRouteFindings(
   services: readonly { name: string; spec: Json }[],
   state: ClusterState,
+  removedIds: ReadonlySet<string> = new Set(),
 ): PlanFinding[] {
-  const current = new Map([...state.services.values()].map((service) => [service.name, service]))
+  const remaining = [...state.services.values()].filter(({ id }) => !removedIds.has(id))
+  const current = new Map(remaining.map((service) => [service.name, service]))
   const proposed = new Map(
     services.map(({ name, spec }) => [
       name,

@@ -168,11 +168,11 @@ function composeOf({ stack, service, harmful, ...hazard }: Hazard, isHarmful: bo
 
 let demo: LabApp
 const resolveModeOf = ({ stack }: Pick<Hazard, 'stack'>) => (stack === 'floating' ? 'never' : 'always')
-const plan = (stack: string, text: string) =>
+const plan = (stack: string, text: string, prune = false) =>
   clientOf(demo).stacks.plan({
     connectionId: demo.connectionId,
     stack,
-    prune: false,
+    prune,
     resolveImage: resolveModeOf({ stack }),
     source: { files: [{ path: 'stack.yml', text }], compose: ['stack.yml'] },
   })
@@ -436,6 +436,34 @@ describe('harmless changes', () => {
     { kind: 'service.edit', service: 'anonymous_app', changes: [{ field: 'labels', name: 'a', to: 'b' }] },
   ])('previews $kind without repeating an existing problem', async (action) => {
     expect(JSON.stringify(await demo.preview(action))).not.toMatch(/Risks|two database servers|lose its data/)
+  })
+
+  it('lets a renamed service take over a router if the old service is pruned', async () => {
+    const { proxy, shop } = site.services
+    const renamed = { ...shop, deploy: { labels: route('shop', 'new.test') } }
+    const text = JSON.stringify({ ...site, services: { proxy, renamed } })
+    expect((await plan('site', text)).outageRisks).toHaveLength(1)
+    expect((await plan('site', text, true)).outageRisks).toBeUndefined()
+  })
+
+  it('only warns if another vendor’s image may keep its data in the volume', async () => {
+    const app = { image: 'discourse/postgres:pg16', volumes: ['data:/var/lib/postgresql'] }
+    const textOf = (changes: object) =>
+      JSON.stringify({ services: { app: { ...app, ...changes } }, volumes: { data: {} } })
+    await runToSuccess(demo, await deployOf('vendor', textOf({})))
+    const { findings, dataRisks } = await plan('vendor', textOf(replaced.harmful))
+    expect(findings).toContainEqual(expect.objectContaining({ message: expect.stringContaining('may lose') }))
+    expect(dataRisks).toBeUndefined()
+  })
+
+  it('points to start-first in the stack file, and offers stop-first', async () => {
+    const text = JSON.stringify({ services: { app: { ...postgres, ...startFirst } }, volumes: { data: {} } })
+    expect((await plan('new', text)).findings).toContainEqual(
+      expect.objectContaining({
+        edit: { kind: 'stopFirst' },
+        place: expect.objectContaining({ column: text.indexOf('"start-first"') + 1 }),
+      }),
+    )
   })
 
   it('pauses a database in an anonymous volume for a backup, instead of stopping it', async () => {

@@ -27,6 +27,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
     ...context,
     ...location,
     managesData: proposal.managesData === true,
+    removedIds: new Set(proposal.removedIds),
     readRunningTasks: createTaskReader(context),
   }
   const found = await runChecks(services, facts)

@@ -188,21 +188,24 @@ export async function createDeployPlan(
       message.includes(each.name),
     ),
   )
-  const { problems, existingProblems } = await runPreflight(proposeDeploy(desiredServices, services.items), {
-    ...deps,
-    signal,
-    // The deploy applies the stricter checks for rules.
-    isUnattended: false,
-    readVolumes: async () => inspection.volumes,
-    lookUpImage: async () => null,
-    otherPorts: [
-      ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
-      ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
-      ...desiredServices.flatMap(({ name, spec, live: existing }) =>
-        getAssignedPorts(name, spec, existing?.endpointPorts),
-      ),
-    ],
-  })
+  const { problems, existingProblems } = await runPreflight(
+    proposeDeploy(desiredServices, services.items, removed),
+    {
+      ...deps,
+      signal,
+      // The deploy applies the stricter checks for rules.
+      isUnattended: false,
+      readVolumes: async () => inspection.volumes,
+      lookUpImage: async () => null,
+      otherPorts: [
+        ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
+        ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
+        ...desiredServices.flatMap(({ name, spec, live: existing }) =>
+          getAssignedPorts(name, spec, existing?.endpointPorts),
+        ),
+      ],
+    },
+  )
   const { dataRisks, outageRisks } = listRisks(problems)
   const findings: PlanFinding[] = [
     ...findMissingExternals(requests, live),

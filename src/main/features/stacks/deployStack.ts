@@ -42,7 +42,10 @@ export async function deployPlan(
   const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
   const live = await readLiveSwarm(engine, signal)
   assertPlanIsCurrent(pendingPlan, live)
-  await tools.preflight(proposeDeploy(pendingPlan.services, plan.items), { engine, signal })
+  await tools.preflight(proposeDeploy(pendingPlan.services, plan.items, pendingPlan.removed), {
+    engine,
+    signal,
+  })
   tools.stacks.plans.drop(plan.id)
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))

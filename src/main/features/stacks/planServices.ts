@@ -110,9 +110,14 @@ function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterSt
 }
 
 /** Converts a plan's services into input for the preflight. */
-export function proposeDeploy(desired: readonly DesiredService[], items: readonly PlanItem[]): Proposal {
+export function proposeDeploy(
+  desired: readonly DesiredService[],
+  items: readonly PlanItem[],
+  removed: readonly { readonly id: string }[],
+): Proposal {
   const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
   return {
+    removedIds: removed.map(({ id }) => id),
     services: desired.map(({ name, spec, live, lookup = null }) => ({
       id: live?.id ?? null,
       name,
