@@ -1,18 +1,13 @@
 // Confirms a plan, applies it, and reports the result.
 import { AppError } from '../../shared/errors.ts'
 import type { Operation, OperationStep } from '../../shared/model/operation.ts'
-import type { PlanItem, StackPlan } from '../../shared/model/stack.ts'
-import { errorMessage } from '../../shared/util/errorMessage.ts'
+import type { StackPlan } from '../../shared/model/stack.ts'
 import { readFailedTasks } from './failedTasks.ts'
 import { hasChanges } from './formatPlan.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
-import { formatReason } from './status.ts'
 
 type Result = NonNullable<Report['deploy']>
-
-const HEALTH_TIMEOUT_MS = 30_000
-const FAILURE_KINDS = new Set(['serviceDown', 'crashLooping', 'serviceDegraded', 'updatePaused'])
 
 /** Returns the exit code. */
 export async function deploy(session: Session, plan: StackPlan, report: Report): Promise<number> {
@@ -32,11 +27,7 @@ export async function deploy(session: Session, plan: StackPlan, report: Report):
       acceptOutage: options.yes,
     },
   })
-  let result = await waitForDeploy(session, started, deadline)
-  if (result.state === 'converged' && !options.detach) {
-    const problems = await checkUnchangedServices(session, plan)
-    if (problems.length > 0) result = { ...result, state: 'failed', detail: problems.join('\n') }
-  }
+  const result = await waitForDeploy(session, started, deadline)
   report.deploy = result
   if (result.state === 'converged' || result.state === 'detached') {
     if (!options.quiet) terminal.out({ text: `${stack}: ${result.detail}.`, color: 'green' })
@@ -53,8 +44,10 @@ export async function deploy(session: Session, plan: StackPlan, report: Report):
     terminal.err('The failed services were rolled back. Other changes remain applied.')
   if (terminal.interrupt.aborted) return 1
   report.failedTasks = await readFailedTasks(session, plan, result)
-  for (const { task, error, log } of report.failedTasks)
+  for (const { task, error, healthCheck, log } of report.failedTasks) {
     terminal.err(`Task ${task}: ${error ?? 'failed'}`, ...log.map((line) => `  | ${line}`))
+    if (healthCheck !== undefined) terminal.err(`  Last health check, ${healthCheck}`)
+  }
   return 1
 }
 
@@ -119,32 +112,3 @@ async function waitForDeploy(
     return { state: 'timedOut', steps, detail: `${lastProgress}. ${detail}` }
   return { state, steps, detail }
 }
-
-/**
- * Returns a message for each unhealthy service that the deploy did not change. The deploy's own check can
- * miss a crash loop in these services, because it only looks for running tasks.
- */
-async function checkUnchangedServices(
-  { client, connectionId, options }: Session,
-  plan: StackPlan,
-): Promise<string[]> {
-  const ids = new Set(plan.items.filter(isUnchangedService).map(({ id }) => id))
-  if (ids.size === 0) return []
-  try {
-    const callOptions = { signal: AbortSignal.timeout(HEALTH_TIMEOUT_MS) }
-    const { reasons } = await client.cluster.health({ connectionId }, callOptions)
-    return reasons
-      .filter(({ kind, link }) => FAILURE_KINDS.has(kind) && ids.has(link?.id ?? ''))
-      .map(
-        (reason) => `A service is unhealthy, although this deploy did not change it: ${formatReason(reason)}`,
-      )
-  } catch (error) {
-    return [
-      `The changes were applied, but the health of ${options.stack} could not be read: ${errorMessage(error)}`,
-    ]
-  }
-}
-
-/** A service also counts as unchanged if the deploy only sends it new registry credentials. */
-const isUnchangedService = ({ kind, verb, fieldCount, restarts }: PlanItem): boolean =>
-  kind === 'service' && (verb === 'leave' || (verb === 'update' && fieldCount === 0 && !restarts))

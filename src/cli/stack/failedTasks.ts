@@ -22,7 +22,10 @@ export async function readFailedTasks(
     const failing = members.filter(
       ({ name, health }) =>
         !['running', 'complete', 'stopped'].includes(health) ||
-        steps.some(({ title, state }) => state === 'failed' && title.endsWith(` ${name}`)),
+        steps.some(
+          ({ title, state, detail }) =>
+            state === 'failed' && (title.endsWith(` ${name}`) || detail.includes(`${name}: `)),
+        ),
     )
     for (const service of failing.slice(0, MAX_SERVICES)) {
       const tasks = await client.services.tasks({ connectionId, service: service.id }, callOptions)
@@ -35,6 +38,7 @@ export async function readFailedTasks(
         service: service.name,
         task: task.name,
         error: task.error,
+        healthCheck: task.healthCheck,
         exitCode: task.exitCode,
         log,
       })

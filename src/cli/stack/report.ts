@@ -8,6 +8,7 @@ export interface FailedTask {
   readonly service: string
   readonly task: string
   readonly error: string | null
+  readonly healthCheck?: string | undefined
   readonly exitCode: number | null
   readonly log: readonly string[]
 }
@@ -19,6 +20,9 @@ export interface Report {
   deploy?: Pick<Operation, 'detail' | 'steps'> & { readonly state: Operation['state'] | 'timedOut' }
   failedTasks?: FailedTask[]
   health?: Pick<ClusterHealth, 'overall' | 'reasons' | 'ongoing'>
-  services?: Pick<Service, 'name' | 'image' | 'health' | 'running' | 'desired'>[]
+  services?: (Pick<Service, 'name' | 'image' | 'health' | 'running' | 'desired'> & {
+    /** The images of the running tasks. During an update, they can differ from `image`. */
+    runningImages: string[]
+  })[]
   error?: AppErrorData
 }

@@ -19,24 +19,29 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   const worst = reasons.find(({ severity }) => severity === 'critical') ?? reasons[0]
   const overall = stack === '' ? cluster.overall : (worst?.severity ?? 'healthy')
   report.health = { overall, reasons, ongoing }
-  if (stack !== '')
-    report.services = services.map(({ name, image, health, running, desired }) => ({
-      name,
-      image,
-      health,
-      running,
-      desired,
-    }))
+  const rows = await Promise.all(
+    services.map(async ({ id, name, image, health, running, desired, update }) => {
+      let runningImages = running > 0 ? [image] : []
+      if (update.state !== 'none' && !update.state.endsWith('completed')) {
+        const tasks = await client.services.tasks({ connectionId, service: id }, call)
+        runningImages = [...new Set(tasks.flatMap((task) => (task.phase === 'running' ? task.image : [])))]
+      }
+      return { name, image, health, running, desired, runningImages }
+    }),
+  )
+  if (stack !== '') report.services = rows
 
+  const isUpdating =
+    overall === 'healthy' && ongoing.some(({ kind }) => kind === 'serviceUpdating' || kind === 'rolledBack')
   const width = Math.max(0, ...services.map(({ name }) => name.length))
   terminal.out(
     {
-      text: `${stack === '' ? 'Swarm' : `Stack ${stack}`} on ${session.address}: ${overall}`,
-      color: colors[overall],
+      text: `${stack === '' ? 'Swarm' : `Stack ${stack}`} on ${session.address}: ${isUpdating ? 'updating' : overall}`,
+      color: isUpdating ? 'yellow' : colors[overall],
     },
-    ...services.map(
-      ({ name, running, desired, image, health }) =>
-        `  ${name.padEnd(width)}  ${(health === 'complete' ? health : `${running}/${desired}`).padEnd(8)}  ${withoutDigest(image)}`,
+    ...rows.map(
+      ({ name, running, desired, image, health, runningImages }) =>
+        `  ${name.padEnd(width)}  ${(health === 'complete' ? health : `${running}/${desired}`).padEnd(8)}  ${formatImages(runningImages, image)}`,
     ),
     ...reasons.map((reason) => ({
       text: `${capitalize(reason.severity)}: ${formatReason(reason)}`,
@@ -47,5 +52,16 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   return overall === 'healthy' ? 0 : 1
 }
 
-export const formatReason = ({ text, because, evidence, remedy }: HealthReason): string =>
+function formatImages(running: readonly string[], requested: string): string {
+  if (running.every((image) => image === requested)) return withoutDigest(requested)
+  // Digests are needed only to tell two builds of one tag apart.
+  const isSameTag = running.some(
+    (image) => image !== requested && withoutDigest(image) === withoutDigest(requested),
+  )
+  const format = (image: string) =>
+    isSameTag ? image.replace(/(@sha256:\w{12})\w+$/, '$1') : withoutDigest(image)
+  return `${running.map(format).join(', ')} (requested: ${format(requested)})`
+}
+
+const formatReason = ({ text, because, evidence, remedy }: HealthReason): string =>
   [text, because, evidence, remedy].filter(Boolean).join('\n  ')

@@ -58,7 +58,10 @@ export async function openCore(
       }),
   }
   const lateNodeConnections = lateBinding<AllNodeConnections>('nodeConnections')
-  const clusters = new Clusters(store, transportDeps, lateNodeConnections.get, observers)
+  const clusters = new Clusters(store, transportDeps, lateNodeConnections.get, {
+    ...observers,
+    isOneShot: deps.isOneShot === true,
+  })
   deps.lateSecrets
     ?.then((secrets) => store.secrets.adopt(secrets))
     .then(() => clusters.retryMissingSecrets())

@@ -94,9 +94,9 @@ export type WithoutData = z.infer<typeof withoutData>
 
 /**
  * In order of precedence:
+ * - `crashLooping`: tasks exit repeatedly.
  * - `updating`, `rollingBack`: tasks are being replaced.
  * - `paused`: an update is paused.
- * - `crashLooping`: tasks exit repeatedly.
  * - `degraded`: fewer tasks are running than desired.
  * - `starting`: the missing tasks are still within their startup time.
  * - `stopped`: no tasks are desired.
@@ -155,6 +155,8 @@ export const service = z.object({
   mode: serviceMode,
   /** The restart condition. */
   restart: z.enum(['any', 'on-failure', 'none']),
+  /** How often Swarm restarts a replica before it gives up. Absent if there is no limit. */
+  maxAttempts: z.number().int().optional(),
   /**
    * The number of running replicas. A replica with several running tasks counts once, and tasks on nodes that
    * are down do not count.
@@ -209,6 +211,8 @@ export const service = z.object({
   withoutData: z.array(withoutData),
   /** How long a new task may take to pass its health check. 0 if there is no check. */
   healthCheckMs: z.number(),
+  /** How long the health check must fail before Docker stops a task. Absent if the spec has no check. */
+  unhealthyAfterMs: z.number().optional(),
   /** Placement preferences: the labels to spread tasks over, such as `node.labels.zone`. */
   spreadOver: z.array(z.string()),
   labels: z.record(z.string(), z.string()),
@@ -225,12 +229,18 @@ export const service = z.object({
       remedy: z.string().optional(),
       /** True if the service is a failed job that Docker will not retry. */
       final: z.boolean().optional(),
+      /** True if Swarm has given up on a replica, which stays down until the service is restarted. */
+      needsRestart: z.boolean().optional(),
     })
     .nullable(),
   createdAt: z.string(),
   updatedAt: z.string(),
 })
 export type Service = z.infer<typeof service>
+
+/** Whether Docker is still replacing tasks for an update or a rollback. */
+export const isUpdateInProgress = (state: string | null | undefined): boolean =>
+  state === 'updating' || state === 'rollback_started'
 
 export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'

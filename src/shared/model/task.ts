@@ -43,6 +43,8 @@ export const task = z.object({
    * password from the text.
    */
   error: z.string().nullable(),
+  /** If a health check stopped the task, the check's last result, such as `exit 7: connection refused`. */
+  healthCheck: z.string().optional(),
   exitCode: z.number().int().nullable(),
   containerId: z.string().nullable(),
   image: z.string(),

@@ -6,10 +6,11 @@ import type { ClusterState } from '../state/clusterState.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
+import type { FeedHistory } from '../state/read/services.ts'
 import type { SiteGuard } from './siteCheckAfterDeploy.ts'
 import type { CertificateCheck } from './watchRoleChange.ts'
 
-/** Cluster access for multi-step actions. Both methods throw if the cluster is unavailable. */
+/** Cluster access for multi-step actions. The methods throw if the cluster is unavailable. */
 export interface StepTools {
   /**
    * Returns the Docker client. If the connection is lost, waits until it recovers or `signal` aborts. The
@@ -18,6 +19,7 @@ export interface StepTools {
    */
   engine(signal: AbortSignal): Promise<Engine>
   state(): ClusterState
+  history?(): FeedHistory
 }
 
 /** Runs an action on a saved connection, as `Operations.run` does. */
@@ -39,7 +41,15 @@ export type FollowPlan =
    * Done when the new tasks are stable or, for a job, when the job has finished. `rollback` is true if the
    * user requested a rollback.
    */
-  | { readonly kind: 'serviceConverges'; readonly serviceId: string; readonly rollback: boolean }
+  | {
+      readonly kind: 'serviceConverges'
+      readonly serviceId: string
+      readonly rollback: boolean
+      /** The service version that the update replaced. Polls that return it, or an older one, are stale. */
+      readonly replacedVersion?: number
+      /** Set if the service already had the requested spec. This text is then the result of a success. */
+      readonly unchanged?: string
+    }
   /** Done when the service's tasks have exited. The service is treated as a job even if it is not in job mode. */
   | { readonly kind: 'jobEnds'; readonly serviceId: string }
   /** Done when the last task of a removed service is gone. */

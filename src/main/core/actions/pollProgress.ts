@@ -1,6 +1,7 @@
 // Polls the progress of an action once a second until it finishes. Retries if the connection is lost.
 import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
+import type { FeedHistory } from '../state/read/services.ts'
 import type { FollowPlan } from './acceptedAction.ts'
 import { CONNECTION_TIMEOUT_MS, STALL_TIMEOUT_MS, stallError, unreachableError } from './timeouts.ts'
 import { watchCaRotation } from './watchCaRotation.ts'
@@ -16,6 +17,7 @@ export interface ProgressPollerDeps {
   /** Rejects with the connection error while disconnected. */
   engine(signal: AbortSignal): Promise<Engine>
   nodes(): Nodes
+  history?(): FeedHistory | undefined
 }
 
 const POLL_INTERVAL_MS = 1000
@@ -52,7 +54,7 @@ export async function* runPoller(
     let status: PollStatus
     try {
       const engine = await deps.engine(signal)
-      status = await poller.poll(engine, deps.nodes(), signal)
+      status = await poller.poll(engine, deps.nodes(), signal, deps.history?.())
     } catch (error) {
       if (signal.aborted) return
       const reason = errorMessage(error)
@@ -107,7 +109,7 @@ export const isTransientError = (error: unknown): boolean =>
 function createProgressPoller(plan: PolledPlan, name: string): ProgressPoller {
   switch (plan.kind) {
     case 'serviceConverges':
-      return watchServiceUpdate(plan.serviceId, plan.rollback)
+      return watchServiceUpdate(plan.serviceId, plan.rollback, plan)
     case 'jobEnds':
       return watchServiceUpdate(plan.serviceId, false, { asJob: true })
     case 'tasksGone':

@@ -3,6 +3,7 @@ import type { OperationState } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
+import type { FeedHistory } from '../state/read/services.ts'
 import { PULL_ALLOWANCE_MS } from './timeouts.ts'
 
 export interface PollStatus {
@@ -29,7 +30,7 @@ export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 
 /** Polls the progress of one change. `resume` is called after each poll that fails with a temporary error. */
 export interface ProgressPoller {
-  poll(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<PollStatus>
+  poll(engine: Engine, nodes: Nodes, signal: AbortSignal, history?: FeedHistory): Promise<PollStatus>
   resume(): void
 }
 

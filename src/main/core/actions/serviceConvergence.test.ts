@@ -36,8 +36,8 @@ const nodes = new Map([
 ])
 
 /** By default, the service has three replicas and each poll advances the clock by one second. */
-function createPoller({ rollback = false, replicas = 3 } = {}) {
-  const convergence = new ServiceConvergence(rollback)
+function createPoller({ rollback = false, replicas = 3, isUnchanged = false } = {}) {
+  const convergence = new ServiceConvergence(rollback, isUnchanged ? 'No changes' : undefined)
   let nowMs = 0
   return (
     tasks: readonly Task[],
@@ -345,7 +345,7 @@ describe('a service that runs once', () => {
   test('does not count completed tasks if the restart condition is `any`', () => {
     expect(createPoller({ replicas: 1 })([done(1)])).toMatchObject({
       state: 'running',
-      detail: '0 of 1 running',
+      detail: 'Waiting: its command exits on its own (exit code 0)',
     })
   })
 })
@@ -385,5 +385,48 @@ describe('every wait has a deadline', () => {
       return poll([task(`next${round}`, 1, 'ready')]).state
     })
     expect([states[0], states.at(-1)]).toEqual(['running', 'failed'])
+  })
+})
+
+describe('a service that already has the requested spec', () => {
+  /** The poller's clock starts at 0. */
+  const at = (second: number): string => new Date(second * 1000).toISOString()
+  const crash = (id: string, created: number) =>
+    task(id, 1, 'failed', {
+      createdAt: at(created),
+      since: at(created + 20),
+      error: 'task: non-zero exit (3)',
+    })
+  const running = (second: number) => task('now', 1, 'running', { createdAt: at(second), since: at(second) })
+  const unchanged = () => createPoller({ replicas: 1, isUnchanged: true })
+
+  test('succeeds at once if its task has been running, even after old crashes or a pause', () => {
+    const tasks = [running(-700), crash('b', -720), crash('a', -740)]
+    for (const state of ['none', 'paused'] as const)
+      expect(unchanged()(tasks, { state })).toMatchObject({ state: 'converged', detail: 'No changes' })
+  })
+
+  test('fails at the next crash of a crash loop, although its last update completed', () => {
+    const poll = unchanged()
+    const earlier = [crash('b', -20), crash('a', -40)]
+    expect(poll([running(0), ...earlier], { state: 'completed', after: 15_000 }).state).toBe('running')
+    expect(poll([crash('now', 0), ...earlier], { state: 'completed', after: 6000 }).state).toBe('failed')
+  })
+
+  test('succeeds once its task has outlived the crashed task', () => {
+    const tasks = [running(0), crash('b', -20), crash('a', -40)]
+    expect(unchanged()(tasks, { after: 31_000 }).state).toBe('converged')
+  })
+
+  test.for([
+    ['was not restarted', crash('a', -900)],
+    ['cannot start', task('a', 1, 'pending', { createdAt: at(-900), error: 'no suitable node' })],
+  ] as const)('fails without the long timeout if its task %s', ([reason, down]) => {
+    const poll = unchanged()
+    expect(poll([down]).state).toBe('running')
+    expect(poll([down], { after: 15_000 })).toMatchObject({
+      state: 'failed',
+      detail: expect.stringContaining(reason),
+    })
   })
 })

@@ -5,9 +5,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import { isUpdateInProgress, type Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { findCompletedTasks } from '../state/health/completedTasks.ts'
+import { evidenceOf, findUnresolvedFailures } from '../state/health/explainServiceState.ts'
+import { isUnexpectedExit } from '../state/health/restarts.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { formatTimeout, STALL_TIMEOUT_MS } from './timeouts.ts'
 import { StallTimer, type PollStatus } from './progressPoller.ts'
@@ -29,6 +31,8 @@ export interface ServiceSnapshot {
   readonly monitorMs: number
   readonly delayMs: number
   readonly nowMs: number
+  /** The time on the manager's clock, for comparisons with task times. Defaults to `nowMs`. */
+  readonly clusterNowMs?: number
 }
 
 /** The operation fails after this many failures in one slot. Docker itself keeps retrying. */
@@ -38,6 +42,10 @@ const ABANDONED_AFTER_MS = 15_000
 /** Minimum time that tasks must stay running, even if the monitor period is shorter. */
 const MIN_STABLE_MS = 3000
 const MIN_STABLE_AFTER_FAILURE_MS = 10_000
+/** For an unchanged service, failures within this period count even if they came before the operation. */
+const RECENT_FAILURE_MS = 10 * 60_000
+/** An unchanged service fails if a task has found no node for this long. */
+const UNSCHEDULED_AFTER_MS = 60_000
 const MANUAL_ROLLBACK = /manually requested rollback/i
 
 type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
@@ -59,9 +67,10 @@ type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
 
-/** Tracks a service change across polls. `rollback` is true if the user requested a rollback. */
+/** Tracks a service change across polls. */
 export class ServiceConvergence {
   readonly #rollback: boolean
+  readonly #unchanged: string | undefined
   #spec: unknown = undefined
   #stableSince: number | null = null
   #stableTaskIds = ''
@@ -71,8 +80,14 @@ export class ServiceConvergence {
   readonly #failed = new Map<string, Task>()
   #update = ''
   #cause: string | null = null
+  #lastHealthCheck: string | null = null
 
-  constructor(rollback: boolean) {
+  /**
+   * @param rollback true if a rollback leads to the requested spec
+   * @param unchanged the result of a success, if the service already had the requested spec
+   */
+  constructor(rollback: boolean, unchanged?: string) {
+    this.#unchanged = unchanged
     this.#rollback = rollback
   }
 
@@ -86,6 +101,9 @@ export class ServiceConvergence {
     if (this.#spec === undefined) this.#init(snapshot)
     const counts = this.#count(snapshot)
     const status = this.#evaluate(snapshot, counts)
+    // The output is only logged, because `detail` also goes to the audit log and to alert channels.
+    if (status.state !== 'running' && status.state !== 'converged' && this.#lastHealthCheck !== null)
+      return { ...status, log: [this.#lastHealthCheck, ...status.log] }
     const timeoutMs = STALL_TIMEOUT_MS + this.#stall.pullMs + snapshot.monitorMs + snapshot.delayMs
     if (status.state !== 'running' || counts.idleMs < timeoutMs) return status
     return finalStatus(
@@ -105,8 +123,10 @@ export class ServiceConvergence {
       case 'paused':
       case 'rollback_paused': {
         // Docker pauses an update if a task exits early, even with code 0. That is expected for a service that
-        // runs once, so ignore the pause if every task is running or completed.
-        if (counts.settled && counts.completedSlots.size > 0 && !isAutoRollback) break
+        // runs once, so ignore the pause if every task is running or completed. The same applies to an
+        // unchanged service that has recovered since the pause.
+        const isHarmless = counts.completedSlots.size > 0 || this.#unchanged !== undefined
+        if (counts.settled && isHarmless && !isAutoRollback) break
         const what = state === 'paused' ? 'update' : 'rollback'
         return finalStatus('paused', counts, `The ${what} is paused: ${this.#causeOf(snapshot) ?? message}`)
       }
@@ -141,7 +161,8 @@ export class ServiceConvergence {
 
   #init(snapshot: ServiceSnapshot): void {
     this.#spec = snapshot.spec
-    for (const task of snapshot.tasks) if (task.phase === 'failed') this.#earlierFailures.add(task.id)
+    for (const task of snapshot.tasks)
+      if (isUnexpectedExit(snapshot.service, task)) this.#earlierFailures.add(task.id)
   }
 
   #checkTasks(snapshot: ServiceSnapshot, counts: TaskCounts): PollStatus {
@@ -156,11 +177,16 @@ export class ServiceConvergence {
         snapshot.monitorMs,
         this.#failed.size > 0 ? MIN_STABLE_AFTER_FAILURE_MS : MIN_STABLE_MS,
       )
+      const watchedMs = snapshot.nowMs - this.#stableSince
       const remainingMs =
-        confirmed || counts.runningTasks === '' ? 0 : stableMs - (snapshot.nowMs - this.#stableSince)
-      const isUpdating = state === 'updating' || state === 'rollback_started'
+        this.#unchanged !== undefined
+          ? getTimeUntilStable(snapshot, watchedMs)
+          : confirmed || counts.runningTasks === ''
+            ? 0
+            : stableMs - watchedMs
+      const isUpdating = isUpdateInProgress(state)
       if (remainingMs <= 0 && !isUpdating)
-        return finalStatus('converged', counts, describeConverged(snapshot, counts))
+        return finalStatus('converged', counts, this.#unchanged ?? describeConverged(snapshot, counts))
       const down = isUpdating ? findDownNodes(snapshot) : null
       if (down !== null) return runningStatus(counts, `Waiting: ${down}`)
       const monitoringMessage = isUpdating
@@ -182,19 +208,31 @@ export class ServiceConvergence {
     const { state } = snapshot.service.update
     const why = counts.why ?? 'the tasks are not starting'
     // During an update or rollback, Docker applies the service's failure action. Wait for that result.
-    if (state === 'updating' || state === 'rollback_started') return null
-    const unresolvedFailures = [...this.#failed.values()].filter(
+    if (isUpdateInProgress(state)) return null
+    // Earlier failures count only after a new one, because this deploy may have fixed their cause.
+    const earlierFailures =
+      this.#unchanged === undefined || this.#failed.size === 0
+        ? []
+        : findRecentFailures(snapshot).filter(({ id }) => this.#earlierFailures.has(id))
+    const unresolvedFailures = [...this.#failed.values(), ...earlierFailures].filter(
       (task) => !counts.completedSlots.has(getSlotKey(task)),
     )
     const perSlot = Map.groupBy(unresolvedFailures, getSlotKey)
     const maxSlotFailures = Math.max(0, ...[...perSlot.values()].map((tasks) => tasks.length))
     if (maxSlotFailures >= MAX_FAILURES_PER_SLOT) return `The service’s tasks keep failing: ${why}`
-    const waiting = snapshot.tasks.some((task) => task.phase === 'starting' || task.phase === 'pending')
-    if (unresolvedFailures.length === 0 || waiting) this.#abandonedSince = null
+    const waiting = snapshot.tasks.filter(({ phase }) => phase === 'starting' || phase === 'pending')
+    const isUnscheduled = (task: Task): boolean =>
+      task.phase === 'pending' &&
+      task.error !== null &&
+      getAgeMs(task.createdAt, snapshot) >= UNSCHEDULED_AFTER_MS
+    const isStuck = this.#unchanged !== undefined && waiting.some(isUnscheduled)
+    const isDead = waiting.length === 0 && (unresolvedFailures.length > 0 || counts.why !== null)
+    if (!isStuck && !isDead) this.#abandonedSince = null
     else this.#abandonedSince ??= snapshot.nowMs
     const abandoned =
       this.#abandonedSince !== null && snapshot.nowMs - this.#abandonedSince >= ABANDONED_AFTER_MS
-    return abandoned ? `A task failed and was not restarted: ${why}` : null
+    if (!abandoned) return null
+    return `A task ${isStuck ? 'cannot start' : 'failed and was not restarted'}: ${why}`
   }
 
   #count(snapshot: ServiceSnapshot): TaskCounts {
@@ -205,11 +243,18 @@ export class ServiceConvergence {
       if (service.update.message !== '') log.push(service.update.message)
     }
     for (const task of snapshot.tasks) {
-      if (task.phase !== 'failed' || this.#earlierFailures.has(task.id) || this.#failed.has(task.id)) continue
+      if (!isUnexpectedExit(service, task) || this.#earlierFailures.has(task.id) || this.#failed.has(task.id))
+        continue
       this.#failed.set(task.id, task)
       const nodeSuffix = task.nodeId === null ? '' : ` on ${nodes.get(task.nodeId)?.hostname ?? task.nodeId}`
-      log.push(`${task.name} ${task.state}${nodeSuffix}: ${task.error ?? task.message}`)
+      log.push(
+        `${task.name} ${task.state === 'complete' ? 'stopped' : task.state}${nodeSuffix}: ${task.error ?? task.message}`,
+      )
     }
+    const unhealthy = [...snapshot.tasks, ...snapshot.tried].find(
+      ({ healthCheck }) => healthCheck !== undefined,
+    )
+    if (unhealthy !== undefined) this.#lastHealthCheck = evidenceOf(unhealthy)
     const reachable = snapshot.tasks.filter(
       ({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down',
     )
@@ -224,7 +269,10 @@ export class ServiceConvergence {
     const done = running + completed.size
     const stopping = reachable.filter(({ phase }) => phase === 'stopping').length
     const key = `${done}/${total}/${stopping}/${service.update.state}`
-    const missing = done < total || (service.mode.kind === 'global' && total === 0)
+    // An unchanged global service without tasks has no eligible node, which is like having 0 replicas.
+    const expectsTask =
+      this.#unchanged === undefined || findUnresolvedFailures(reachable, service.restart).length > 0
+    const missing = done < total || (service.mode.kind === 'global' && total === 0 && expectsTask)
     return {
       progress: { done: Math.min(done, total), total },
       log,
@@ -239,6 +287,34 @@ export class ServiceConvergence {
       stateLabel: completed.size === 0 ? 'running' : running === 0 ? 'completed' : 'running or completed',
     }
   }
+}
+
+const getAgeMs = (time: string, { nowMs, clusterNowMs = nowMs }: ServiceSnapshot): number =>
+  clusterNowMs - Date.parse(time)
+
+/** Newest first. */
+const findRecentFailures = (snapshot: ServiceSnapshot): Task[] =>
+  snapshot.tasks
+    .filter(
+      (task) =>
+        isUnexpectedExit(snapshot.service, task) && getAgeMs(task.since, snapshot) < RECENT_FAILURE_MS,
+    )
+    .toSorted((a, b) => b.since.localeCompare(a.since))
+
+/**
+ * Returns how much longer the tasks of an unchanged service must stay running. The time that they have already
+ * run counts, so a healthy service needs no wait. After repeated crashes, a task must outlive its predecessor.
+ */
+function getTimeUntilStable(snapshot: ServiceSnapshot, watchedMs: number): number {
+  const failuresBySlot = Map.groupBy(findRecentFailures(snapshot), getSlotKey)
+  return snapshot.tasks.reduce((remainingMs, task) => {
+    if (task.phase !== 'running') return remainingMs
+    const [last, previous] = failuresBySlot.get(getSlotKey(task)) ?? []
+    const lifetimeMs = last && previous ? Date.parse(last.since) - Date.parse(last.createdAt) : 0
+    const stableMs = last === undefined ? MIN_STABLE_MS : MIN_STABLE_AFTER_FAILURE_MS + lifetimeMs
+    // `watchedMs` limits the wait if the node's clock is ahead.
+    return Math.max(remainingMs, stableMs - Math.max(watchedMs, getAgeMs(task.since, snapshot)))
+  }, 0)
 }
 
 /**
@@ -259,7 +335,7 @@ function describeStall(snapshot: ServiceSnapshot, { why, settled }: TaskCounts):
   if (starting.length > 0) return `the tasks are not starting${onNodes(starting, nodes)}`
   const stopping = tasks.filter(({ phase }) => phase === 'stopping')
   if (stopping.length > 0) return `the tasks are not stopping${onNodes(stopping, nodes)}`
-  if (service.update.state !== 'updating' && service.update.state !== 'rollback_started')
+  if (!isUpdateInProgress(service.update.state))
     return settled || tasks.length > 0 ? 'the tasks keep stopping' : 'the tasks are not starting'
   // The update may be stuck on an old task whose node is down. `tasks` holds only new tasks and cannot
   // identify that node, so report every node that is down.

@@ -465,6 +465,7 @@ export async function* watch(
   const deps = {
     engine: (each: AbortSignal) => tools.engine(each),
     nodes: () => tools.state().nodes,
+    history: () => tools.history?.(),
   }
   for await (const status of runPoller(follower, deps, signal)) {
     const { state, detail, progress, log, isUnreachable = false } = status

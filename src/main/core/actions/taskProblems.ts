@@ -1,7 +1,7 @@
 // Explains why a service's tasks are not running. Each explanation is a short reason followed by Docker's
 // message.
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import { isJob, type Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { describeTaskFailure } from '../state/health/taskFailure.ts'
 import { findUnresolvedFailures } from '../state/health/explainServiceState.ts'
@@ -10,7 +10,7 @@ import { formatList } from './previewText.ts'
 import type { Nodes } from './progressPoller.ts'
 
 export interface ProblemContext {
-  readonly service: Pick<Service, 'constraints' | 'ports'>
+  readonly service: Pick<Service, 'mode' | 'restart' | 'constraints' | 'ports'>
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
 }
@@ -21,7 +21,7 @@ export function describeTaskProblem({ service, tasks, nodes }: ProblemContext): 
   if (stuck !== undefined && stuck.error !== null) {
     return withDockerMessage(describeSchedulingError(stuck.error, service), stuck.error)
   }
-  const [failure] = findUnresolvedFailures(tasks)
+  const [failure] = findUnresolvedFailures(tasks, isJob(service) ? undefined : service.restart)
   if (failure === undefined) return null
   return explainTaskFailure(failure, service, nodes)
 }
@@ -33,7 +33,9 @@ export function explainTaskFailure(
   nodes: ProblemContext['nodes'],
 ): string {
   const node = task.nodeId === null ? null : (nodes.get(task.nodeId)?.hostname ?? null)
-  return withDockerMessage(describeTaskFailure(task, { node, ports: service.ports }), task.error ?? '')
+  // The error of a `complete` task comes from Swarmdeck.
+  const dockerMessage = task.state === 'complete' ? '' : (task.error ?? '')
+  return withDockerMessage(describeTaskFailure(task, { node, ports: service.ports }), dockerMessage)
 }
 
 type TaskPlacement = Pick<Task, 'nodeId'>

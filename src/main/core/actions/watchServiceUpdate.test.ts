@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { watchServiceUpdate } from './watchServiceUpdate.ts'
+import { followUnchanged, watchServiceUpdate } from './watchServiceUpdate.ts'
 
 test('ignores an outdated spec from a new leader, but reports a newer one as a concurrent change', async () => {
   let service = {}
@@ -21,4 +21,33 @@ test('ignores an outdated spec from a new leader, but reports a newer one as a c
   expect(await poll(10, 'web:1')).toBe('running')
   expect(await poll(21, 'web:2')).toBe('running')
   expect(await poll(30, 'web:1')).toBe('superseded')
+})
+
+const stoppedService = (Index: number, State: string, Mode: object = { Replicated: { Replicas: 0 } }) => ({
+  ID: 'web',
+  Version: { Index },
+  Spec: { Name: 'web', Mode, TaskTemplate: {} },
+  UpdateStatus: { State },
+})
+
+test('does not take the result of the previous update from an outdated first poll', async () => {
+  let service = stoppedService(10, 'completed')
+  const fake = await fakeEngine(({ path }) => ({ body: path === '/tasks' ? [] : service }))
+  onTestFinished(() => fake.close())
+  const poller = watchServiceUpdate('web', false, { replacedVersion: 10 })
+  const poll = async () => (await poller.poll(fake.engine, new Map(), new AbortController().signal)).state
+
+  expect(await poll()).toBe('running')
+  service = stoppedService(11, 'completed')
+  expect(await poll()).toBe('converged')
+})
+
+test.for([
+  ['a user', stoppedService(1, 'completed'), false, { kind: 'serviceConverges', rollback: false }],
+  ['an earlier rollback', stoppedService(1, 'rollback_completed'), false, { rollback: true }],
+  ['a job', stoppedService(1, '', { ReplicatedJob: {} }), false, { kind: 'nothing' }],
+  ['a rule', stoppedService(1, 'paused'), true, { kind: 'nothing' }],
+  ['a rule during an update', stoppedService(1, 'updating'), true, { kind: 'serviceConverges' }],
+] as const)('decides how to verify an unchanged service for %s', ([, service, isUnattended, plan]) => {
+  expect(followUnchanged(service, 'No changes', isUnattended)).toMatchObject(plan)
 })

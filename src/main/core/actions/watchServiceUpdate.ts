@@ -1,13 +1,21 @@
 // Polls a service and its up-to-date tasks until the change has converged or the job has finished.
 import { AppError } from '../../../shared/errors.ts'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
-import { isJob, isRunOnce, type Service } from '../../../shared/model/service.ts'
+import {
+  isJob,
+  isRunOnce,
+  isUpdateInProgress,
+  runsToCompletion,
+  type Service,
+} from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import type { TaskNames } from '../state/records/taskRecord.ts'
 import { rawService, readService, type RawService } from '../state/read/rawService.ts'
 import { listRawServices } from '../state/read/rawServices.ts'
+import { noHistory } from '../state/read/services.ts'
+import type { FollowPlan } from './acceptedAction.ts'
 import { JobRun, readJobOutput } from './watchJobRun.ts'
 import { readTasks } from './readTasks.ts'
 import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.ts'
@@ -36,7 +44,10 @@ type ServiceReader = (
   signal: AbortSignal,
 ) => Promise<ServiceWithTasks | undefined>
 
-interface WatchOptions {
+interface WatchOptions extends Pick<
+  Extract<FollowPlan, { kind: 'serviceConverges' }>,
+  'replacedVersion' | 'unchanged'
+> {
   readonly read?: ServiceReader
   /** If true, treat the service as a job, regardless of its mode. */
   readonly asJob?: boolean
@@ -48,46 +59,87 @@ interface WatchOptions {
 export function watchServiceUpdate(
   serviceId: string,
   rollback: boolean,
-  { read = readSingleService, asJob = false, skipJob = false }: WatchOptions = {},
+  {
+    read = readSingleService,
+    asJob = false,
+    skipJob = false,
+    replacedVersion = -1,
+    unchanged,
+  }: WatchOptions = {},
 ): ProgressPoller {
-  const convergence = new ServiceConvergence(rollback)
+  const convergence = new ServiceConvergence(rollback, unchanged)
   const job = new JobRun()
   // `ServiceConvergence` and `JobRun` enforce their own timeouts, so disable the generic timeout.
   const timeoutMs = Infinity
-  let latestVersion = 0
+  let latestVersion = replacedVersion + 1
   return {
     resume: () => {
       convergence.resume(Date.now())
       job.resume(Date.now())
     },
-    poll: async (engine, nodes, signal) => {
+    poll: async (engine, nodes, signal, history = noHistory) => {
       const reading = await read(engine, serviceId, nodes, signal)
       if (reading === undefined) {
         const detail = 'Someone removed the service in the meantime'
         return { state: 'superseded', progress: null, detail, log: [detail] }
       }
-      const { raw, ...serviceState } = reading
+      const { raw, service } = reading
       // A newly elected leader can briefly return an older version of the service. Skip that version, because
-      // its spec would look like a change by someone else.
+      // its spec would look like a success, or like a change by someone else.
       if (raw.Version.Index < latestVersion)
         return { state: 'running', progress: null, detail: 'Waiting for the manager to catch up', log: [] }
       latestVersion = raw.Version.Index
-      const snapshot = { ...serviceState, spec: raw.Spec, nodes, nowMs: Date.now() }
-      if (asJob || startsRun(serviceState.service)) {
+      const [tasks, tried] = await Promise.all([
+        history.correctTasks(service, reading.tasks),
+        history.correctTasks(service, reading.tried),
+      ])
+      const snapshot = { service, tasks, tried, spec: raw.Spec, nodes, nowMs: Date.now() }
+      if (asJob || startsRun(service)) {
         if (skipJob)
           return { state: 'converged', progress: null, detail: 'The job is running again', log: [] }
         const run = job.check({ ...snapshot, iteration: iterationOf(raw['JobStatus']) })
         if (run.state !== 'converged' && run.state !== 'failed') return { ...run, timeoutMs }
-        const output = await readJobOutput(engine, serviceState.tasks, run.state === 'failed', signal)
+        const output = await readJobOutput(engine, tasks, run.state === 'failed', signal)
         return { ...run, log: [...run.log, ...output] }
       }
       const policy = raw.Spec.UpdateConfig
       const monitorMs = (policy?.Monitor || DEFAULT_MONITOR_NS) / 1e6
       return {
-        ...convergence.check({ ...snapshot, monitorMs, delayMs: (policy?.Delay ?? 0) / 1e6 }),
+        ...convergence.check({
+          ...snapshot,
+          monitorMs,
+          delayMs: (policy?.Delay ?? 0) / 1e6,
+          clusterNowMs: history.now(),
+        }),
         timeoutMs,
       }
     },
+  }
+}
+
+/**
+ * Decides how to verify a service that already has the requested spec. A matching spec does not prove that
+ * this version runs: its update may be in progress, or its tasks may be crashing.
+ * @param raw the service at the time when its spec matched
+ * @param detail the result of a success
+ * @param isUnattended true for a rule. It waits only for an update in progress, because a service that is
+ * down already has its own alert.
+ */
+export function followUnchanged(
+  raw: unknown,
+  detail: string,
+  isUnattended: boolean,
+): Extract<FollowPlan, { kind: 'nothing' | 'serviceConverges' }> {
+  const service = normalizeService(raw)
+  const { state } = service.update
+  if (runsToCompletion(service) || (isUnattended && !isUpdateInProgress(state)))
+    return { kind: 'nothing', detail }
+  // A rollback that has already started leads to the requested spec, so it is not a failure.
+  return {
+    kind: 'serviceConverges',
+    serviceId: service.id,
+    rollback: state.startsWith('rollback'),
+    unchanged: detail,
   }
 }
 

@@ -6,6 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ClusterChange, SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
+import type { Service } from '../../../shared/model/service.ts'
 import type { MountedShare } from '../../../shared/model/networkShare.ts'
 import type { MonitoredSite } from '../../../shared/model/site.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
@@ -27,6 +28,11 @@ import type { ClusterPoller } from './feed/clusterPoller.ts'
 import type { FeedSnapshot } from './feed/feedSnapshot.ts'
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'
 import { TaskPollScheduler } from './feed/taskPollScheduler.ts'
+import {
+  HealthCheckInspector,
+  INSPECT_TIMEOUT_MS,
+  type InspectorDeps,
+} from './health/healthCheckInspector.ts'
 import { noExits, type Exits } from './health/restarts.ts'
 import type { ResourcePressure } from './health/resourcePressure.ts'
 import { toSwarmError } from '../docker/swarmError.ts'
@@ -62,7 +68,13 @@ export interface FeedOptions {
    * Loads the task exits that were recorded before Swarmdeck last quit. The result is keyed by service ID.
    */
   readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']
+  /** Connects to a node, to inspect stopped containers. */
+  readonly nodeEngine?: InspectorDeps['nodeEngine']
+  /** True for a CLI command. It reads the state only once, so its polls wait for slow nodes. */
+  readonly isOneShot?: boolean
 }
+/** How long a poll waits for a node. A later poll applies a slower node's response. */
+const NODE_WAIT_MS = 500
 /** The retry delay doubles after each failed sync, and resets once a sync has run for this long. */
 const STABLE_SYNC_MS = 10_000
 const MAX_BACKOFF_MS = 10_000
@@ -77,6 +89,8 @@ export class ClusterFeed {
   readonly #watchers = new Set<(change: ClusterChange) => void>()
   readonly #eventListeners = new Set<(event: SwarmEvent | null) => void>()
   readonly #unsubscribe: () => void
+  readonly #inspector: HealthCheckInspector | undefined
+  readonly #isOneShot: boolean
   #snapshot: FeedSnapshot
   #lostAddress: LostAddress | null = null
   #pressures: readonly ResourcePressure[] = []
@@ -111,6 +125,10 @@ export class ClusterFeed {
     this.#wasManager = options.wasManager ?? false
     this.#restartMs = options.restartMs ?? RESTART_GRACE_MS
     this.#earlierExits = options.exitsOf ?? (() => new Map())
+    const { nodeEngine } = options
+    this.#inspector =
+      nodeEngine && new HealthCheckInspector({ nodeEngine, onCorrection: (id) => this.refresh(id) })
+    this.#isOneShot = options.isOneShot ?? false
     this.#connection = link
     this.#log = log
     this.#snapshot = { state: emptyClusterState(link.state), tasksOf: new Map(), exitsOf: new Map() }
@@ -145,6 +163,14 @@ export class ClusterFeed {
     return clusterTime(this.state.info, Date.now())
   }
 
+  async correctTasks(
+    service: Service,
+    tasks: readonly Task[],
+    waitMs = INSPECT_TIMEOUT_MS,
+  ): Promise<readonly Task[]> {
+    return this.#inspector?.correct(service, tasks, waitMs) ?? tasks
+  }
+
   /** Returns an unsubscribe function. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
@@ -155,9 +181,11 @@ export class ClusterFeed {
    * Resolves once the current connection has read the full state.
    * @throws AppError the connection error, or the reason why the swarm cannot be read
    */
-  synced(signal: AbortSignal): Promise<ClusterState> {
+  async synced(signal: AbortSignal): Promise<ClusterState> {
     this.#markWatched()
-    return this.#waitForState(signal, () => (this.#isFullySynced ? this.state : null))
+    const state = await this.#waitForState(signal, () => (this.#isFullySynced ? this.state : null))
+    // Stopped containers are not inspected until the first poll.
+    return this.#isOneShot ? this.current(signal) : state
   }
 
   /** Like `synced`, but does not wait for all tasks to load and does not increase the polling rate. */
@@ -448,6 +476,8 @@ export class ClusterFeed {
   #createDeps(pollCounter: { turns: number }): SyncClusterStateDeps {
     return {
       scheduler: this.#scheduler,
+      correctTasks: (service, tasks) =>
+        this.correctTasks(service, tasks, this.#isOneShot ? INSPECT_TIMEOUT_MS : NODE_WAIT_MS),
       pulse: this.#pollTimer,
       current: () => this.#snapshot,
       isWatched: () => this.#isWatched,

@@ -8,7 +8,7 @@ import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { ClusterFeed } from './clusterFeed.ts'
+import { ClusterFeed, type FeedOptions } from './clusterFeed.ts'
 import type { ClusterState } from './clusterState.ts'
 import { summarizeCluster, stabilizeConnectionState, type LiveSummary } from './health/clusterSummary.ts'
 import { readClusterInfo } from './read/clusterInfo.ts'
@@ -48,6 +48,7 @@ export class ClusterHandle {
     /** Whether the connection reached a swarm in an earlier run of Swarmdeck. */
     wasInSwarm: boolean,
     recorder: Recorder | null,
+    feedOptions: Pick<FeedOptions, 'nodeEngine' | 'isOneShot'>,
   ) {
     this.link = new SwarmConnection(connection.endpoint, connection.secrets, {
       name: connection.name,
@@ -65,6 +66,7 @@ export class ClusterHandle {
       this.#displayedState = stabilizeConnectionState(state, this.#displayedState)
     })
     this.feed = new ClusterFeed(this.link, deps.log, {
+      ...feedOptions,
       wasManager: wasInSwarm,
       ...(recorder === null ? {} : { exitsOf: (swarmId) => recorder.exitsOf(swarmId) }),
     })

@@ -42,6 +42,7 @@ export interface ManagerFinder {
   otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null>
   verifyManagerRoutes(connectionId: string): void
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
+  hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
 }
 
 /** The minimum delay between connection attempts after a permanent failure, such as a changed host key. */
@@ -60,6 +61,8 @@ const CONNECT_SLOT_MS = 3_000
 
 /** Hooks that features attach to open clusters. */
 export interface ClusterObservers {
+  /** See `FeedOptions.isOneShot`. */
+  readonly isOneShot?: boolean
   /** Returns the recorder for a cluster's activity, or null to disable recording. */
   recorder(connectionId: string): Recorder | null
   /**
@@ -439,6 +442,14 @@ export class Clusters {
       this.#transportDeps,
       this.#swarms.get(id) !== null,
       this.#observers.recorder(id),
+      {
+        isOneShot: this.#observers.isOneShot === true,
+        nodeEngine: async (nodeId, signal) => {
+          const host = await this.#managers()?.hostUnlessRefused(id, nodeId, signal)
+          if (host === undefined) throw new AppError('connection.notConnected', 'The node is not connected.')
+          return host.engine(signal)
+        },
+      },
     )
     open.link.onState(() => this.#notifyListeners())
     open.feed.onChange(() => {

@@ -112,6 +112,30 @@ it('fires after the waiting time, keeps firing while a problem flaps, and resolv
   expect(alertStates()).toEqual([['w1 is down', true]])
 })
 
+function setPausedService(health: 'paused' | 'crashLooping'): void {
+  const update = { state: 'paused', message: '', startedAt: null, completedAt: null } as const
+  clusters = [
+    cluster('a', 'prod', { nodes: nodes([]), services: [sampleService({ name: 'web', health, update })] }),
+  ]
+}
+
+it('raises one alert for a rollout that pauses and then crash loops', () => {
+  setPausedService('paused')
+  alerts.evaluate(startTime)
+  setPausedService('crashLooping')
+  alerts.evaluate(startTime + 25_000)
+  alerts.evaluate(startTime + 5 * MINUTE_MS)
+  expect(alertStates()).toEqual([['web is crash looping', false]])
+})
+
+it('does not resolve the alert for a paused update if the service gets worse', () => {
+  setPausedService('paused')
+  for (const minutes of [0, 1]) alerts.evaluate(startTime + minutes * MINUTE_MS)
+  setPausedService('crashLooping')
+  for (const minutes of [2, 5]) alerts.evaluate(startTime + minutes * MINUTE_MS)
+  expect(alertStates()).toContainEqual(['The update of web is paused', false])
+})
+
 /** Runs the real polling on fake timers. */
 function startPolling(): void {
   vi.useFakeTimers()

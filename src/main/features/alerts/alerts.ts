@@ -57,6 +57,8 @@ const POLL_INTERVAL_MS = 5_000
  * resolve repeatedly while Docker replaces tasks.
  */
 const RESOLVE_DELAY_MS = 60_000
+/** A paused update often turns out to be a crash loop within this time. Waiting avoids a second alert. */
+const PAUSE_DELAY_MS = 30_000
 const HOUR_MS = 3_600_000
 /** Delays the offline notification, because Wi-Fi takes a few seconds to reconnect after sleep. */
 const OFFLINE_NOTICE_DELAY_MS = 20_000
@@ -278,7 +280,11 @@ export class Alerts {
       const since = this.#pendingSince.get(scopedKey(each.key)) ?? now
       this.#pendingSince.set(scopedKey(each.key), since)
       // Demo alerts fire immediately, to simulate problems that began before Swarmdeck started.
-      return [{ ...each, isDue: cluster.demo || now - since >= each.rule.minutes * 60_000 }]
+      const delayMs = Math.max(
+        each.rule.minutes * 60_000,
+        each.finding === 'updatePaused' ? PAUSE_DELAY_MS : 0,
+      )
+      return [{ ...each, isDue: cluster.demo || now - since >= delayMs }]
     })
     const isNodeLost = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))
     for (const { key, details, finding, isDue } of pending) {

@@ -3,6 +3,7 @@ import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { Service } from '../../../shared/model/service.ts'
+import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { isSiteRecoveryUnknown } from '../../core/state/health/siteFindings.ts'
@@ -73,6 +74,9 @@ export function evaluateRules(
       if (when?.kind === 'away') return state.link.state === 'connecting'
       if (when?.kind === 'failed' || when?.kind === 'self') return false
       if (!isConnected) return true
+      // An outage replaces the finding about a paused update, but does not resolve it.
+      const service = topic === 'updatePaused' ? state.services.get(subject) : undefined
+      if (service?.update.state.endsWith('paused')) return serviceSeverity(service) === 'critical'
       if (topic === 'siteDown' || topic === 'siteCertificate') return isSiteRecoveryUnknown(state, subject)
       return (
         when?.kind === 'figure' &&

@@ -62,7 +62,7 @@ export async function* watchAppRollout(
     const lastLines = await readFailedTaskLog(await stepTools.engine(stopSignal), service.id, stopSignal)
     yield { detail: reason, log: lastLines }
     const output = lastLines.length === 0 ? '' : `Last output: ${lastLines.join(' ⏎ ').slice(-600)}`
-    const error = /unhealthy container/.test(reason)
+    const error = /its health check fails/.test(reason)
       ? new AppError(
           'engine.failed',
           `${service.name} is failing its health check: ${describeFailedCheck(check)}.`,

@@ -348,5 +348,7 @@ function findScaleUpBlocker({ service }: ServiceMove): string | null {
   if (written.length > 0) return `two tasks would write to ${formatList(written)} at once`
   if (isDatabase(service)) return 'each database task would have its own separate data'
   if (service.health === 'updating' || service.health === 'rollingBack') return 'its update is in progress'
+  if (service.health === 'crashLooping' && /updating|started|paused/.test(service.update.state))
+    return 'its last update is crash looping'
   return service.health === 'paused' ? 'its update is paused' : null
 }

@@ -131,5 +131,6 @@ export function getSkipReason({
   if (spreadOver.length > 0)
     return `The service’s placement preference spreads tasks by ${formatList(spreadOver)} instead of by node.`
   if (health === 'updating' || health === 'rollingBack') return 'The service is being updated.'
+  if (health === 'crashLooping') return 'The service is crash looping.'
   return health === 'paused' ? 'The service’s update is paused.' : null
 }

@@ -13,12 +13,12 @@ export function watchServiceUpdates(
     resume: () => {
       for (const follower of pending.values()) follower.resume()
     },
-    poll: async (engine, nodes, signal) => {
+    poll: async (...context) => {
       const log: string[] = []
       const waiting: string[] = []
       const total = services.length
       for (const [service, follower] of pending) {
-        const status = await follower.poll(engine, nodes, signal)
+        const status = await follower.poll(...context)
         log.push(...status.log.map((line) => `${service.name}: ${line}`))
         if (status.state === 'running') {
           waiting.push(`${service.name}: ${status.detail}`)

@@ -39,10 +39,12 @@ export class ProgressTracker {
     const clusterAccess = {
       engine: (each: AbortSignal) => clusters.engine(connectionId, each),
       nodes: () => clusters.get(connectionId).feed.state.nodes,
+      history: () => clusters.get(connectionId).feed,
     }
     try {
       const updates = pollProgress(plan, accepted.target.name, clusterAccess, signal)
-      for await (const status of withSiteGuard(updates, accepted.siteGuard, signal)) {
+      const siteGuard = 'unchanged' in plan ? undefined : accepted.siteGuard
+      for await (const status of withSiteGuard(updates, siteGuard, signal)) {
         if (signal.aborted) return
         const supersedingOperation = status.state === 'superseded' ? await this.#findSuperseding(id) : null
         const detail =
@@ -86,6 +88,7 @@ export class ProgressTracker {
     const clusterAccess = {
       engine: (each: AbortSignal) => clusters.engine(connectionId, each),
       state: () => clusters.get(connectionId).feed.state,
+      history: () => clusters.get(connectionId).feed,
     }
     try {
       let journaledState = ''

@@ -15,6 +15,7 @@ import { findReasonToSkip, recordExternalImageChange } from './imageUpdateGuard.
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { defineAction, type ActionContext, type PreviewBody } from '../../core/actions/defineAction.ts'
 import { consequence } from '../../core/actions/previewText.ts'
+import { followUnchanged } from '../../core/actions/watchServiceUpdate.ts'
 import type { ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec } from './specSummary.ts'
@@ -198,7 +199,11 @@ export const image = defineAction<'service.image'>({
         },
       )
     if (skipsSameImage(requested) && failure === undefined && resolved === imageOf(service.Spec))
-      return unchangedResult(action, service, `${service.Spec.Name} already runs the newest image`)
+      return unchangedResult(
+        action,
+        service,
+        followUnchanged(service, `${service.Spec.Name} already runs the newest image`, false),
+      )
     return sendUpdate(action, prepared, context)
   },
 })
@@ -213,16 +218,24 @@ async function runAsRule(
   const current = imageOf(spec)
   const observed = recordExternalImageChange(requested, service, tools.imageRule)
   const action = await withTargetImage(observed, spec, context)
+  const skip = (candidate: string, detail: string): AcceptedAction => {
+    const isCurrent = parseImage(candidate).digest === parseImage(current).digest
+    return unchangedResult(
+      action,
+      service,
+      isCurrent ? followUnchanged(service, detail, true) : { kind: 'nothing', detail },
+    )
+  }
   // Docker Hub counts the engine's lookup as a pull, so first try to rule out an update without it.
   const digest = await tools.readHubDigest(action.image, signal)
   if (digest !== null) {
     const candidate = { image: `${toFamiliarImage(action.image)}@${digest}` }
     const reason = await findReasonToSkip(observed, service, candidate, context)
-    if (reason !== null) return unchangedResult(action, service, reason)
+    if (reason !== null) return skip(candidate.image, reason)
   }
   const prepared = await prepareImage(engine, action, tools.logins, signal)
   const reason = await findReasonToSkip(observed, service, prepared.resolved, context)
-  if (reason !== null) return unchangedResult(action, service, reason)
+  if (reason !== null) return skip(prepared.resolved.image, reason)
 
   // Setting `from` makes the update fail if someone changed the image during the registry lookup.
   const accepted = await sendUpdate(
@@ -262,10 +275,10 @@ const sendUpdate = (
 const unchangedResult = (
   action: ImageAction,
   { ID: id, Spec: spec }: RawService,
-  detail: string,
+  follow: AcceptedAction['follow'],
 ): AcceptedAction => ({
   target: { kind: 'service', id, name: spec.Name },
-  follow: { kind: 'nothing', detail },
+  follow,
   warnings: [],
   undo: null,
   action: { ...action, service: spec.Name },

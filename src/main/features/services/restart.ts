@@ -42,7 +42,12 @@ export async function restartService(
     target: { kind: 'service', id: before.ID, name },
     follow: runsToCompletion(service)
       ? { kind: 'jobEnds', serviceId: before.ID }
-      : { kind: 'serviceConverges', serviceId: before.ID, rollback: false },
+      : {
+          kind: 'serviceConverges',
+          serviceId: before.ID,
+          rollback: false,
+          replacedVersion: before.Version.Index,
+        },
     warnings,
     undo: null,
     action: { ...action, service: name },

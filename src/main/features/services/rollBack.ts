@@ -59,7 +59,12 @@ export async function rollbackService(
   const { Name: name } = before.Spec
   return {
     target: { kind: 'service', id: before.ID, name },
-    follow: { kind: 'serviceConverges', serviceId: before.ID, rollback: canUseNativeRollback },
+    follow: {
+      kind: 'serviceConverges',
+      serviceId: before.ID,
+      rollback: canUseNativeRollback,
+      replacedVersion: before.Version.Index,
+    },
     warnings,
     undo: { kind: 'service.rollback', service: name },
     action: { ...action, service: name },

@@ -3,6 +3,7 @@
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
+import { followUnchanged } from '../../core/actions/watchServiceUpdate.ts'
 import { imageLabel } from '../../core/compose/convert/conversionContext.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from './updateServiceSpec.ts'
@@ -50,7 +51,7 @@ export async function updateServiceAndStackFile(
     if (stableStringify(buildSpec(spec)) === stableStringify(spec))
       return {
         target: { kind: 'service', id, name: spec.Name },
-        follow: { kind: 'nothing', detail: `${spec.Name} needs no change` },
+        follow: followUnchanged(service, `${spec.Name} needs no change`, true),
         warnings: [],
         undo: null,
         action: change.toRecordedAction(spec),
@@ -70,7 +71,12 @@ export async function updateServiceAndStackFile(
   const fileResult = await updateFile([before.Spec, after])
   return {
     target: { kind: 'service', id: before.ID, name: before.Spec.Name },
-    follow: { kind: 'serviceConverges', serviceId: before.ID, rollback: false },
+    follow: {
+      kind: 'serviceConverges',
+      serviceId: before.ID,
+      rollback: false,
+      replacedVersion: before.Version.Index,
+    },
     ...fileResult,
     warnings: [...(image?.getWarnings(before) ?? []), ...warnings, ...fileResult.warnings],
     undo: change.undo(before.Spec, after),

@@ -79,7 +79,8 @@ async function deploy(
 }> {
   const fake = await fakeEngine((request) => {
     if (request.method === 'POST') return handlePost(request)
-    if (request.path === '/services') return { body: services.map(({ name }) => raw(name, null, replicas)) }
+    if (request.path === '/services')
+      return { body: services.map(({ name }) => ({ ...raw(name, null, replicas), Version: { Index: 2 } })) }
     return { body: [] }
   })
   open.push(fake)

@@ -28,6 +28,10 @@ import { getCredentialSource } from './serviceRegistryCredentials.ts'
 import { type LiveService, networkNames, readLiveSwarm } from './readLiveSwarm.ts'
 import { groupInPortOrder, retryUntilPortFree, findPortOwners } from './movePublishedPort.ts'
 import type { DeployRecorder } from './recordDeploy.ts'
+import { watchUnchangedServices } from './watchUnchangedServices.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+const RESULT_POLL_MS = 100
 
 /**
  * Runs the deploy. After the first error, it sends no more requests and reports which changes were applied.
@@ -38,7 +42,11 @@ import type { DeployRecorder } from './recordDeploy.ts'
 export function runDeploySteps(
   pendingPlan: PendingPlan,
   existingIds: ObjectIds,
-  { logins, nodeHost }: Pick<ActionTools, 'logins' | 'nodeHost'>,
+  {
+    logins,
+    nodeHost,
+    caller,
+  }: Pick<ActionTools, 'logins' | 'nodeHost'> & Partial<Pick<ActionTools, 'caller'>>,
   tools: StepTools,
   signal: AbortSignal,
   callbacks: Partial<Pick<DeployRecorder, 'onObject' | 'onCredentialsChange'>> = {},
@@ -51,6 +59,15 @@ export function runDeploySteps(
   const results: ServiceResults = new Map()
   const waitReasons = new Map<string, string>()
   const sharedRead = createBatchReader()
+  // These services are sent to Docker only to renew their credentials or to restart their tasks.
+  const sameSpecNames = new Set(
+    plan.items.flatMap(({ kind, verb, name, fields }) =>
+      kind === 'service' && verb === 'update' && fields.length === 0 ? name : [],
+    ),
+  )
+  const unchangedPoller = watchUnchangedServices(pendingPlan.services, caller?.ruleId !== undefined)
+  let isCheckingUnchanged = false
+  let unchangedResult: PollStatus | null = null
 
   const removeServiceStep = ({ id, name }: LiveService): Step =>
     requests.step(`Remove ${name}`, async (engine, requestSignal) => {
@@ -115,11 +132,12 @@ export function runDeploySteps(
           callbacks.onCredentialsChange?.(id, credentials ?? '')
         const log = warnings.map((warning) => `${name}: ${warning}`)
         yield { detail: 'Accepted by Docker', isAccepted: true, log }
-        const result = yield* watch(
-          context,
-          stop,
-          withServiceName(name, watchServiceUpdate(id, false, { read: sharedRead }), waitReasons),
-        )
+        const poller = watchServiceUpdate(id, false, {
+          read: sharedRead,
+          ...(live !== null && { replacedVersion: live.version }),
+          ...(sameSpecNames.has(name) && { unchanged: 'Its tasks are in the requested state' }),
+        })
+        const result = yield* watch(context, stop, withServiceName(name, poller, waitReasons))
         if (result === null) return stoppedAfterAccept
         const { state, detail } = result
         results.set(name, result)
@@ -129,6 +147,34 @@ export function runDeploySteps(
       },
     }
   }
+
+  /** Marks itself as accepted whenever it has to wait, so that `deploy --detach` can return. */
+  const checkUnchangedStep = (poller: ProgressPoller): Step => ({
+    title: 'Check unchanged services',
+    async *run(context, stop) {
+      // Wait for the changed services first, because an unchanged service may need them to recover.
+      if (results.size < services.length) yield { detail: '', isAccepted: true }
+      while (results.size < services.length && !stop.aborted) await pause(RESULT_POLL_MS, stop)
+      if (stop.aborted) return stoppedBeforeCheck
+      if ([...results.values()].some(({ state }) => state !== 'converged'))
+        return { state: 'skipped', detail: 'Not checked' }
+      isCheckingUnchanged = true
+      const updates = watch(context, stop, poller)
+      for (;;) {
+        const next = await updates.next()
+        if (next.done !== true) {
+          yield { ...next.value, isAccepted: next.value.detail !== '' }
+          continue
+        }
+        unchangedResult = next.value
+        if (unchangedResult === null) return stoppedBeforeCheck
+        return {
+          state: unchangedResult.state === 'converged' ? 'done' : 'failed',
+          detail: unchangedResult.detail,
+        }
+      }
+    },
+  })
 
   const isRemovedFirst = ({ name }: LiveService): boolean => pendingPlan.removedFirst.has(name)
   const steps = inPhases([
@@ -141,10 +187,17 @@ export function runDeploySteps(
     fills.map(fillVolumeStep),
     ...groupInPortOrder(services).map((group) => group.map(applyServiceStep)),
     removed.filter((each) => !isRemovedFirst(each)).map(removeServiceStep),
+    unchangedPoller === null ? [] : [checkUnchangedStep(unchangedPoller)],
   ])
   const summary: StepsSummary = {
-    now: () => (services.length === 0 ? null : describeProgress(services, results, waitReasons)),
+    now: () =>
+      services.length === 0 || isCheckingUnchanged ? null : describeProgress(services, results, waitReasons),
     done: () => {
+      if (unchangedResult !== null && unchangedResult.state !== 'converged')
+        return {
+          state: unchangedResult.state,
+          detail: `A service that this deploy did not change is not running as requested. ${unchangedResult.detail}`,
+        }
       const state = worstState([...results.values()].map((result) => result.state))
       const exitCode = [...results.values()].find(
         (result) => result.state === 'failed' && result.exitCode,
@@ -184,6 +237,7 @@ const stoppedAfterAccept: Outcome = {
   state: 'stopped',
   step: { state: 'done', detail: 'Accepted by Docker; Swarmdeck did not wait for the tasks to start' },
 }
+const stoppedBeforeCheck: Outcome = { state: 'stopped', step: { state: 'done', detail: 'Not checked' } }
 
 /** `unknown` means that the response was lost and the request was not retried. */
 type RequestStatus = 'not begun' | 'refused' | 'accepted' | 'unknown'

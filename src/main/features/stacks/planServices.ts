@@ -1,5 +1,6 @@
 // Plans the changes to a stack's services by comparing each desired spec with the current spec in Docker.
 import type { PlanItem, StackPlan } from '../../../shared/model/stack.ts'
+import { isUpdateInProgress } from '../../../shared/model/service.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
 import { withObjectIds } from '../../core/compose/convert/secretsAndConfigs.ts'
 import { imageOf, shouldResolveImage, serviceRequest } from '../../core/compose/convert/updateSpec.ts'
@@ -216,7 +217,7 @@ export function planService(
     if (effect !== null && redeploysUnchanged)
       return { item: { ...base, verb: 'update', restarts: true, ...effect }, digests, changes: true }
     const noRestart = { restarts: false, tasks: 0 } as const
-    return renewsCredentials && effect === null
+    return renewsCredentials && effect === null && !isUpdateInProgress(live.status.update)
       ? { item: { ...base, ...noRestart, verb: 'update', note: credentialsNote }, digests, changes: true }
       : { item: { ...base, ...noRestart, verb: 'leave', note: '' }, digests, changes }
   }

@@ -1,6 +1,7 @@
 // `docker stack deploy` updates every service, even an unchanged one. This module predicts what the update
 // does to an unchanged service: it can rerun a job, restart exited tasks or resume a paused update.
 import { z } from 'zod'
+import { isUpdateInProgress } from '../../../shared/model/service.ts'
 import { text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 
 /** A service's status, as reported by GET /services?status=true. */
@@ -11,6 +12,8 @@ export interface RuntimeStatus {
   readonly desired: number
   /** Whether the last update or rollback is paused. */
   readonly paused: boolean
+  /** Docker's UpdateStatus.State. */
+  readonly update?: string | undefined
 }
 
 export const runtimeStatusRecord = z.looseObject({
@@ -28,6 +31,7 @@ export const toRuntimeStatus = ({
   running: counts?.RunningTasks ?? 0,
   desired: counts?.DesiredTasks ?? 0,
   paused: update?.State.endsWith('paused') ?? false,
+  update: update?.State,
 })
 
 /**
@@ -35,12 +39,13 @@ export const toRuntimeStatus = ({
  * will start. Returns null if a redeploy does nothing.
  */
 export function getRedeployEffect(
-  { runs, running, desired, paused }: RuntimeStatus,
+  { runs, running, desired, paused, update }: RuntimeStatus,
   tasks: number,
 ): { readonly note: string; readonly tasks: number } | null {
   if (runs !== null) return { note: 'Jobs run again on every deploy', tasks }
   if (paused) return { note: 'The paused update will resume', tasks }
-  if (running >= desired) return null
+  // Another request would reset the update's status and its previous spec, so Docker could not roll it back.
+  if (running >= desired || isUpdateInProgress(update)) return null
   return {
     note: `${running} of ${desired} ${desired === 1 ? 'task' : 'tasks'} running; exited tasks will restart`,
     tasks: desired - running,

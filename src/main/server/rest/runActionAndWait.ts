@@ -96,10 +96,13 @@ export async function waitForOperation(
   const { state, error, title, detail, exitCode } = operation
   if (error !== null) throw new OperationError(AppError.fromData(error), operation, toErrorData(operation))
   if (state === 'converged' || (state === 'running' && !isDeadline)) return operation
-  const { code, outcome } = errorsByState[state]
+  const { code, outcome, hint } = errorsByState[state]
   const message = `${title} ${outcome}${detail === '' ? '' : `: ${detail}`}.`
   throw new OperationError(
-    new AppError(code, message, exitCode === undefined ? {} : { details: { exitCode } }),
+    new AppError(code, message, {
+      ...(hint !== undefined && { hint }),
+      ...(exitCode !== undefined && { details: { exitCode } }),
+    }),
     operation,
     toErrorData(operation),
   )
@@ -107,9 +110,16 @@ export async function waitForOperation(
 
 /** The error for each state other than success. */
 const errorsByState: Readonly<
-  Record<Exclude<OperationState, 'converged'>, { readonly code: ErrorCode; readonly outcome: string }>
+  Record<
+    Exclude<OperationState, 'converged'>,
+    { readonly code: ErrorCode; readonly outcome: string; readonly hint?: string }
+  >
 > = {
-  running: { code: 'timeout', outcome: 'did not finish in time and is still running' },
+  running: {
+    code: 'timeout',
+    outcome: 'did not finish in time and is still running',
+    hint: 'Poll the operation in details.operation for the result, or use a longer wait.',
+  },
   failed: { code: 'operation.failed', outcome: 'failed' },
   paused: { code: 'operation.failed', outcome: 'stopped partway' },
   rolledBack: { code: 'operation.failed', outcome: 'was rolled back' },

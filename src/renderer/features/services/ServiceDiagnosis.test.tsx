@@ -29,16 +29,6 @@ it('reports an out-of-memory kill and suggests a higher limit', async () => {
   expect(screen.getByText('Raise the memory limit to 512 MiB')).toBeVisible()
 })
 
-it('shows the output of the last health check', async () => {
-  const log = [{ ExitCode: 7, Output: 'connection refused\n' }]
-  const container = { State: { OOMKilled: false, Health: { Log: log } }, HostConfig: { Memory: 0 } }
-  const unhealthy = failed('task: non-zero exit (137): dockerexec: unhealthy container')
-  renderCluster(<ServiceDiagnosis service={looping('its health check fails')} tasks={[unhealthy]} />, {
-    answers: { ...noLines, 'tasks.inspect': () => container },
-  })
-  expect(await screen.findByText('Last health check, exit 7: connection refused')).toBeVisible()
-})
-
 it('shows a single line while collapsed, and suggested fixes once expanded', async () => {
   renderCluster(<ServiceDiagnosis service={looping('exits with code 1')} tasks={[]} isCollapsed />, {
     answers: noLines,

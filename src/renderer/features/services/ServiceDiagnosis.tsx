@@ -45,7 +45,7 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
         : null,
     [isUnplaced, reason, service, state.nodes, state.tasksByService, state.servicesById],
   )
-  const { memory, healthCheck } = useContainerExit(service, tasks)
+  const { memory } = useContainerExit(service, tasks)
   const subnetRemedy = useSubnetConflict(service, tasks)
   if (reason === null) return null
   const { status } = serviceStatus(service)
@@ -78,7 +78,6 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
           <div className={classes.evidence}>
             {placement !== null && <PlacementMatrix table={placement} />}
             {isCrashLooping && tasks !== null && <RecentTaskExits service={service} tasks={tasks} />}
-            {healthCheck !== null && <p className={classes.engine}>Last health check, {healthCheck}</p>}
             {reason.engine !== null && <p className={classes.engine}>{reason.engine}</p>}
           </div>
           {remedies.length > 0 && (
@@ -140,8 +139,8 @@ function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
 }
 
 /**
- * Builds the suggested fixes for an unhealthy service: fix the cause, roll back, or scale to 0. Fixes for tasks
- * that cannot be scheduled come from `explainPlacement` instead.
+ * Builds the suggested fixes for an unhealthy service: restart, fix the cause, roll back, or scale to 0. Fixes
+ * for tasks that cannot be scheduled come from `explainPlacement` instead.
  */
 function getSuggestedFixes(
   service: Service,
@@ -153,21 +152,30 @@ function getSuggestedFixes(
   const isUnhealthy = health === 'crashLooping' || health === 'degraded' || health === 'paused'
   if (!isUnhealthy) return []
   return [
+    ...(action?.kind === 'service.restart'
+      ? [
+          {
+            title: 'Restart the service',
+            detail: 'Swarm will start new tasks.',
+            button: { label: 'Restart…', does: action },
+          },
+        ]
+      : []),
     ...(specificRemedy !== undefined
       ? [specificRemedy]
       : reason?.remedy === undefined
         ? []
         : [{ title: 'Fix the cause', detail: reason.remedy, button: getFixButton(name, tasks) }]),
-    ...(action === null
-      ? []
-      : [
+    ...(action?.kind === 'service.rollback'
+      ? [
           {
             title: 'Roll back to the previous version',
             detail:
               'The service’s tasks will restart with the settings and image from before the last update.',
             button: { label: 'Roll back…', does: action },
           },
-        ]),
+        ]
+      : []),
     ...(mode.kind === 'replicated' && mode.replicas > 0
       ? [
           {

@@ -1,6 +1,5 @@
 // Inspects the last failed container of a service.
-// If the container ran out of memory, suggests a higher limit. If it was unhealthy, returns the output of
-// its last health check.
+// If the container ran out of memory, suggests a higher limit.
 import { useQuery } from '@tanstack/react-query'
 import { z } from 'zod'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
@@ -14,23 +13,16 @@ import { keys, metricsQuery } from '../../api/queries.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
 
 const exitedContainer = z.object({
-  State: z.object({
-    OOMKilled: z.boolean().default(false),
-    Health: z
-      .object({ Log: z.array(z.object({ ExitCode: z.number(), Output: z.string() })).nullish() })
-      .nullish(),
-  }),
+  State: z.object({ OOMKilled: z.boolean().default(false) }),
   HostConfig: z.object({ Memory: z.number().default(0) }).default({ Memory: 0 }),
 })
 
 export interface ContainerExit {
   /** Set if the container was killed for exceeding its memory limit. */
   readonly memory: { readonly limit: number; readonly remedy: PlacementRemedy } | null
-  /** The output of the last health check, such as `exit 1: connection refused`. Set only if the check failed. */
-  readonly healthCheck: string | null
 }
 
-/** Inspects the container, because Docker's task object has no out-of-memory flag or health check output. */
+/** Inspects the container, because Docker's task object has no out-of-memory flag. */
 export function useContainerExit(service: Service, tasks: readonly Task[] | null): ContainerExit {
   const client = useClient()
   const connectionId = useConnectionId()
@@ -48,7 +40,7 @@ export function useContainerExit(service: Service, tasks: readonly Task[] | null
           { signal },
         ),
       ),
-    enabled: service.reason !== null && (isKilled || isUnhealthy),
+    enabled: service.reason !== null && isKilled,
     staleTime: Infinity,
     retry: false,
   }).data
@@ -57,10 +49,8 @@ export function useContainerExit(service: Service, tasks: readonly Task[] | null
   const history = useQuery({ ...metricsQuery(client, connectionId, subject, '30d'), enabled: limit > 0 })
   const metrics = useMetrics()
   const nodes = useClusterSelect((state) => state.nodesById)
-  const check = isUnhealthy ? container?.State.Health?.Log?.at(-1) : undefined
   const names = new Map([...nodes].map(([id, node]) => [id, node.hostname]))
   return {
-    healthCheck: check === undefined ? null : `exit ${check.ExitCode}: ${check.Output.trim() || 'no output'}`,
     memory:
       limit === 0
         ? null

@@ -10,6 +10,7 @@ import { readClusterInfo } from '../read/clusterInfo.ts'
 import { listNetworks } from '../read/networks.ts'
 import { listNodes } from '../read/nodes.ts'
 import { streamRawServices } from '../read/rawServices.ts'
+import type { FeedHistory } from '../read/services.ts'
 import { normalizeService, getServiceFingerprint } from '../records/serviceRecord.ts'
 import { listTasksOf, findServicesOnNodes } from '../read/tasksByService.ts'
 import { reuseIfEqual } from './reuseUnchanged.ts'
@@ -45,6 +46,7 @@ interface ServicesRead {
 export class ClusterPoller {
   readonly #engine: Engine
   readonly #scheduler: TaskPollScheduler
+  readonly #correctTasks: FeedHistory['correctTasks']
   #fingerprints: ReadonlyMap<string, string>
   /** The last response bodies are saved, so that an identical response does not have to be parsed again. */
   #servicesResponse: Buffer = Buffer.alloc(0)
@@ -60,12 +62,13 @@ export class ClusterPoller {
 
   constructor(
     engine: Engine,
-    scheduler: TaskPollScheduler,
+    { scheduler, correctTasks }: { scheduler: TaskPollScheduler; correctTasks: FeedHistory['correctTasks'] },
     fingerprints: ReadonlyMap<string, string>,
     now: number,
   ) {
     this.#engine = engine
     this.#scheduler = scheduler
+    this.#correctTasks = correctTasks
     this.#fingerprints = fingerprints
     this.#servicesAt = this.#nodesAt = this.#networksAndInfoAt = now
     this.#lastPoll = { startedAt: performance.now(), durationMs: 0 }
@@ -224,7 +227,12 @@ export class ClusterPoller {
     const ids = this.#scheduler.next(before.state.services, (id) => before.tasksOf.get(id), Date.now())
     const services = ids.map((id) => before.state.services.get(id)).filter((each) => each !== undefined)
     if (services.length === 0) return
-    const polledTasks = await listTasksOf(this.#engine, services, before.state.nodes, signal)
+    const reported = await listTasksOf(this.#engine, services, before.state.nodes, signal)
+    const corrected = services.map(
+      async (service) =>
+        [service.id, await this.#correctTasks(service, reported.get(service.id) ?? [])] as const,
+    )
+    const polledTasks = new Map(await Promise.all(corrected))
     const now = Date.now()
     const { snapshot, changed } = withTasks(current(), polledTasks, now)
     for (const id of polledTasks.keys()) this.#scheduler.done(id, now, changed.has(id))

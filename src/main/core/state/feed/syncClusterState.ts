@@ -3,6 +3,8 @@
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
+import { findTasksToInspect } from '../health/healthCheckInspector.ts'
+import type { FeedHistory } from '../read/services.ts'
 import { ClusterPoller } from './clusterPoller.ts'
 import type { FeedSnapshot } from './feedSnapshot.ts'
 import { type WakeableTimer } from '../../jobs/wakeableTimer.ts'
@@ -34,6 +36,7 @@ const MAX_BACKOFF_MS = 15_000
 
 export interface SyncClusterStateDeps {
   readonly scheduler: TaskPollScheduler
+  readonly correctTasks: FeedHistory['correctTasks']
   /** Waking this timer starts the next poll immediately. */
   readonly pulse: WakeableTimer
   current(): FeedSnapshot
@@ -73,7 +76,14 @@ export async function syncClusterState(
     const reading = readCluster(engine, { ...deps, link }, signal)
     const { snapshot, marks: fingerprints } = await Promise.race([reading, listening])
     if (outer.aborted) return
-    const poller = new ClusterPoller(engine, deps.scheduler, fingerprints, Date.now())
+    const poller = new ClusterPoller(engine, deps, fingerprints, Date.now())
+    // The first poll inspects stopped containers, because nodes cannot be reached before the sync.
+    for (const service of snapshot.state.services.values())
+      if (
+        service.health !== 'running' &&
+        findTasksToInspect(service, snapshot.tasksOf.get(service.id) ?? []).length > 0
+      )
+        deps.scheduler.touch(service.id, Date.now())
     sink.poller = poller
     deps.onSynced(snapshot, poller)
     if (sink.hasEarlyEvents) poller.request({ services: true, nodes: true, rest: true })

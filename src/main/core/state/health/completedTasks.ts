@@ -2,7 +2,7 @@
 // task, but still counts it as a missing replica.
 import { isJob, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
-import { getSlotKey } from '../taskOrder.ts'
+import { newestPerSlot } from '../taskOrder.ts'
 
 /**
  * Returns the completed tasks that are the newest in their slot. Returns nothing for jobs, because Docker
@@ -13,10 +13,5 @@ export function findCompletedTasks(
   tasks: readonly Task[],
 ): Task[] {
   if (service.restart === 'any' || isJob(service)) return []
-  const newest = new Map<string, Task>()
-  for (const task of tasks) {
-    const other = newest.get(getSlotKey(task))
-    if (other === undefined || other.createdAt < task.createdAt) newest.set(getSlotKey(task), task)
-  }
-  return [...newest.values()].filter(({ phase }) => phase === 'complete')
+  return newestPerSlot(tasks).filter(({ phase }) => phase === 'complete')
 }

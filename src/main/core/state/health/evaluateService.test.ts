@@ -282,3 +282,30 @@ describe('a job', () => {
     expect(evaluate({ ...job, completed: 1, update }, [task(1, 'complete', 1)], 60).health).toBe('complete')
   })
 })
+
+describe('a service with limited restart attempts', () => {
+  const limited = { mode: { kind: 'replicated', replicas: 1 }, maxAttempts: 1 } as const
+  const failed = task(1, 'failed', 0, 100, { error: 'No such container: web.1' })
+
+  it.for([
+    ['failed', failed],
+    ['was lost with its node', task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })],
+  ] as const)('needs a restart as soon as its last task %s', ([, last]) => {
+    expect(evaluate(limited, [last], 101)).toMatchObject({
+      health: 'degraded',
+      reason: { plain: expect.stringContaining('gave up after 1 restart attempt'), needsRestart: true },
+    })
+  })
+
+  it('needs no restart while Swarm replaces the task', () => {
+    expect(evaluate(limited, [task(1, 'ready', 100), failed], 101).reason?.needsRestart).toBeUndefined()
+    expect(evaluate(limited, [{ ...failed, desiredState: 'running' }], 101).health).toBe('starting')
+  })
+})
+
+it('reports a crash loop whether or not a task is running, although the crashes paused the update', () => {
+  const update = { state: 'paused', message: '', startedAt: time(0), completedAt: null } as const
+  const crashes = [12, 6, 0].map((created) => task(1, 'failed', created, created + 1, crash))
+  for (const state of ['running', 'ready'] as const)
+    expect(evaluate({ update }, [task(1, state, 18), ...crashes], 25).health).toBe('crashLooping')
+})

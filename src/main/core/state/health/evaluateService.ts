@@ -4,6 +4,7 @@ import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, runsToCompletion, type Service, type WithoutData } from '../../../../shared/model/service.ts'
 import { mayStillRun, type Task } from '../../../../shared/model/task.ts'
+import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findCompletedTasks } from './completedTasks.ts'
 import { explainServiceState } from './explainServiceState.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
@@ -31,11 +32,13 @@ export function evaluateService(
   const counted = isJob(service) ? countJob(service, tasks, now) : countReplicas(service, tasks, context)
   const slots = getCurrentExits(exits, service)
   const { restarts, atLeast } = countRestarts(slots)
+  const abandoned = findAbandonedTasks(counted, tasks).length
   const evaluated = {
     ...counted,
+    overdue: Math.max(counted.overdue, Math.min(abandoned, counted.desired - counted.running)),
     restarts,
     restartsAtLeast: atLeast,
-    crashLoop: counted.desired === 0 ? null : detectCrashLoop(slots, now),
+    crashLoop: abandoned >= counted.desired ? null : detectCrashLoop(slots, now),
   }
   const health = serviceHealthOf(
     // Docker never marks the rollback of a job as finished, so ignore the update state of jobs.

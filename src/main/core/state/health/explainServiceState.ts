@@ -4,7 +4,8 @@ import { assertNever } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
-import { formatExitCode, describeTaskFailure, remedyFor } from './taskFailure.ts'
+import { findAbandonedTasks } from './abandonedTasks.ts'
+import { formatExitCode, describeTaskFailure, isUnhealthy, remedyFor } from './taskFailure.ts'
 import { describeSchedulingError } from './schedulingError.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
@@ -22,7 +23,7 @@ export function explainServiceState(
   nodes: Nodes,
   now: number,
 ): Reason | null {
-  const cause = causeOf(service, tasks, nodes)
+  const cause = describeAbandoned(service, tasks, nodes) ?? causeOf(service, tasks, nodes)
   switch (service.health) {
     case 'paused':
       return describePause(service, cause)
@@ -49,7 +50,11 @@ function describePause(service: Service, cause: Reason | null): Reason {
   const engine = service.update.message === '' ? null : service.update.message
   if (cause === null) return { plain: prefix, engine }
   const why = cause.plain.charAt(0).toLowerCase() + cause.plain.slice(1)
-  return { ...cause, plain: `${prefix}: ${why}`, engine: engine ?? cause.engine }
+  return {
+    ...cause,
+    plain: `${prefix}: ${why}`,
+    engine: cause.engine?.startsWith(HEALTH_CHECK_PREFIX) ? cause.engine : (engine ?? cause.engine),
+  }
 }
 
 /** Returns text such as `Crash looping: 12 restarts in 22 min, exit 137 (killed)`. */
@@ -75,11 +80,10 @@ function describeCrashLoop(
       remedy: remedyFor(last),
     }
   }
-  const isUnhealthy = /unhealthy container/i.test(last.error ?? '')
-  const exitLabel = isUnhealthy ? 'its health check fails' : formatExitCode(last)
+  const exitLabel = isUnhealthy(last) ? 'its health check fails' : formatExitCode(last)
   return {
     plain: `Crash looping: ${frequency}${exitLabel === null ? '' : `, ${exitLabel}`}`,
-    engine: last.error,
+    engine: evidenceOf(last),
     remedy: remedyFor(last),
   }
 }
@@ -96,14 +100,44 @@ function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason
   if (stuck !== undefined && stuck.error !== null) {
     return { plain: describeSchedulingError(stuck.error, service), engine: stuck.error }
   }
-  const failures = findUnresolvedFailures(tasks, service.restart)
-  const newest = failures[0]
-  if (newest === undefined) return null
-  const node = newest.nodeId === null ? null : (nodes.get(newest.nodeId)?.hostname ?? null)
+  const [newest] = findUnresolvedFailures(tasks, service.restart)
+  return newest === undefined ? null : describeFailure(newest, service, nodes)
+}
+
+function describeFailure(task: Task, { ports }: Service, nodes: Nodes): Reason {
+  const node = nodes.get(task.nodeId ?? '')?.hostname ?? null
   return {
-    plain: describeTaskFailure(newest, { node, ports: service.ports }),
-    engine: newest.error ?? (newest.message === '' ? null : newest.message),
-    remedy: remedyFor(newest),
+    plain: describeTaskFailure(task, { node, ports }),
+    engine: evidenceOf(task),
+    remedy: remedyFor(task),
+  }
+}
+
+const HEALTH_CHECK_PREFIX = 'Last health check, '
+
+export const evidenceOf = ({ healthCheck, error, message }: Task): string | null =>
+  healthCheck === undefined ? (error ?? (message || null)) : HEALTH_CHECK_PREFIX + healthCheck
+
+function describeAbandoned(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
+  const [task] = findAbandonedTasks(service, tasks).toSorted((a, b) => b.since.localeCompare(a.since))
+  if (task === undefined) return null
+  const { restart, maxAttempts = 0 } = service
+  const cause: Reason =
+    task.phase === 'ended'
+      ? { plain: 'Its task was shut down', engine: null }
+      : describeFailure(task, service, nodes)
+  const isOutOfAttempts = task.state !== 'complete' || restart === 'any'
+  const [outcome, setting] = isOutOfAttempts
+    ? [
+        `gave up after ${maxAttempts} restart ${maxAttempts === 1 ? 'attempt' : 'attempts'}`,
+        'remove max_attempts from the restart policy',
+      ]
+    : [`will not restart it, because it exited with code 0`, 'set the restart condition to “any”']
+  return {
+    plain: `${cause.plain}; Swarm ${outcome}`,
+    engine: cause.engine,
+    remedy: `${cause.remedy ?? ''} To let Swarm keep restarting the service, ${setting}.`.trimStart(),
+    needsRestart: true,
   }
 }
 

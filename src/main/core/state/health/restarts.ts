@@ -178,7 +178,7 @@ function otherTasksSurvived({ nodeId, at }: Exit, currentTasks: Iterable<Task>):
 }
 
 /** Whether the task failed, or exited successfully although the service is meant to keep running. */
-function isUnexpectedExit(service: Pick<Service, 'mode' | 'restart'>, { phase }: Task): boolean {
+export function isUnexpectedExit(service: Pick<Service, 'mode' | 'restart'>, { phase }: Task): boolean {
   return phase === 'failed' || (phase === 'complete' && service.restart === 'any' && !isJob(service))
 }
 

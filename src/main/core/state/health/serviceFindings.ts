@@ -69,59 +69,52 @@ const serviceFields = ({ id, name, reason }: Service) => ({
 
 function checkService(service: Service): Finding[] {
   const { name, running, desired, health, update } = service
-  const common = { ...serviceFields(service), action: suggestRollback(service) }
+  const common = { ...serviceFields(service), action: suggestAction(service) }
   const replicas = `${desired} ${desired === 1 ? 'replica' : 'replicas'}`
-  const findings: Finding[] = []
-  const report = (severity: Finding['severity'], kind: Finding['kind'], text: string): void => {
-    findings.push(finding({ ...common, severity, kind, text }))
-  }
-  const severity = serviceSeverity(service) ?? 'ongoing'
-  const isDown = severity === 'critical'
+  const report = (
+    severity: Finding['severity'],
+    kind: Finding['kind'],
+    text: string,
+    because = common.because,
+  ) => [finding({ ...common, severity, kind, text, because })]
+  // `text` already names a crash loop or a pause, so `because` omits that prefix.
+  const cause = common.because?.replace(/^(?:Crash looping|The \w+ is paused)(?:: |$)/, '') || null
+  if (health === 'crashLooping') return report('critical', 'crashLooping', `${name} is crash looping`, cause)
+  if (serviceSeverity(service) === 'critical')
+    return report('critical', 'serviceDown', `${name} is running 0 of ${replicas}`)
   switch (health) {
-    case 'crashLooping': {
-      // Strip the "Crash looping" prefix from the reason, because `text` already says so.
-      const because = common.because?.replace(/^Crash looping: /, '') ?? null
-      return [
-        finding({ ...common, because, severity, kind: 'crashLooping', text: `${name} is crash looping` }),
-      ]
-    }
     case 'updating':
-      report('ongoing', 'serviceUpdating', `${name} is updating`)
-      break
+      return report('ongoing', 'serviceUpdating', `${name} is updating`)
     case 'rollingBack':
-      report('ongoing', 'rolledBack', `${name} is rolling back`)
-      break
+      return report('ongoing', 'rolledBack', `${name} is rolling back`)
     case 'paused': {
       const what = update.state === 'rollback_paused' ? 'rollback' : 'update'
-      // Strip the "The update is paused" prefix from the reason, because `text` already says so.
-      const because = common.because?.replace(/^The \w+ is paused(?:: |$)/, '') || null
-      const text = `the ${what} of ${name} is paused`
-      findings.push(finding({ ...common, because, severity: 'degraded', kind: 'updatePaused', text }))
-      break
+      return report('degraded', 'updatePaused', `the ${what} of ${name} is paused`, cause)
     }
     case 'starting':
-      report('ongoing', 'serviceUpdating', `${name} is starting, with ${running} of ${replicas} running`)
-      break
+      return report(
+        'ongoing',
+        'serviceUpdating',
+        `${name} is starting, with ${running} of ${replicas} running`,
+      )
     case 'degraded':
-      if (!isDown) report('degraded', 'serviceDegraded', `${name} is running ${running} of ${replicas}`)
-      break
-    case 'running':
-    case 'complete':
-    case 'stopped':
+      return report('degraded', 'serviceDegraded', `${name} is running ${running} of ${replicas}`)
+    default:
+      return []
   }
-  if (isDown) report('critical', 'serviceDown', `${name} is running 0 of ${replicas}`)
-  return findings
 }
 
 /**
  * Suggests a rollback if the service is unhealthy and its last update has completed or is paused. If that
- * update caused the problem, a rollback is the quickest fix.
+ * update caused the problem, a rollback is the quickest fix. Suggests a restart if Swarm has given up.
  */
-function suggestRollback({ name, canRollBack, update, health, reason }: Service): Finding['action'] {
+function suggestAction({ name, canRollBack, update, health, reason }: Service): Finding['action'] {
   const isUnhealthy = health === 'crashLooping' || health === 'degraded' || health === 'paused'
-  const isUpdated = update.state === 'paused' || update.state === 'completed'
-  if (!canRollBack || !isUnhealthy || !isUpdated || reason === null) return null
-  return { label: `Roll back ${name}`, action: { kind: 'service.rollback', service: name } }
+  if (!isUnhealthy || reason === null) return null
+  if (canRollBack && (update.state === 'paused' || (update.state === 'completed' && !reason.needsRestart)))
+    return { label: `Roll back ${name}`, action: { kind: 'service.rollback', service: name } }
+  if (!reason.needsRestart) return null
+  return { label: `Restart ${name}`, action: { kind: 'service.restart', service: name } }
 }
 
 function checkJob(service: Service): Finding[] {

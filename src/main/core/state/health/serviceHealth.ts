@@ -5,8 +5,9 @@ type ServiceCounts = Pick<Service, 'mode' | 'running' | 'desired' | 'completed' 
   readonly update: Pick<Service['update'], 'state'>
 }
 
-/** A running or paused update takes precedence over the replica counts. */
+/** A crash loop takes precedence over the update state, and the update state over the replica counts. */
 export function serviceHealthOf(service: ServiceCounts): ServiceHealth {
+  if (service.crashLoop !== null) return 'crashLooping'
   switch (service.update.state) {
     case 'updating':
       return 'updating'
@@ -31,7 +32,6 @@ export function serviceHealthOf(service: ServiceCounts): ServiceHealth {
     case 'global':
       if (desired === 0 && running === 0) return completed > 0 ? 'complete' : 'stopped'
   }
-  if (service.crashLoop !== null) return 'crashLooping'
   if (running >= desired) return 'running'
   return service.overdue > 0 ? 'degraded' : 'starting'
 }

@@ -12,6 +12,12 @@ export interface FailureContext {
   readonly ports: readonly PublishedPort[]
 }
 
+/** Task errors for a health check stop that Docker reports as a normal exit. */
+export const UNHEALTHY = 'unhealthy container'
+export const PROBABLY_UNHEALTHY = `probably an ${UNHEALTHY}`
+
+export const isUnhealthy = ({ error }: Pick<Task, 'error'>): boolean => error?.includes(UNHEALTHY) === true
+
 /** A task that exits this soon after its creation counts as failing at startup. */
 const EARLY_EXIT_MS = 15_000
 
@@ -22,7 +28,10 @@ const EARLY_EXIT_MS = 15_000
 export function describeTaskFailure(task: Task, { node, ports }: FailureContext): string {
   const error = task.error ?? ''
   const onNode = node === null ? '' : ` on ${node}`
-  if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops the container'
+  if (error === PROBABLY_UNHEALTHY) return 'Its health check probably failed, so Docker stopped the container'
+  if (isUnhealthy(task)) return 'Its health check fails, so Docker stops the container'
+  if (/no such container/i.test(error))
+    return `Its container disappeared${onNode}, as it does when Docker restarts`
   if (isPullFailure(error)) {
     const image = withoutDigest(task.image)
     const cause = classifyPullFailure(error)?.cause
@@ -136,9 +145,9 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
   if (task.phase === 'complete') {
     return 'Give the service a command that keeps running. If it should run only once, create a job, or set its restart condition to “on-failure”.'
   }
-  if (/unhealthy container/i.test(error)) {
-    return 'Run the health check in the container to see its output, or set a longer start period.'
-  }
+  if (error === PROBABLY_UNHEALTHY)
+    return 'Swarmdeck could not inspect the container to confirm this. If the service should run only once, disable its health check.'
+  if (isUnhealthy(task)) return 'Fix the app or its health check, or set a longer start period.'
   if (isPullFailure(error)) {
     return (
       classifyPullFailure(error)?.remedy ??
@@ -161,6 +170,7 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
   if (/non-zero exit \(137\)/.test(error)) {
     return 'The task may have exceeded its memory limit, or the node may have run out of memory. Check the task’s last log lines.'
   }
+  if (/no such container/i.test(error)) return 'Check the Docker log on that node.'
   if (/non-zero exit|^$/.test(error)) return 'Check the task’s last log lines to see why it exited.'
   return mountRemedy(error) ?? 'Correct this setting and update the service.'
 }

@@ -2,6 +2,7 @@
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Service } from '../../../../shared/model/service.ts'
+import type { Task } from '../../../../shared/model/task.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'
@@ -19,8 +20,14 @@ export interface FeedHistory {
   exits(serviceId: string): Exits
   /** The time on the manager's clock, in milliseconds. */
   now(): number
+  /** Marks the tasks that their health check stopped as failed. See `HealthCheckInspector`. */
+  correctTasks(service: Service, tasks: readonly Task[]): Promise<readonly Task[]>
 }
-export const noHistory: FeedHistory = { exits: () => noExits, now: Date.now }
+export const noHistory: FeedHistory = {
+  exits: () => noExits,
+  now: Date.now,
+  correctTasks: async (_, tasks) => tasks,
+}
 /** The task history limit that `docker swarm init` sets. */
 const DEFAULT_TASK_HISTORY = 5
 
@@ -52,7 +59,8 @@ export async function getService(
   const service = withCounts.map(normalizeService).find((each) => each.id === id)
   if (service === undefined) throw notFound(reference)
   const nodes = new Map((await listNodes(engine, signal)).map((node) => [node.id, node]))
-  const tasks = (await listTasksOf(engine, [service], nodes, signal)).get(id) ?? []
+  const reported = (await listTasksOf(engine, [service], nodes, signal)).get(id) ?? []
+  const tasks = await history.correctTasks(service, reported)
   const context = { before: undefined, history: DEFAULT_TASK_HISTORY, nodes }
   const exits = updateExits(history.exits(id), service, tasks, context)
   return evaluateService(service, tasks, { nodes, exits, now: history.now() })

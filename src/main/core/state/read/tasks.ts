@@ -27,7 +27,8 @@ export async function listServiceTasks(
   ])
   const service = normalizeService(raw)
   const nodesById = new Map(nodes.map((node) => [node.id, node]))
-  const tasks = (await listTasksOf(engine, [service], nodesById, signal)).get(service.id) ?? []
+  const reported = (await listTasksOf(engine, [service], nodesById, signal)).get(service.id) ?? []
+  const tasks = await history.correctTasks(service, reported)
   const context = { before: undefined, history: -1, nodes: nodesById }
   return [...withRestarts(tasks, updateExits(history.exits(service.id), service, tasks, context))]
 }

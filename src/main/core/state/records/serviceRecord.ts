@@ -76,7 +76,9 @@ const serviceRecord = z.object({
           })
           .nullish(),
         Resources: z.object({ Limits: z.object({ NanoCPUs: numberOrZero }).nullish() }).nullish(),
-        RestartPolicy: z.object({ Condition: oneOf(['any', 'on-failure', 'none'], 'any') }).nullish(),
+        RestartPolicy: z
+          .object({ Condition: oneOf(['any', 'on-failure', 'none'], 'any'), MaxAttempts: numberOrZero })
+          .nullish(),
         Networks: attachments,
       })
       .nullish(),
@@ -140,6 +142,7 @@ export function normalizeService(raw: unknown): Service {
     image: template?.ContainerSpec?.Image ?? template?.PluginSpec?.Remote ?? '',
     mode,
     restart: template?.RestartPolicy?.Condition ?? 'any',
+    ...(template?.RestartPolicy?.MaxAttempts ? { maxAttempts: template.RestartPolicy.MaxAttempts } : {}),
     running,
     // For a replicated job, Docker reports MaxConcurrent as the desired task count, even after the job
     // completes. Compute the count here instead.
@@ -174,7 +177,7 @@ export function normalizeService(raw: unknown): Service {
       entryPoints: readEntryPoints(getPath(raw, 'Spec', 'TaskTemplate', 'ContainerSpec')),
     }),
     withoutData: [],
-    healthCheckMs: healthCheckMs(template?.ContainerSpec?.Healthcheck),
+    ...healthCheckTimes(template?.ContainerSpec?.Healthcheck),
     spreadOver: (template?.Placement?.Preferences ?? []).flatMap(
       ({ Spread: spread }) => spread?.SpreadDescriptor ?? [],
     ),
@@ -196,11 +199,15 @@ function parseDatabase({ Spec }: ServiceRecord, raw: unknown): { database?: Data
   return database === null ? {} : { database }
 }
 
-/** The longest time until Docker marks a new task unhealthy: the start period plus all health check retries. */
-function healthCheckMs(check: z.output<typeof healthCheck> | null | undefined): number {
-  if (!check || check.Test[0] === 'NONE') return 0
-  const interval = check.Interval || 30e9
-  return (check.StartPeriod + interval * (check.Retries || 3) + (check.Timeout || 30e9)) / 1e6
+function healthCheckTimes(
+  check: z.output<typeof healthCheck> | null | undefined,
+): Pick<Service, 'healthCheckMs' | 'unhealthyAfterMs'> {
+  if (!check || check.Test[0] === 'NONE') return { healthCheckMs: 0 }
+  const retriesNs = (check.Interval || 30e9) * (check.Retries || 3)
+  return {
+    healthCheckMs: (check.StartPeriod + retriesNs + (check.Timeout || 30e9)) / 1e6,
+    unhealthyAfterMs: retriesNs / 1e6,
+  }
 }
 
 function modeOf(record: ServiceRecord): ServiceMode {

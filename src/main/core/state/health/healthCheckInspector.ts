@@ -1,0 +1,128 @@
+// Finds the tasks that their health check stopped. If an unhealthy container exits with 0 when Docker stops
+// it, its task is `complete` and has no error, like a finished migration. Only the container shows the cause.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { hasJobLabel, isJob, type Service } from '../../../../shared/model/service.ts'
+import type { Task } from '../../../../shared/model/task.ts'
+import type { Engine } from '../../docker/engine.ts'
+import { list, numberOrZero, text } from '../../docker/fieldSchemas.ts'
+import { requestJson } from '../../docker/readRequests.ts'
+import { newestPerSlot } from '../taskOrder.ts'
+import { isUnhealthy, PROBABLY_UNHEALTHY, UNHEALTHY } from './taskFailure.ts'
+
+export const INSPECT_TIMEOUT_MS = 8_000
+const RETRY_DELAY_MS = 60_000
+const MAX_CACHED_TASKS = 20_000
+const MAX_OUTPUT_LENGTH = 500
+/** Docker's default for Healthcheck.Retries. */
+const DEFAULT_RETRIES = 3
+
+/** `State.Health.Status` is of no use here, because Docker sets it to `unhealthy` when any container stops. */
+const containerRecord = z.object({
+  Config: z.object({ Healthcheck: z.object({ Retries: numberOrZero }).nullish() }).nullish(),
+  State: z.object({
+    Health: z
+      .object({ FailingStreak: numberOrZero, Log: list(z.object({ ExitCode: numberOrZero, Output: text })) })
+      .nullish(),
+  }),
+})
+
+interface Inspection {
+  /** The task fields to replace. Null if the task is correct as Docker reports it. */
+  correction: Partial<Task> | null
+  /** Null once the first attempt has finished. */
+  pending: Promise<void> | null
+  retryAt: number
+}
+
+export interface InspectorDeps {
+  nodeEngine(nodeId: string, signal: AbortSignal): Promise<Engine>
+  /** Called if an inspection corrects a task of this service. */
+  onCorrection(serviceId: string): void
+}
+
+/** Jobs are skipped, because Docker itself counts their completed tasks. */
+export const findTasksToInspect = (service: Pick<Service, 'mode'>, tasks: readonly Task[]): Task[] =>
+  isJob(service) ? [] : newestPerSlot(tasks.filter((task) => task.state === 'complete' || isUnhealthy(task)))
+
+export class HealthCheckInspector {
+  readonly #deps: InspectorDeps
+  readonly #inspections = new Map<string, Inspection>()
+
+  constructor(deps: InspectorDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Marks the tasks that their health check stopped as failed, and adds the check's output. Never rejects.
+   * @param waitMs how long to wait for the nodes. A later call returns the results that arrive after that.
+   */
+  async correct(service: Service, tasks: readonly Task[], waitMs: number): Promise<readonly Task[]> {
+    const stopped = findTasksToInspect(service, tasks)
+    if (stopped.length === 0) return tasks
+    const pending = stopped.flatMap((task) => this.#start(service, task).pending ?? [])
+    if (pending.length > 0)
+      await new Promise((resolve) => {
+        const timer = setTimeout(resolve, waitMs)
+        void Promise.all(pending)
+          .then(resolve)
+          .finally(() => clearTimeout(timer))
+      })
+    return tasks.map((task) => {
+      const correction = this.#inspections.get(task.id)?.correction
+      return correction ? { ...task, ...correction } : task
+    })
+  }
+
+  #start(service: Service, task: Task): Inspection {
+    const known = this.#inspections.get(task.id)
+    if (known !== undefined && Date.now() < known.retryAt) return known
+    const inspection = known ?? { correction: null, pending: null, retryAt: 0 }
+    inspection.retryAt = Infinity
+    const finished = this.#update(inspection, service, task)
+    if (known === undefined) inspection.pending = finished
+    this.#inspections.set(task.id, inspection)
+    const [oldest = ''] = this.#inspections.keys()
+    if (this.#inspections.size > MAX_CACHED_TASKS) this.#inspections.delete(oldest)
+    return inspection
+  }
+
+  async #update(inspection: Inspection, service: Service, task: Task): Promise<void> {
+    const correction = await this.#inspect(task).catch((error: unknown) => {
+      const isRemoved = error instanceof AppError && error.code === 'engine.notFound'
+      if (!isRemoved) inspection.retryAt = Date.now() + RETRY_DELAY_MS
+      return inferFromSpec(service, task)
+    })
+    const isChanged = correction?.error !== inspection.correction?.error
+    inspection.correction = correction
+    inspection.pending = null
+    if (isChanged) this.#deps.onCorrection(service.id)
+  }
+
+  async #inspect(task: Task): Promise<Inspection['correction']> {
+    if (task.nodeId === null || task.containerId === null) return null
+    const signal = AbortSignal.timeout(INSPECT_TIMEOUT_MS)
+    const engine = await this.#deps.nodeEngine(task.nodeId, signal)
+    const request = { path: `/containers/${task.containerId}/json`, about: `container of ${task.name}` }
+    const { Config, State } = containerRecord.parse(await requestJson(engine, request, signal))
+    const retries = Config?.Healthcheck?.Retries || DEFAULT_RETRIES
+    if (!isUnhealthy(task) && (State.Health?.FailingStreak ?? 0) < retries) return null
+    const check = State.Health?.Log.findLast(({ ExitCode }) => ExitCode !== 0)
+    const output = check?.Output.trim().slice(-MAX_OUTPUT_LENGTH) || 'no output'
+    return {
+      phase: 'failed',
+      error: task.error ?? UNHEALTHY,
+      ...(check !== undefined && { healthCheck: `exit ${check.ExitCode}: ${output}` }),
+    }
+  }
+}
+
+/**
+ * The fallback if the container cannot be inspected. A service that defines a health check is meant to keep
+ * running, so the check is the likely cause if the task lasted long enough to fail it.
+ */
+function inferFromSpec(service: Service, task: Task): Inspection['correction'] {
+  const lifetimeMs = Date.parse(task.since) - Date.parse(task.createdAt)
+  const isLikely = lifetimeMs >= (service.unhealthyAfterMs ?? Infinity) && !hasJobLabel(service)
+  return task.state === 'complete' && isLikely ? { phase: 'failed', error: PROBABLY_UNHEALTHY } : null
+}
