@@ -203,9 +203,10 @@ describe('a crash loop', () => {
   it('includes exits that coincide with a node update if other tasks on the node kept running', () => {
     const service = sampleService({ createdAt: time(0), updatedAt: time(0) })
     const other = task(1, 'running', 0, 0, { serviceId: 'other' })
+    const killed = crashes.map((each) => ({ ...each, error: 'task: non-zero exit (137)', exitCode: 137 }))
     const read = (known: Exits, count: number, currentTasks?: () => Iterable<Task>): Exits => {
       const changed = new Map([['node1', sampleNode({ id: 'node1', updatedAt: time(count * 100 - 9) })]])
-      const tasks = crashes.slice(0, count)
+      const tasks = killed.slice(0, count)
       return updateExits(known, service, tasks, {
         before: tasks,
         history: 5,
@@ -216,7 +217,7 @@ describe('a crash loop', () => {
     const exits = [1, 2, 3].reduce((known, count) => read(known, count, () => [other]), noExits)
     expect(exits.list).toHaveLength(3)
     expect(read(exits, 3).list, 'also when only this service is read').toHaveLength(3)
-    expect([1, 2, 3].reduce((known, count) => read(known, count, () => crashes), noExits).list).toEqual([])
+    expect([1, 2, 3].reduce((known, count) => read(known, count, () => killed), noExits).list).toEqual([])
   })
 
   it('excludes containers that never started', () => {
@@ -308,4 +309,17 @@ it('reports a crash loop whether or not a task is running, although the crashes 
   const crashes = [12, 6, 0].map((created) => task(1, 'failed', created, created + 1, crash))
   for (const state of ['running', 'ready'] as const)
     expect(evaluate({ update }, [task(1, state, 18), ...crashes], 25).health).toBe('crashLooping')
+})
+
+it('counts a crash that updates its idle node, but not a task that Docker stopped', () => {
+  const updated = new Map([['node1', sampleNode({ id: 'node1', updatedAt: time(13) })]])
+  const context = { before: undefined, history: 5, nodes: updated, currentTasks: () => [] }
+  const count = (exitCode: number) =>
+    updateExits(
+      noExits,
+      sampleService({}),
+      [task(1, 'failed', 0, 12, { nodeId: 'node1', exitCode })],
+      context,
+    ).list.length
+  expect([count(3), count(255)]).toEqual([1, 0])
 })

@@ -16,8 +16,10 @@ const tasks = [
 ]
 
 /** Docker reports every stopped container with a health check as `unhealthy`. */
-async function fakeNode(FailingStreak: number) {
-  const Health = { Status: 'unhealthy', FailingStreak, Log: [{ ExitCode: 1, Output: 'busy\n' }] }
+async function fakeNode(failures: number) {
+  const killedWithContainer = { ExitCode: 137, Output: '' }
+  const Log = [{ ExitCode: 1, Output: 'busy\n' }, killedWithContainer]
+  const Health = { Status: 'unhealthy', FailingStreak: failures + 1, Log }
   const fake = await fakeEngine(() => ({ body: { Config: { Healthcheck: {} }, State: { Health } } }))
   onTestFinished(() => fake.close())
   return fake.engine

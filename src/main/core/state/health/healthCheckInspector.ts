@@ -16,6 +16,7 @@ const MAX_CACHED_TASKS = 20_000
 const MAX_OUTPUT_LENGTH = 500
 /** Docker's default for Healthcheck.Retries. */
 const DEFAULT_RETRIES = 3
+const KILLED = 137
 
 /** `State.Health.Status` is of no use here, because Docker sets it to `unhealthy` when any container stops. */
 const containerRecord = z.object({
@@ -106,8 +107,11 @@ export class HealthCheckInspector {
     const request = { path: `/containers/${task.containerId}/json`, about: `container of ${task.name}` }
     const { Config, State } = containerRecord.parse(await requestJson(engine, request, signal))
     const retries = Config?.Healthcheck?.Retries || DEFAULT_RETRIES
-    if (!isUnhealthy(task) && (State.Health?.FailingStreak ?? 0) < retries) return null
-    const check = State.Health?.Log.findLast(({ ExitCode }) => ExitCode !== 0)
+    const { FailingStreak: streak = 0, Log: log = [] } = State.Health ?? {}
+    // A check that is running when its container stops is killed too, and Docker records that as a failure.
+    const wasCutShort = log.at(-1)?.ExitCode === KILLED && log.at(-2)?.ExitCode !== KILLED
+    if (!isUnhealthy(task) && streak - Number(wasCutShort) < retries) return null
+    const check = (wasCutShort ? log.slice(0, -1) : log).findLast(({ ExitCode }) => ExitCode !== 0)
     const output = check?.Output.trim().slice(-MAX_OUTPUT_LENGTH) || 'no output'
     return {
       phase: 'failed',

@@ -3,7 +3,7 @@
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, type CrashLoop, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
-import { describeTaskFailure } from './taskFailure.ts'
+import { describeTaskFailure, isUnhealthy } from './taskFailure.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
 /** An unexpected task exit. Times are in milliseconds. */
@@ -95,9 +95,10 @@ export function updateExits(
   const [isolated, stopped] = [new Set<string>(), new Set<string>()]
   for (const exit of all.filter((each) => coincidesWithNodeUpdate(each, nodes))) {
     const isIsolated =
-      currentTasks === undefined
+      tasks.some((task) => task.id === exit.taskId && hasFailedOnItsOwn(task)) ||
+      (currentTasks === undefined
         ? recorded.isolatedTaskIds.has(exit.taskId)
-        : otherTasksSurvived(exit, currentTasks())
+        : otherTasksSurvived(exit, currentTasks()))
     ;(isIsolated ? isolated : stopped).add(exit.taskId)
   }
   const isSame =
@@ -168,6 +169,18 @@ function coincidesWithNodeUpdate({ nodeId, createdAt, at }: Exit, nodes: ExitCon
   const nodeUpdatedAt = Date.parse(nodes.get(nodeId ?? '')?.updatedAt ?? '')
   return createdAt < nodeUpdatedAt && Math.abs(at - nodeUpdatedAt) < MAX_CLOCK_SKEW_MS
 }
+
+/** The exit codes of a container that Docker stops, or finds dead after a restart. */
+const STOP_EXIT_CODES = new Set([0, 137, 143, 255])
+
+/**
+ * Recognizes a crash on an otherwise idle node. Such a crash can update the node too, because Swarm detaches a
+ * node from an overlay network when the last task in that network is gone.
+ */
+const hasFailedOnItsOwn = (task: Task): boolean =>
+  isUnhealthy(task) ||
+  (!STOP_EXIT_CODES.has(task.exitCode ?? 0) &&
+    Date.parse(task.since) - Date.parse(task.createdAt) < LOOP_WINDOW_MS)
 
 /** A Docker restart stops all tasks on the node, so a surviving task rules out a restart. */
 function otherTasksSurvived({ nodeId, at }: Exit, currentTasks: Iterable<Task>): boolean {
