@@ -95,7 +95,7 @@ describe.skipIf(!hasLab)('a service with a local volume', () => {
     image: ${tag}
     stop_grace_period: 100ms
     volumes: ['${volume}:/data']
-    deploy: { placement: { constraints: [${constraint}] }, update_config: { monitor: 1s } }
+    deploy: { placement: { constraints: [${constraint}] }, update_config: { monitor: ${tag.includes('crash') ? 10 : 1}s } }
 volumes: { ${volume}: {} }
 `
     const files = [{ path: 'stack.yml', text, encoding: 'utf8' as const }]
@@ -242,12 +242,19 @@ volumes: { ${volume}: {} }
     if (crash.state !== 'paused') await eventually(() => expectWithData(service), 60_000)
   })
 
-  it('stays on its node through a stack deploy, and the next plan is empty', async () => {
+  it('stays on its node through failed and successful stack deploys', { timeout: 300_000 }, async () => {
     const stack = 'guard-free'
     await converge({ kind: 'stack.deploy', stack, plan: (await plan(stack, 'one')).id })
     services.push(`${stack}_app`)
     inContainer(`${stack}_app`, 'echo kept > /data/row')
     const planUpdate = () => plan(stack, 'one', 'registry.lab:5000/web:2.0', '')
+    // A failed deploy and its retry must not let the crashing tasks move to another node.
+    for (const isRetry of [false, true]) {
+      const { id, items } = await plan(stack, 'one', 'registry.lab:5000/crash:1.0', '')
+      expect(items.every(({ fields }) => fields.length === 0)).toBe(isRetry)
+      expect((await lab.runToEnd({ kind: 'stack.deploy', stack, plan: id })).state).not.toBe('converged')
+      expect(constraintsOf(`${stack}_app`)).toContain('node.id==')
+    }
     await converge({ kind: 'stack.deploy', stack, plan: (await planUpdate()).id })
     expectWithData(`${stack}_app`)
     const { items, findings } = await planUpdate()

@@ -24,7 +24,7 @@ export {
   toNewService,
   toSpecChange,
 } from './proposals.ts'
-export { isPreviousTaskConstraint, previousTaskConstraint } from './previousSpec.ts'
+export { isPreviousTaskConstraint, previousTaskConstraint, splitUpdatePin } from './previousSpec.ts'
 export { checkFloatingDatabase, checkMajorVersion, checkManagedVersion } from './databaseVersionGuard.ts'
 export { applyEdits } from './editService.ts'
 export { digestsOf, findDrift, diffFields, type FieldDigests } from './fieldDiff.ts'

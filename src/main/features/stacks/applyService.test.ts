@@ -3,7 +3,8 @@ import { afterEach, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/buildDeployRequests.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { applyService, isNameTaken } from './applyService.ts'
-import { parseLiveService } from './readLiveSwarm.ts'
+import { CONSTRAINTS, parseLiveService } from './readLiveSwarm.ts'
+import { getPath, withPath } from '../../../shared/util/json.ts'
 
 const spec = (image: string, replicas = 1): Json => ({
   Name: 'shop_web',
@@ -19,7 +20,11 @@ afterEach(() => fake?.close())
  * Updates a service to `image`. At planning time, the service ran web:1 and its spec version was 1.
  * @param concurrentUpdates the version and spec that someone else writes just before each request arrives
  */
-async function update(concurrentUpdates: ReadonlyArray<readonly [number, Json]>, image = 'web:2') {
+async function update(
+  concurrentUpdates: ReadonlyArray<readonly [number, Json]>,
+  image = 'web:2',
+  replicas = 1,
+) {
   const pending = [...concurrentUpdates]
   let [version, current] = [1, spec('web:1')]
   fake = await fakeEngine(({ method, path, query }) => {
@@ -33,7 +38,7 @@ async function update(concurrentUpdates: ReadonlyArray<readonly [number, Json]>,
   const desired = {
     key: 'web',
     name: 'shop_web',
-    spec: spec(image),
+    spec: spec(image, replicas),
     live: parseLiveService(raw(1, spec('web:1'))),
     changes: true,
     image,
@@ -61,6 +66,21 @@ it('retries with the current version while the spec is unchanged', async () => {
   expect(result).toEqual({ id: 'id-web', warnings: [] })
   expect(versions).toEqual(['1', '2', '3'])
 })
+
+it.each([
+  ['web:1', ['node.labels.swarmdeck.previous-task!=t1', 'node.id==n1']],
+  ['web:2', undefined],
+])(
+  'keeps the temporary constraints of a failed update only if no task is replaced (%s)',
+  async (image, expected) => {
+    const pinned = withPath(spec('web:1'), CONSTRAINTS, [
+      'node.labels.swarmdeck.previous-task!=t1',
+      'node.id==n1',
+    ])
+    await update([[2, pinned]], image, 3)
+    expect(getPath(fake?.requests.at(-1)?.body, ...CONSTRAINTS)).toEqual(expected)
+  },
+)
 
 it('reports a concurrent change instead of overwriting it', async () => {
   const { ended: result, versions } = await update([[2, spec('web:1', 5)]])

@@ -11,15 +11,16 @@ import {
   isOutOfSequence,
   serviceFields,
   type NetworkNames,
+  restartsTasks,
 } from '../services/index.ts'
 import { engineRequest, getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
 import { getUpdateAuth } from '../registries/index.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import { stableStringify } from '../../../shared/util/json.ts'
+import { stableStringify, getPath, listOf, withPath } from '../../../shared/util/json.ts'
 import { getCredentialSource } from './serviceRegistryCredentials.ts'
-import { parseLiveService, type LiveService } from './readLiveSwarm.ts'
+import { parseLiveService, type LiveService, CONSTRAINTS } from './readLiveSwarm.ts'
 
 export interface ApplyServiceOptions {
   readonly desired: DesiredService
@@ -101,7 +102,7 @@ async function update(
           method: 'POST',
           path: `/services/${encodeURIComponent(planned.id)}/update`,
           query: { version: current.version, ...auth.query },
-          body,
+          body: await keepPin(current, body, options.networks),
           registryAuth: auth.registryAuth,
           about: `service ${desired.name}`,
         },
@@ -119,6 +120,23 @@ async function update(
       current = live
     }
   }
+}
+
+/**
+ * After a failed update, only the temporary constraints keep the failing tasks with their data. If this update
+ * replaces or moves tasks, the preflight has decided anew where they run.
+ */
+async function keepPin(
+  { spec, pin }: LiveService,
+  body: Json,
+  readNetworks: () => Promise<NetworkNames>,
+): Promise<Json> {
+  if (pin === undefined) return body
+  const networks = await readNetworks()
+  const [before, after] = [canonicalizeSpec(spec, networks), canonicalizeSpec(body, networks)]
+  const [current, next] = [listOf(getPath(before, ...CONSTRAINTS)), listOf(getPath(after, ...CONSTRAINTS))]
+  if (restartsTasks(before, after) || stableStringify(current) !== stableStringify(next)) return body
+  return withPath(body, CONSTRAINTS, [...next, ...pin])
 }
 
 /** Throws AppError `engine.conflict` if the service changed after planning. The error lists the changed fields. */

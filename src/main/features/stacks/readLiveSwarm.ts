@@ -5,7 +5,7 @@ import type { Json } from '../../core/compose/buildDeployRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { readUnlistedNetworks } from '../../core/state/read/unlistedNetworks.ts'
-import { getPath, listOf as itemsOf, recordOf, textOf } from '../../../shared/util/json.ts'
+import { getPath, listOf as itemsOf, recordOf, textOf, withPath } from '../../../shared/util/json.ts'
 import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './redeployImpact.ts'
 import {
   flag,
@@ -16,6 +16,7 @@ import {
   stackOf,
   text,
 } from '../../core/docker/fieldSchemas.ts'
+import { splitUpdatePin } from '../services/index.ts'
 
 export interface LiveService {
   readonly id: string
@@ -24,7 +25,10 @@ export interface LiveService {
   readonly name: string
   readonly stack: string | null
   readonly labels: Readonly<Record<string, string>>
+  /** Without `pin`, so that a plan does not count it as a change. */
   readonly spec: Json
+  /** The temporary placement constraints that an unfinished update has left. */
+  readonly pin?: readonly string[]
   /** The image before the last update. Empty if the service was never updated. */
   readonly imageBefore?: string
   /** Endpoint.Ports, which includes the ports that Docker assigned automatically. */
@@ -62,6 +66,8 @@ export interface LiveSwarm {
   readonly secrets: readonly LiveObject[]
   readonly configs: readonly LiveObject[]
 }
+
+export const CONSTRAINTS = ['TaskTemplate', 'Placement', 'Constraints']
 
 const versioned = { ID: z.string(), Version: z.object({ Index: z.number() }) }
 const serviceRecord = runtimeStatusRecord.extend({
@@ -117,13 +123,14 @@ export function parseLiveService(raw: unknown): LiveService {
   const record = parseRecord(serviceRecord, raw, 'a service')
   const { ID: id, Version, Spec } = record
   const { Name: name, Labels: labels } = Spec
+  const [own, pin] = splitUpdatePin(itemsOf(getPath(Spec, ...CONSTRAINTS)).map(textOf))
   return {
     id,
     version: Version.Index,
     name,
     stack: stackOf(labels),
     labels,
-    spec: Spec,
+    ...(pin.length === 0 ? { spec: Spec } : { spec: withPath(Spec, CONSTRAINTS, own), pin }),
     imageBefore: imageOf(recordOf(record.PreviousSpec)),
     endpointPorts: record.Endpoint?.Ports ?? [],
     status: toRuntimeStatus(record),

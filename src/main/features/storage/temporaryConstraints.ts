@@ -10,7 +10,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
 import {
-  isPreviousTaskConstraint,
+  splitUpdatePin,
   previousTaskConstraint,
   updateServiceSpec,
   readMountedTasks,
@@ -74,12 +74,12 @@ export function createUpdatePin(
 ): (spec: RawSpec) => RawSpec {
   const previousPin = journal.get(service.ID)
   const own = (spec: RawSpec): string[] =>
-    constraintsWithoutPin(spec, previousPin).filter((each) => !isPreviousTaskConstraint(each))
+    splitUpdatePin(constraintsOf(spec))[0].filter((each) => previousPin?.constraints.includes(each) !== true)
   const common = own(after).filter((each) => own(service.Spec).includes(each))
   const pinned = addPin({ ...service, Spec: withConstraints(after, common) }, dataNodes, nodes, journal)
   const constraints = [
-    ...constraintsOf(pinned).filter((each) => !own(after).includes(each)),
     previousTaskConstraint(runningTask),
+    ...constraintsOf(pinned).filter((each) => !own(after).includes(each)),
   ]
   journal.add({ id: service.ID, name: service.Spec.Name, nodes: dataNodes, constraints })
   return (spec) => withConstraints(spec, [...new Set([...own(spec), ...constraints])])
