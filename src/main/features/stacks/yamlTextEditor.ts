@@ -171,7 +171,9 @@ const toLines = (items: readonly NewItem[], isList: boolean): string[] =>
 export function toScalarText(value: string, like?: unknown): string {
   const type = isScalar(like) ? like.type : undefined
   if (type === Scalar.QUOTE_SINGLE) return `'${value.replaceAll("'", "''")}'`
-  const newSyntax = [...',[]{}?'].some((each) => value.includes(each) && !keyOf(like).includes(each))
+  const newSyntax = [',', '[', ']', '{', '}', '?'].some(
+    (each) => value.includes(each) && !keyOf(like).includes(each),
+  )
   const isPlain =
     /^[a-z].*$/i.test(value) && !/: | #|[\s:]$|^(?:true|false|yes|no|y|n|on|off|null)$/i.test(value)
   return type !== Scalar.QUOTE_DOUBLE && isPlain && !newSyntax ? value : JSON.stringify(value)
