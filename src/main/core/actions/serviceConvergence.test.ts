@@ -167,6 +167,30 @@ test('distinguishes a paused update, a rollback and a paused rollback, with the 
   })
 })
 
+test('waits for the next task if Docker paused only because it canceled a task itself', () => {
+  const tried = [task('x', 1, 'rejected', { error: 'rpc error: code = Canceled desc = context canceled' })]
+  const paused = {
+    state: 'rollback_paused',
+    message: 'update paused due to failure of task x',
+    tried,
+  } as const
+  const recovering = createPoller({ rollback: true, replicas: 1 })
+  expect(recovering(tried, paused).state).toBe('running')
+  expect(recovering(running(1), paused).state).toBe('running')
+  expect(recovering(running(1), { ...paused, after: 11_000 }).state).toBe('converged')
+  const automatic = createPoller({ replicas: 1 })
+  expect([automatic(tried, paused).state, automatic(running(1), paused).state]).toEqual([
+    'running',
+    'rolledBack',
+  ])
+  // Docker does not update the other replicas.
+  const stuck = createPoller({ rollback: true })
+  expect([stuck(running(1), paused).state, stuck(running(1), { ...paused, after: 45_000 }).state]).toEqual([
+    'running',
+    'paused',
+  ])
+})
+
 test('a rollback reports why the new version did not start, even after it completes', () => {
   const poll = createPoller()
   poll(running(2), { state: 'updating' })

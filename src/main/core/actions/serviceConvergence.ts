@@ -46,6 +46,8 @@ const MIN_STABLE_AFTER_FAILURE_MS = 10_000
 const RECENT_FAILURE_MS = 10 * 60_000
 /** An unchanged service fails if a task has found no node for this long. */
 const UNSCHEDULED_AFTER_MS = 60_000
+/** How long to wait for the replacement of a task that Docker canceled. */
+const CANCELLATION_GRACE_MS = 45_000
 const MANUAL_ROLLBACK = /manually requested rollback/i
 
 type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
@@ -67,6 +69,18 @@ type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
 export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
   update.state === 'paused' || update.state.startsWith('rollback')
 
+/**
+ * Docker cancels a new task's preparation when the old task has stopped, and normally prepares it again. With the
+ * containerd image store, it can instead reject the task and pause the update. The next task then starts normally.
+ */
+export function isPausedByCancellation(
+  message: string,
+  tasks: ReadonlyArray<Pick<Task, 'id' | 'error'>>,
+): boolean {
+  const taskId = /\btask (\w+)/.exec(message)?.[1]
+  return tasks.some(({ id, error }) => id === taskId && error?.endsWith('context canceled') === true)
+}
+
 /** Tracks a service change across polls. */
 export class ServiceConvergence {
   readonly #rollback: boolean
@@ -79,6 +93,7 @@ export class ServiceConvergence {
   readonly #earlierFailures = new Set<string>()
   readonly #failed = new Map<string, Task>()
   #update = ''
+  #canceledSince: number | null = null
   #cause: string | null = null
   #lastHealthCheck: string | null = null
 
@@ -127,6 +142,11 @@ export class ServiceConvergence {
         // unchanged service that has recovered since the pause.
         const isHarmless = counts.completedSlots.size > 0 || this.#unchanged !== undefined
         if (counts.settled && isHarmless && !isAutoRollback) break
+        if (isPausedByCancellation(message, snapshot.tried)) this.#canceledSince ??= snapshot.nowMs
+        if (this.#canceledSince !== null && counts.settled && isAutoRollback)
+          return finalStatus('rolledBack', counts, this.#causeOf(snapshot) ?? message)
+        if (snapshot.nowMs - (this.#canceledSince ?? -Infinity) < CANCELLATION_GRACE_MS)
+          return isAutoRollback ? runningStatus(counts, 'Rolling back') : this.#checkTasks(snapshot, counts)
         const what = state === 'paused' ? 'update' : 'rollback'
         return finalStatus('paused', counts, `The ${what} is paused: ${this.#causeOf(snapshot) ?? message}`)
       }

@@ -233,13 +233,11 @@ volumes: { ${volume}: {} }
       service,
     )
     const crash = await lab.runToEnd({ kind: 'service.image', service, image: 'registry.lab:5000/crash:1.0' })
-    expect(imageOf(service), formatOperation(crash)).toBe(original)
-    await eventually(() => expect(inContainer(service, 'cat /data/row')).toBe('kept'), 60_000)
+    expect([crash.state, imageOf(service)], formatOperation(crash)).toEqual(['rolledBack', original])
     expect(new Set(dockerOn(1, 'service', 'ps', '--format', '{{.Node}}', service).split('\n'))).toEqual(
       new Set(['node2']),
     )
-    // On a busy host, Docker can pause its own rollback. The constraint then stays.
-    if (crash.state !== 'paused') await eventually(() => expectWithData(service), 60_000)
+    await eventually(() => expectWithData(service), 60_000)
   })
 
   it('stays on its node through failed and successful stack deploys', { timeout: 300_000 }, async () => {

@@ -6,7 +6,7 @@ import type { HandlerContext } from '../../../shared/contract/index.ts'
 import { type Operation } from '../../../shared/model/operation.ts'
 import { serviceDraft, type ServiceDraftInput } from '../../../shared/model/serviceSpec.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { labApp, type LabApp } from '../../../testing/lab/labApp.ts'
+import { formatOperation, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 
 const onNode = (node: number, ...args: string[]): string => labScript('exec', `node${node}`, ...args).trim()
@@ -104,7 +104,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     until(operation, ({ state }) => state !== 'running')
   const expectConverged = async (input: ActionInput): Promise<Operation> => {
     const done = await waitForEnd(await run(input))
-    expect(done).toMatchObject({ state: 'converged' })
+    expect(done.state, formatOperation(done)).toBe('converged')
     return done
   }
 

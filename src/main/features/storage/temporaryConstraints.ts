@@ -15,6 +15,7 @@ import {
   updateServiceSpec,
   readMountedTasks,
 } from '../services/index.ts'
+import { isPausedByCancellation } from '../../core/actions/serviceConvergence.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
@@ -156,7 +157,6 @@ export async function checkPin(
   const replicas = replicasOf(service.Spec) ?? 0
   if (replicas === 0) return { state: 'stopped' }
   const update = service.UpdateStatus?.State ?? ''
-  if (update.endsWith('paused')) return { state: 'blocked', reason: 'its update is paused' }
   if (update === 'updating' || update === 'rollback_started')
     return { state: 'waiting', reason: 'its update is still running' }
 
@@ -167,6 +167,9 @@ export async function checkPin(
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))
   })
   const tasks = await readMountedTasks(engine, { service: [pin.id] }, signal)
+  // Removing the pin resumes a paused update, which must not have any task left to replace.
+  const hasRecovered = replicas === 1 && isPausedByCancellation(service.UpdateStatus?.Message ?? '', tasks)
+  if (update.endsWith('paused') && !hasRecovered) return { state: 'blocked', reason: 'its update is paused' }
   const desiredTasks = tasks.filter(({ shouldRun }) => shouldRun)
   const misplacedTasks = desiredTasks.filter(
     ({ nodeId }) => nodeId !== '' && !expectedNodeIds.includes(nodeId),
