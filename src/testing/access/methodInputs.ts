@@ -162,7 +162,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
           source: { ...app.plainSource, variablesOf: revision },
           stack: 'shop',
           service: 'shop_web',
-          edit: { kind: 'stopFirst' },
+          edit: { kind: 'setLabel', label: 'traefik.enable', value: 'true' },
         },
       ],
       plan: [...withVariables, { ...target, source: readsHostFolder }],

@@ -306,7 +306,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
   it('continues without a digest if the registry lacks the image, and logs that', async () => {
     createService('act-none', '--replicas', '0')
     const op = await run({ kind: 'service.image', service: 'act-none', image: image('nothing') })
-    expect(op.log.map(({ text }) => text).join('\n')).toMatch(/digest/)
+    expect(op.log.map(({ text }) => text).join('\n')).toMatch(/has no image/)
     expect(field('act-none', '{{.Spec.TaskTemplate.ContainerSpec.Image}}')).toBe(image('nothing:latest'))
     await waitForEnd(op)
     docker('service', 'rm', 'act-none')
