@@ -196,7 +196,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
       })
     const files = await backUp('rs-parent', { kind: 'volume', volume: 'rs-parent', node: 'node2' })
     await expect(lab.run({ ...files.restore, into: inPlace })).rejects.toMatchObject({
-      code: 'input.invalid',
+      code: 'data.atRisk',
     })
     expect(containerOf(2, 'rs-high')).toBe(container)
     await expectRows(2, 'rs-high', 10)
