@@ -1,4 +1,4 @@
-// An edit of one service in a stack file that fixes a finding.
+// The one-click edits that fix a plan finding. Each changes one service in a stack file.
 import { z } from 'zod'
 
 const text = z.string().min(1).max(1000)

@@ -42,7 +42,7 @@ export interface RouteProblem {
   readonly otherServices?: readonly string[]
   readonly message: string
   readonly hint: string
-  /** The label at fault, or the start of its key. */
+  /** The key of the incorrect label, or a prefix of that key. */
   readonly label: string | null
   readonly fix: ServiceEdit | null
 }

@@ -124,7 +124,7 @@ async function update(
 
 /**
  * After a failed update, only the temporary constraints keep the failing tasks with their data. If this update
- * replaces or moves tasks, the preflight has decided anew where they run.
+ * replaces or moves tasks, the preflight decides again where they run.
  */
 async function keepPin(
   { spec, pin }: LiveService,

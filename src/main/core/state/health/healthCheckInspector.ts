@@ -1,4 +1,4 @@
-// Finds the tasks that their health check stopped. If an unhealthy container exits with 0 when Docker stops
+// Finds tasks stopped by a failed health check. If an unhealthy container exits with 0 when Docker stops
 // it, its task is `complete` and has no error, like a finished migration. Only the container shows the cause.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'

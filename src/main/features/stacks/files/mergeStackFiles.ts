@@ -1,4 +1,4 @@
-// Merges the edits that were made in Swarmdeck (ours) into newer files from Git or a template (theirs).
+// Merges edits made in Swarmdeck (`ours`) into newer files from Git or a template (`theirs`).
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
 import type { MergeChoices, MergeConflict, StackFile, StackSource } from '../../../../shared/model/stack.ts'
