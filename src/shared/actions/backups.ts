@@ -26,6 +26,13 @@ export const backUpData = describeAction(
      * unreachable node. This affects only the backup report, not what is backed up.
      */
     reportedServices: z.array(reference).max(2000).optional(),
+    /**
+     * If `sources` is empty, whether bind mounts are included. The default is true, except in a rule that an
+     * earlier release saved.
+     */
+    hostFolders: z.boolean().optional(),
+    /** Volume names and host paths to leave out. A path can be a whole mount, or a folder inside one. */
+    exclude: z.array(z.string().trim().min(1).max(1024)).max(200).optional(),
     destination: reference,
     /**
      * The retention policy. An automation rule prunes only the backups that it created, and keeps 7 by default.

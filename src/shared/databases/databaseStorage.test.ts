@@ -80,9 +80,9 @@ describe('the volume that a dump covers', () => {
     expect(storage).toMatchObject({ dumpedVolume: null, mount: { source: 'data' } })
   })
 
-  it('is not a bind mount', () => {
+  it('can be a host folder', () => {
     expect(storageOf('mysql:8', ['/srv/db:/var/lib/mysql'])).toMatchObject({
-      dumpedVolume: null,
+      dumpedVolume: '/srv/db',
       mount: { type: 'bind' },
     })
   })

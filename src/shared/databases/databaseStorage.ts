@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { optionValue, serverArgs, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/databaseStorage.ts'
+import { cleanPath, cleanSource, isWithin } from '../storage/hostPaths.ts'
 
 /**
  * A label that controls how a volume or service is backed up:
@@ -138,17 +139,6 @@ function postgresMajor({ image, env, targets }: ServerSettings): number {
   return targets.includes('/var/lib/postgresql/data') ? 17 : 18
 }
 
-function cleanPath(path: string): string {
-  const segments: string[] = []
-  for (const part of path.split('/')) {
-    if (part === '..') segments.pop()
-    else if (part !== '' && part !== '.') segments.push(part)
-  }
-  return `/${segments.join('/')}`
-}
-
-const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`)
-
 /**
  * Returns the deepest mount that contains the folder. If several mounts have the same path, the first one
  * wins.
@@ -203,7 +193,7 @@ export function databaseStorage(
   if (kind === null) return null
   const mounts = (Mounts ?? []).map(({ Type, Source, Target }) => ({
     type: Type ?? 'bind',
-    source: Source ?? '',
+    source: cleanSource(Source ?? ''),
     target: cleanPath(Target ?? ''),
   }))
   const settings = {
@@ -234,7 +224,10 @@ export function databaseStorage(
     kind,
     dumped: whyNotDumped === null,
     whyNotDumped,
-    dumpedVolume: whyNotDumped === null && isSingle && mount?.type === 'volume' ? mount.source : null,
+    dumpedVolume:
+      whyNotDumped === null && isSingle && (mount?.type === 'volume' || mount?.type === 'bind')
+        ? mount.source
+        : null,
     folder,
     mount,
     mountAt,

@@ -7,7 +7,8 @@ export const dataKind = z.enum(['volume', 'postgres', 'mysql', 'mongodb', 'redis
 export type DataKind = z.infer<typeof dataKind>
 
 /**
- * The data to back up. A volume is identified by its name and node. A database is identified only by its
+ * The data to back up. A volume is identified by its name and node, and a bind mount by its host path, which
+ * is given as `volume`. A database is identified only by its
  * service, so it can be on any node.
  */
 export const dataSource = z.discriminatedUnion('kind', [
@@ -40,6 +41,11 @@ export const clusterData = z.object({
    * node that can read the share.
    */
   share: z.string().nullish(),
+  /**
+   * The host path of a bind mount, or of a volume that binds a folder. If the path is on a network file system,
+   * it is also the value of `share`.
+   */
+  hostPath: z.string().optional(),
 })
 export type ClusterData = z.infer<typeof clusterData>
 
@@ -69,6 +75,20 @@ export const restoreTest = z.object({
   code: z.string().optional(),
 })
 export type RestoreTest = z.infer<typeof restoreTest>
+
+/** A path that a backup omits, relative to the host folder. A restore leaves it in place, or creates it empty. */
+export const keptPath = z.object({
+  path: z.string().refine((path) => path.split('/').every((part) => !['', '.', '..'].includes(part))),
+  owner: z
+    .string()
+    .regex(/^\d+:\d+$/)
+    .optional(),
+  mode: z
+    .string()
+    .regex(/^[0-7]{1,4}$/)
+    .optional(),
+})
+export type KeptPath = z.infer<typeof keptPath>
 
 /** Stored as a .json file next to each backup, so that the backup can be restored without Swarmdeck. */
 export const backupManifest = z.object({
@@ -102,6 +122,8 @@ export const backupManifest = z.object({
    * volume, a restore uses these mounts to find the new volume.
    */
   mounts: z.array(z.object({ service: z.string(), target: z.string() })).optional(),
+  /** Set for the files of a bind mount, or of a volume that binds a folder. */
+  hostPath: z.object({ path: z.string(), isFile: z.boolean(), excluded: z.array(keptPath) }).optional(),
   createdAt: z.iso.datetime(),
   /** The size of the data before compression. */
   bytes: z.number(),

@@ -13,7 +13,7 @@ export const databaseStorage = z.object({
   dumped: z.boolean(),
   whyNotDumped: z.string().nullable(),
   /**
-   * The volume that the database dump covers. This volume needs no separate file backup.
+   * The volume or host folder that the database dump covers. It needs no separate file backup.
    * Null if the service has several tasks, because a dump reads from only one task.
    */
   dumpedVolume: z.string().nullable(),

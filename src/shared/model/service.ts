@@ -49,10 +49,20 @@ export const serviceData = z.object({
    * moves to another node.
    */
   hostPaths: z.array(z.string()),
+  /** Read-only host paths, such as configuration files. Absent if there are none. */
+  readOnlyPaths: z.array(z.string()).optional(),
+  /** The host folder of each volume in `localVolumes` that the spec defines with `o=bind`. Absent if there are none. */
+  boundFolders: z.record(z.string(), z.string()).optional(),
   /** Volumes that the service spec defines as NFS or CIFS shares, including read-only ones. Absent if there are none. */
   shares: z.array(z.string()).optional(),
 })
 export type ServiceData = z.infer<typeof serviceData>
+
+/** The volumes and writable host paths whose data stays behind if a task moves to another node. */
+export const localData = ({ localVolumes, hostPaths }: ServiceData): string[] => [
+  ...localVolumes,
+  ...hostPaths,
+]
 
 /** The names of all volumes that use Docker's `local` driver, including NFS and CIFS shares. */
 export const volumeNames = ({ localVolumes, shares }: ServiceData): readonly string[] =>

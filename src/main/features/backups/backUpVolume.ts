@@ -14,12 +14,13 @@ import {
   stopServiceStep,
   type VolumeContainer,
   type StoppedService,
+  isScratch,
+  cleanUpScratch,
 } from '../storage/index.ts'
 import type { BackupAction, VolumeItem } from './backupPlan.ts'
 import type { StoredBackup, NewBackup } from './backupTypes.ts'
 import { dataIdOf } from './backupIdentity.ts'
 import type { NodeCompressor } from './compressOnNode.ts'
-import { isScratch, cleanUpScratch } from './scratchContainers.ts'
 import { readArchive, withMountedVolume } from './volumeFiles.ts'
 import type { TransferProgress } from './transferProgress.ts'
 import { proposeStops } from '../services/index.ts'

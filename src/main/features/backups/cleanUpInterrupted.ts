@@ -6,7 +6,7 @@ import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { removeAbandonedReaders } from './clusterDefinitions/readSecretValues.ts'
 import { removeAbandonedStaging } from './restoreStaging.ts'
-import { cleanUpScratch } from './scratchContainers.ts'
+import { cleanUpScratch } from '../storage/index.ts'
 
 interface CleanupDeps {
   readonly clusters: Pick<Clusters, 'connection' | 'snapshot' | 'onChange'>

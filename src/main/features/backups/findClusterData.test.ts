@@ -7,7 +7,7 @@ import {
   volume,
 } from '../../../testing/backups/servicesAndVolumesFixture.ts'
 import { findData, findUnsupported } from './findClusterData.ts'
-import { createScratchName } from './scratchContainers.ts'
+import { createScratchName } from '../storage/replaceData/scratchContainers.ts'
 
 const postgres = { image: 'postgres:16.4@sha256:1' }
 const off = { labels: { 'swarmdeck.backup': 'false' } }

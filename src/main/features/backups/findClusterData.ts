@@ -7,7 +7,7 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { backupLabel } from './databaseImages.ts'
 import { shareOf } from './backupIdentity.ts'
-import { isScratch } from './scratchContainers.ts'
+import { isScratch } from '../storage/index.ts'
 
 export interface DataSnapshot {
   /** Unreachable nodes are listed with their error. Their volumes may be missing from `data`. */

@@ -25,7 +25,7 @@ export { restoreIntoNewVolume } from './restoreNewVolume.ts'
 export { pinConstraints, serverFromSpec } from './restorePlan.ts'
 export { findSizeDrops } from './retention.ts'
 export { verifyServicesStep } from './verifyRestore.ts'
-export { cleanUpScratch } from './scratchContainers.ts'
+export { cleanUpScratch } from '../storage/index.ts'
 export { withTransferProgress } from './transferProgress.ts'
 
 /** The name of the demo cluster's only backup destination, which is a temporary folder. */

@@ -22,7 +22,7 @@ import { COPY_FILES_HINT, databaseError, loadError, type ToolFailure } from './d
 import type { DatabaseKind } from './databaseImages.ts'
 import { appendPasswordChanges, setMongoPassword, type DatabaseCredentials } from './databasePasswords.ts'
 import { databaseTools } from './databaseDumpScripts.ts'
-import { scratchLabels, createScratchName } from './scratchContainers.ts'
+import { scratchLabels, createScratchName } from '../storage/index.ts'
 import { putFiles } from './volumeFiles.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 

@@ -5,7 +5,7 @@ import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { formatUtcTime } from '../cluster/index.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { movedSpec, withStackFiles } from '../storage/index.ts'
+import { movedSpec, withStackFiles, SHARE_BEFORE_PREFIX } from '../storage/index.ts'
 import {
   toVolumeMove,
   pinConstraints,
@@ -15,7 +15,6 @@ import {
   proposeRestore,
 } from './restorePlan.ts'
 import { checkDiskSpace } from './diskSpace.ts'
-import { SHARE_BEFORE_PREFIX } from './replaceShareContents.ts'
 import type { BackupTools } from './backupTools.ts'
 
 /** Throws the same errors as `planRestore`. */

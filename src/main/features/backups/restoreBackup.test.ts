@@ -13,8 +13,8 @@ import { backupAt } from '../../../testing/backups/backupFixture.ts'
 import * as loading from './loadBackup.ts'
 import { restoreBackup } from './restoreBackup.ts'
 import * as planning from './restorePlan.ts'
-import * as swapShare from './replaceShareContents.ts'
-import * as swapVolumes from './replaceVolumeContents.ts'
+import * as swapShare from '../storage/replaceData/replaceShareContents.ts'
+import * as scriptImage from './scriptImage.ts'
 import * as verifyRestore from './verifyRestore.ts'
 
 const node = manager('node1')
@@ -70,7 +70,7 @@ beforeEach(async () => {
     yield { detail: 'Loading' }
     return { summary: '1 file', expected: [] }
   })
-  vi.spyOn(swapVolumes, 'findImageWithShell').mockResolvedValue('web:1')
+  vi.spyOn(scriptImage, 'findScriptImage').mockResolvedValue('web:1')
   vi.spyOn(verifyRestore, 'verifyVolume').mockResolvedValue()
   vi.spyOn(verifyRestore, 'verifyServicesStep').mockReturnValue({
     title: 'Check',

@@ -10,8 +10,8 @@ import {
   EXIT_SHARE_UNREADABLE,
   EXIT_SWAP_INCOMPLETE,
   SHARE_STAGING_PREFIX,
-} from './replaceShareContents.ts'
-import { describeFileFailure } from './replaceVolumeContents.ts'
+  describeFileFailure,
+} from '../storage/index.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
 /** Includes the time to pull an image. */

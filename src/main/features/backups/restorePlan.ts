@@ -26,12 +26,12 @@ import {
   type DriverConfig,
   type ServiceMounts,
   type VolumeMove,
+  isScratch,
+  notSwappableError,
 } from '../storage/index.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import type { NewServer } from './loadDatabase.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
-import { isScratch } from './scratchContainers.ts'
-import { notSwappableError } from './replaceVolumeContents.ts'
 import { verifyRunningServer } from './verifyRestore.ts'
 import type { BackupTools } from './backupTools.ts'
 import type { Proposal } from '../../core/actions/proposal.ts'

@@ -7,15 +7,22 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import { labelMap, list, parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { createVolume, listVolumeContainers, removeVolume, inspectVolume } from '../storage/index.ts'
-import { isAbandoned, scratchLabel, scratchLabels } from './scratchContainers.ts'
-import { runShareScript, EXIT_SWAP_INCOMPLETE, shareStagingFolder } from './replaceShareContents.ts'
 import {
+  createVolume,
+  listVolumeContainers,
+  removeVolume,
+  inspectVolume,
+  isAbandoned,
+  scratchLabel,
+  scratchLabels,
+  runShareScript,
+  EXIT_SWAP_INCOMPLETE,
+  shareStagingFolder,
   EXIT_SWAP_NOT_STARTED,
   describeFileFailure,
   runVolumeScript,
   type ScriptResult,
-} from './replaceVolumeContents.ts'
+} from '../storage/index.ts'
 
 /** The label of a staging volume. Its value is a `Staging` object as JSON. */
 export const stagingLabel = 'swarmdeck.restore-staging'

@@ -12,11 +12,16 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { inspectVolume } from '../storage/index.ts'
+import {
+  inspectVolume,
+  pauseContainer,
+  unpauseContainer,
+  scratchLabels,
+  createScratchName,
+  describeFileFailure,
+} from '../storage/index.ts'
 import { compressOnNode, type NodeCompressor } from './compressOnNode.ts'
 import { compressStream, gunzipStream, batchChunks, inspectZstdStream } from './compression.ts'
-import { pauseContainer, unpauseContainer, scratchLabels, createScratchName } from './scratchContainers.ts'
-import { describeFileFailure } from './replaceVolumeContents.ts'
 
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
 const ARCHIVE_ROOT = 'volume'

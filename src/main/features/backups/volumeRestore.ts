@@ -7,7 +7,6 @@ import { formatList } from '../../core/actions/previewText.ts'
 import type { StepProgress, Outcome, Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { pullImage } from '../../core/images/pullImage.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import {
   createVolume,
@@ -16,6 +15,16 @@ import {
   restartServicesStep,
   suspendRecovery,
   type StoppedService,
+  isScratch,
+  cleanUpScratch,
+  checkShareEmpty,
+  runShareScript,
+  SHARE_BEFORE_PREFIX,
+  shareStagingFolder,
+  describeFileFailure,
+  runVolumeScript,
+  type ScriptJob,
+  type ScriptResult,
 } from '../storage/index.ts'
 import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
 import { hasStarted, volumeExistsError, type RestorePlan } from './restorePlan.ts'
@@ -27,29 +36,15 @@ import {
   removeStaging,
   type Staging,
 } from './restoreStaging.ts'
-import { isScratch, cleanUpScratch } from './scratchContainers.ts'
-import {
-  checkShareEmpty,
-  runShareScript,
-  SHARE_BEFORE_PREFIX,
-  shareStagingFolder,
-} from './replaceShareContents.ts'
-import {
-  describeFileFailure,
-  findImageWithShell,
-  runVolumeScript,
-  type ScriptJob,
-  type ScriptResult,
-} from './replaceVolumeContents.ts'
 import { verifyVolume } from './verifyRestore.ts'
 import type { BackupTools } from './backupTools.ts'
+import { FALLBACK_IMAGE, findScriptImage } from './scriptImage.ts'
 
 /** A task's container can keep running for a while after its service was scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
 /** Replacing a local volume's data takes two renames. A network share needs one rename per top-level entry. */
 const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
 const CHECK_TIMEOUT_MS = 30_000
-const FALLBACK_IMAGE = 'busybox:stable'
 
 /** Creates the steps of one restore, and tracks its progress so that a failed restore can be cleaned up. */
 export class VolumeRestore {
@@ -246,23 +241,14 @@ export class VolumeRestore {
     return null
   }
 
-  /**
-   * Finds an image with a shell, in which the restore scripts can run. If the node has none, pulls the image
-   * of the database or service, because the node needs that image anyway.
-   */
-  async #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
+  #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
     const { backup, server, users } = this.#plan
-    const needed = server?.image ?? users[0]?.image
-    const images = [needed, backup.image, ...users.map(({ image }) => image), FALLBACK_IMAGE]
-    const found = await findImageWithShell(
+    const others = [backup.image ?? [], users.map(({ image }) => image)].flat()
+    return findScriptImage(
       engine,
-      images.filter((image) => typeof image === 'string'),
+      server?.image ?? users[0]?.image,
+      { others, logins: this.#tools.logins },
       signal,
-    )
-    if (found !== null || needed === undefined) return found
-    return pullImage(engine, needed, this.#tools.logins, signal).then(
-      () => findImageWithShell(engine, [needed], signal),
-      () => null,
     )
   }
 

@@ -1,11 +1,11 @@
 // Decides whether a change would separate a service from its data. `assessDataLocation.ts` gathers the inputs.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { stableStringify, type Json } from '../../../shared/util/json.ts'
+import { stableStringify, type Json, recordOf } from '../../../shared/util/json.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { formatList } from '../../core/actions/previewText.ts'
-import { getServiceData, isMarked, type Mounts } from '../../core/state/records/mountsRecord.ts'
+import { getServiceData, type Mounts } from '../../core/state/records/mountsRecord.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
 import {
   constraintFor,
@@ -18,6 +18,7 @@ import {
   writableVolumes,
   type DataLocation,
 } from '../services/index.ts'
+import { classifyMount, type MountClass } from '../../../shared/storage/classifyMount.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
@@ -160,6 +161,9 @@ function getUnusableReason(
     : null
 }
 
+/** Classifies the mount path by the service's labels alone. */
+const classifyTarget = (spec: Json, target: string): MountClass =>
+  classifyMount({ type: 'volume', source: 'any', target }, recordOf(spec['Labels']))
 export const isDisposable = (spec: Json, target: string): boolean =>
-  isMarked(spec['Labels'], 'disposable', target)
-export const isShared = (spec: Json, target: string): boolean => isMarked(spec['Labels'], 'shared', target)
+  classifyTarget(spec, target) === 'disposable'
+export const isShared = (spec: Json, target: string): boolean => classifyTarget(spec, target) === 'shared'

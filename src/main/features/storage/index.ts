@@ -12,6 +12,46 @@ export { withStackFiles } from './migrationPreview.ts'
 export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'
 export { createMoveFeature } from './moveService/moveFeature.ts'
 export { moveNeedsPin, MOVE_HELPER_PREFIX, type VolumeRelocation } from './moveService/moveJournalEntry.ts'
+export {
+  cleanUpScratch,
+  createScratchName,
+  isAbandoned,
+  isScratch,
+  pauseContainer,
+  scratchLabel,
+  scratchLabels,
+  unpauseContainer,
+} from './replaceData/scratchContainers.ts'
+export {
+  EXIT_SHARE_HAS_FILES,
+  EXIT_SHARE_UNREADABLE,
+  EXIT_SWAP_INCOMPLETE,
+  SHARE_BEFORE_PREFIX,
+  SHARE_STAGING_PREFIX,
+  checkShareEmpty,
+  isReservedName,
+  runShareScript,
+  shareStagingFolder,
+} from './replaceData/replaceShareContents.ts'
+export {
+  EXIT_SWAP_NOT_STARTED,
+  describeFileFailure,
+  notSwappableError,
+  runVolumeScript,
+  type ScriptJob,
+  type ScriptResult,
+} from './replaceData/replaceVolumeContents.ts'
+export {
+  createHostFolder,
+  EXIT_KEPT_PATH_SET_ASIDE,
+  hostStagingFolder,
+  hostTarget,
+  runHostScript,
+  setAsideFolder,
+  resolveHostTarget,
+  type HostTarget,
+} from './replaceData/replaceHostPath.ts'
+export { findOverlapping, hostMounts, listBoundVolumes, readDataMounts } from './hostMounts.ts'
 export { resolveVolumeOptions } from './resolveVolumeOptions.ts'
 export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './switchVolume.ts'
 export {

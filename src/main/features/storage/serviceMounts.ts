@@ -6,6 +6,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { list, parseRecord, stackOf, text } from '../../core/docker/fieldSchemas.ts'
 import { passwordFingerprint } from './passwordFingerprint.ts'
+import { cleanSource } from '../../../shared/storage/hostPaths.ts'
 
 const stringMap = z
   .record(z.string(), z.string())
@@ -32,7 +33,7 @@ export type MountingService = VolumeService & { readonly passwordMark: string }
 /** Services by volume name. A service that mounts a volume twice is listed twice. */
 export type ServiceMounts = ReadonlyMap<string, readonly MountingService[]>
 
-interface VolumeMount {
+export interface VolumeMount {
   readonly volume: string
   readonly by: MountingService
 }
@@ -49,11 +50,14 @@ export const groupByVolume = (mounts: readonly VolumeMount[]): ServiceMounts =>
   )
 
 /** @param raw an item from GET /services */
-export function volumeMounts(raw: unknown): readonly VolumeMount[] {
+export const volumeMounts = (raw: unknown): readonly VolumeMount[] => parseMounts(raw, 'volume')
+
+/** For a bind mount, `volume` is the host path. */
+export function parseMounts(raw: unknown, type: 'volume' | 'bind'): readonly VolumeMount[] {
   const { ID, Spec } = parseRecord(serviceRecord, raw, 'a service')
   return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap((rawMount) => {
     const mount = parseRecord(mountRecord, rawMount, `a mount of ${Spec.Name}`)
-    if (mount.Type !== 'volume' || mount.Source === '') return []
+    if ((mount.Type || 'bind') !== type || mount.Source === '') return []
     const options = mount.VolumeOptions?.DriverConfig?.Options ?? {}
     const by = {
       id: ID,
@@ -64,6 +68,6 @@ export function volumeMounts(raw: unknown): readonly VolumeMount[] {
       options: maskOptions(options),
       passwordMark: passwordFingerprint(options),
     }
-    return { volume: mount.Source, by }
+    return { volume: cleanSource(mount.Source), by }
   })
 }

@@ -3,10 +3,12 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { parseList, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { list, parseList, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { finishRequest } from '../../core/docker/finishRequestAfterAbort.ts'
 import { copyLabel } from './copyVolumeData.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { cleanPath, isHostPath } from '../../../shared/storage/hostPaths.ts'
+import { listBoundVolumes, usesPath } from './hostMounts.ts'
 
 export interface VolumeSpec {
   readonly name: string
@@ -79,6 +81,7 @@ const container = z.object({
     .transform((names) => names ?? []),
   State: text,
   Labels: z.record(z.string(), z.string()).nullish(),
+  Mounts: list(z.object({ Type: text, Name: text, Source: text, RW: z.boolean().nullish() })),
 })
 export interface VolumeContainer {
   readonly id: string
@@ -97,6 +100,8 @@ export interface VolumeContainer {
   readonly task: boolean
   /** True if Swarmdeck created the container to copy a volume. */
   readonly copy: boolean
+  /** True if the container cannot write to the host path. Absent for volumes. */
+  readonly readOnly?: boolean
 }
 
 const containerState = z.object({
@@ -136,6 +141,7 @@ async function willNeverStart(
   }
 }
 
+/** @param volume a volume name, or a host path. For a path, containers with overlapping mounts count too. */
 export async function listVolumeContainers(
   engine: Engine,
   volume: string,
@@ -147,14 +153,25 @@ export async function listVolumeContainers(
     {
       method: 'GET',
       path: '/containers/json',
-      query: { all: 'true', filters: JSON.stringify({ volume: [volume] }) },
+      query: { all: 'true', ...(!isHostPath(volume) && { filters: JSON.stringify({ volume: [volume] }) }) },
       about: subject,
     },
     signal,
   )
+  const boundVolumes = isHostPath(volume) ? await listBoundVolumes(engine, signal) : null
+  const containers = parseList(response, subject).flatMap((raw) => {
+    const record = parseRecord(container, raw, subject)
+    if (boundVolumes === null) return { ...record, access: {} }
+    const mounts = record.Mounts.filter(({ Type, Name, Source, RW }) => {
+      const path = Type === 'bind' ? cleanPath(Source) : boundVolumes.get(Name)
+      return path !== undefined && usesPath(volume, { path, readOnly: RW === false })
+    })
+    return mounts.length === 0
+      ? []
+      : { ...record, access: { readOnly: mounts.every(({ RW }) => RW === false) } }
+  })
   return Promise.all(
-    parseList(response, subject).map(async (raw) => {
-      const { Id, Names, State, Labels } = parseRecord(container, raw, subject)
+    containers.map(async ({ Id, Names, State, Labels, access }) => {
       const copy = Labels?.[copyLabel] !== undefined
       const hasExited =
         State === 'created'
@@ -167,6 +184,7 @@ export async function listVolumeContainers(
         ...(State === 'removing' && { isRemoving: true }),
         task: ['com.docker.swarm.task.id', copyLabel].some((label) => Labels?.[label] !== undefined),
         copy,
+        ...access,
       }
     }),
   )

@@ -6,6 +6,7 @@ import { mountOption } from '../../../../shared/storage/shareOptions.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { Host, Shell } from '../../hosts/host.ts'
 import { hungShareRemedy, listNames } from './shareFindings.ts'
+import { runAsRootIfPossible } from '../../hosts/runAsRootIfPossible.ts'
 
 export type NodeShare = Omit<MountedShare, 'nodeId'>
 
@@ -22,9 +23,6 @@ const MAX_SHARES_PER_NODE = 50
 /** The longest that a whole check may take, including its SSH round trips. */
 export const SHARE_CHECK_TIMEOUT_MS = 25_000
 
-/** Hosts on which sudo failed. Retrying sudo there could flood the auth log or lock the account. */
-const hostsWithoutRoot = new WeakSet<Host>()
-
 /** Checks the node's mounted shares. Without root, only checks that the file servers' ports are open. */
 export async function checkShareMounts(
   host: Host,
@@ -34,14 +32,7 @@ export async function checkShareMounts(
   const shell = await host.shell(signal)
   const mounts = parseMounts(await shell.runOrThrow('mount -t nfs,nfs4,cifs,smb3', { signal }))
   if (mounts.length === 0) return []
-  let output = ''
-  try {
-    if (!hostsWithoutRoot.has(host))
-      output = (await shell.run(statScript(mounts, timeoutSeconds), { signal, asRoot: true })).stdout
-  } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'host.rootNeeded') throw error
-    hostsWithoutRoot.add(host)
-  }
+  const output = (await runAsRootIfPossible(host, statScript(mounts, timeoutSeconds), signal))?.stdout ?? ''
   const stats = mounts.map((mount, index) => ({ mount, stat: parseStat(output, index) }))
   const unverified = stats.flatMap(({ mount, stat }) => (stat.state === 'ok' ? [] : [mount]))
   const ports = await checkPorts(shell, unverified, signal)

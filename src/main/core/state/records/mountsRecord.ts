@@ -2,7 +2,14 @@
 import { z } from 'zod'
 import type { ServiceData } from '../../../../shared/model/service.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import { getPath, textOf } from '../../../../shared/util/json.ts'
+import {
+  classifyMount,
+  hostPathOf,
+  type HostPathInfo,
+  type MountFacts,
+} from '../../../../shared/storage/classifyMount.ts'
+import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
+import { recordOf } from '../../../../shared/util/json.ts'
 
 const text = z
   .string()
@@ -14,7 +21,7 @@ export const mountsRecord = z
   .array(
     z.object({
       Type: text,
-      Source: text,
+      Source: text.transform(cleanSource),
       Target: text,
       ReadOnly: z
         .boolean()
@@ -33,53 +40,42 @@ export const mountsRecord = z
   .transform((mounts) => (mounts ?? []).filter((mount) => mount.Source !== ''))
 export type Mounts = z.output<typeof mountsRecord>
 
-/**
- * Whether the service's label `swarmdeck.data.shared` or `swarmdeck.data.disposable` lists the mount's target.
- * Shared data is the same on every node. Disposable data may be lost.
- */
-export function isMarked(labels: unknown, mark: 'shared' | 'disposable', target: string): boolean {
-  const normalize = (path: string): string => path.trim().replace(/(?<=.)\/+$/, '')
-  const targets = textOf(getPath(labels, `swarmdeck.data.${mark}`))
-  return targets !== '' && targets.split(',').some((each) => normalize(each) === normalize(target))
-}
+export const toMountFacts = ({ Type, Source, Target, VolumeOptions }: Mounts[number]): MountFacts => ({
+  type: Type || 'bind',
+  source: Source,
+  target: Target,
+  driver: VolumeOptions?.DriverConfig?.Name,
+  options: VolumeOptions?.DriverConfig?.Options ?? {},
+})
 
-export function getServiceData(all: Mounts, labels?: unknown): ServiceData {
-  const kindOf = ({ VolumeOptions: options }: Mounts[number]): string =>
-    volumeKind(options?.DriverConfig?.Name || 'local', options?.DriverConfig?.Options ?? {})
-  const mounts = all.filter(
-    (each) => kindOf(each) !== 'tmpfs' && !isMarked(labels, 'disposable', each.Target),
+/** @param onNode returns what the service's node reports about a host path, if that is known */
+export function getServiceData(
+  all: Mounts,
+  labels?: unknown,
+  onNode?: (path: string) => HostPathInfo | undefined,
+): ServiceData {
+  const mounts = all.map((mount) => {
+    const facts = toMountFacts(mount)
+    const path = hostPathOf(facts)
+    const info = path === null ? undefined : onNode?.(path)
+    return { ...facts, path, readOnly: mount.ReadOnly, class: classifyMount(facts, recordOf(labels), info) }
+  })
+  const sources = (list: typeof mounts): string[] => list.map(({ source }) => source)
+  const local = mounts.filter((mount) => mount.class === 'local')
+  const binds = local.filter(({ type }) => type === 'bind')
+  const shares = sources(
+    mounts.filter(({ options = {} }) => ['nfs', 'cifs'].includes(volumeKind('local', options))),
   )
-  const isLocal = ({ Target }: Mounts[number]): boolean => !isMarked(labels, 'shared', Target)
-  const written = mounts.filter(
-    (mount) =>
-      !mount.ReadOnly &&
-      (mount.Type === 'volume' ||
-        mount.Type === 'cluster' ||
-        (mount.Type === 'bind' && !isOnEveryNode(mount.Source))),
-  )
-  const shares = all.filter(({ VolumeOptions: options }) =>
-    ['nfs', 'cifs'].includes(volumeKind('local', options?.DriverConfig?.Options ?? {})),
+  const readOnlyPaths = sources(binds.filter(({ readOnly }) => readOnly))
+  const boundFolders = local.flatMap(({ type, source, path }) =>
+    type === 'volume' && path !== null ? [[source, path] as const] : [],
   )
   return {
-    ...(shares.length === 0 ? {} : { shares: shares.map((mount) => mount.Source) }),
-    written: written.map((mount) => mount.Source),
-    localVolumes: mounts
-      .filter(isLocal)
-      .filter(({ Type: type, VolumeOptions: options }) => {
-        const { Name: driver, Options: driverOptions } = options?.DriverConfig ?? {}
-        return (
-          type === 'volume' &&
-          (driver === undefined || driver === '' || driver === 'local') &&
-          !['nfs', 'cifs'].includes(volumeKind('local', driverOptions ?? {}))
-        )
-      })
-      .map((mount) => mount.Source),
-    hostPaths: written
-      .filter((mount) => mount.Type === 'bind' && isLocal(mount))
-      .map((mount) => mount.Source),
+    ...(shares.length > 0 && { shares }),
+    ...(readOnlyPaths.length > 0 && { readOnlyPaths }),
+    ...(boundFolders.length > 0 && { boundFolders: Object.fromEntries(boundFolders) }),
+    written: sources(mounts.filter((mount) => !mount.readOnly && ['local', 'shared'].includes(mount.class))),
+    localVolumes: sources(local.filter(({ type }) => type === 'volume')),
+    hostPaths: sources(binds.filter(({ readOnly }) => !readOnly)),
   }
 }
-
-/** Sockets and system paths exist on every node and hold no user data. */
-const isOnEveryNode = (path: string): boolean =>
-  /\.sock$|^\/(?:proc|sys|dev|run|var\/run|lib\/modules|etc\/(?:localtime|timezone))(?:\/|$)/.test(path)

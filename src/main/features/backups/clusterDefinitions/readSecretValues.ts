@@ -12,7 +12,7 @@ import { labelMap, list, parseList, parseRecord, text } from '../../../core/dock
 import { requestJson } from '../../../core/docker/readRequests.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import { isAbandoned, scratchLabel, scratchLabels, createScratchName } from '../scratchContainers.ts'
+import { isAbandoned, scratchLabel, scratchLabels, createScratchName } from '../../storage/index.ts'
 import { findImage } from './saveImages.ts'
 import { finishRequest } from '../../../core/docker/finishRequestAfterAbort.ts'
 

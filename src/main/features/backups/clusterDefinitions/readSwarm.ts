@@ -12,9 +12,8 @@ import { labelMap, parseList, parseRecord, stackOf, text } from '../../../core/d
 import { requestJson } from '../../../core/docker/readRequests.ts'
 import { readUnlistedNetworks } from '../../../core/state/read/unlistedNetworks.ts'
 import { collectFromServices } from '../../../core/state/read/rawServices.ts'
-import { inspectVolume } from '../../storage/index.ts'
+import { inspectVolume, scratchLabel } from '../../storage/index.ts'
 import { readInventory } from '../readDataInventory.ts'
-import { scratchLabel } from '../scratchContainers.ts'
 import type { Inventory } from '../backupPlan.ts'
 
 export interface SwarmSnapshot extends Pick<

@@ -29,18 +29,20 @@ const RESERVED_PATTERN = [
 
 const START = 'cd "$1" || exit 1; stage=$2 before=$3'
 const EXIT_IF_MIXED = `[ ! -e "$stage/swapping" ] || exit ${EXIT_SWAP_INCOMPLETE}`
-const FUNCTIONS = [
+/** `move` leaves the names in `$skipped` in place. Each name has a slash on both sides. */
+export const FUNCTIONS = [
   'exists() { [ -e "$1" ] || [ -L "$1" ]; }',
   'move() {',
   '  for each in "$1"/* "$1"/.[!.]* "$1"/..?*; do',
   '    name=${each##*/}',
   '    exists "$each" || continue',
   `    case $name in ${RESERVED_PATTERN}) continue ;; esac`,
+  '    case $skipped in *"/$name/"*) continue ;; esac',
   '    ! exists "$2/$name" && mv "$each" "$2/" || return 1',
   '  done',
   '}',
 ].join('\n')
-const EXIT_UNLESS_EMPTY = [
+export const EXIT_UNLESS_EMPTY = [
   `cd "$1" && ls -A >/dev/null || exit ${EXIT_SHARE_UNREADABLE}`,
   `for each in ${SHARE_STAGING_PREFIX}*/swapping; do [ ! -e "$each" ] || exit ${EXIT_SWAP_INCOMPLETE}; done`,
   'for each in * .[!.]* ..?*; do',
@@ -90,7 +92,7 @@ export const shareStagingFolder = (staging: string): string =>
 
 export function runShareScript(
   job: ScriptJob,
-  script: keyof typeof shareScripts,
+  script: Exclude<keyof typeof shareScripts, 'checkEmpty'>,
   { staging, target, before }: SwapNames,
   signal: AbortSignal,
 ): Promise<ScriptResult> {

@@ -3,14 +3,12 @@
 // volume, so removing the staging volume can never lose it.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
-import { detectImageCapabilities } from '../apps/index.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { runContainer } from '../../core/containers/runContainer.ts'
-import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { requestJson } from '../../../core/docker/readRequests.ts'
+import { parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { runContainer } from '../../../core/containers/runContainer.ts'
+import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { scratchLabels, uninterruptibleLabel } from './scratchContainers.ts'
 
 /**
@@ -159,16 +157,3 @@ export const notSwappableError = (volume: string): AppError =>
     `${volume} is neither a plain local volume nor an NFS or CIFS share, so its data cannot be replaced in place.`,
     { field: 'into', hint: 'Restore into a new volume.' },
   )
-
-/** Returns the first image in `images` that exists on the node and contains a shell. */
-export async function findImageWithShell(
-  engine: Engine,
-  images: readonly string[],
-  signal: AbortSignal,
-): Promise<string | null> {
-  for (const image of new Set(images)) {
-    const capabilities = await detectImageCapabilities(engine, image, signal).catch(() => null)
-    if (capabilities?.hasShell === true) return image
-  }
-  return null
-}

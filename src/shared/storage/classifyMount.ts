@@ -1,0 +1,106 @@
+// Decides whether a mount holds data, and whether that data stays behind if a task moves to another node.
+import { boundFolderOf, cleanPath, isHostPath, isWithin } from './hostPaths.ts'
+import { volumeKind } from './shareOptions.ts'
+
+/**
+ * - `local`: data that exists only on the task's node.
+ * - `shared`: data that is the same on every node.
+ * - `disposable`: data that may be lost.
+ * - `system`: not data. It is never backed up, moved or restored.
+ */
+export type MountClass = 'local' | 'shared' | 'disposable' | 'system'
+
+export interface MountFacts {
+  /** Docker's mount type, such as `volume` or `bind`. */
+  readonly type: string
+  /** A volume name or a host path. Empty for an anonymous volume. */
+  readonly source: string
+  readonly target: string
+  /** The volume's driver and options, from the service spec or from the node. */
+  readonly driver?: string | undefined
+  readonly options?: Readonly<Record<string, string>> | undefined
+}
+
+/** What a node reports about a host path. */
+export interface HostPathInfo {
+  /** `special` is a socket, device or pipe. `unknown` means that the path could not be read. */
+  readonly kind: 'folder' | 'file' | 'special' | 'missing' | 'unknown'
+  /** The path without symbolic links. */
+  readonly realPath: string
+  /** The type as in /proc/mounts, such as `ext4` or `nfs4`. Null if it is unknown. */
+  readonly fileSystem: string | null
+  /** `owner` is `UID:GID`, and `mode` is octal. */
+  readonly attributes?: { readonly owner: string; readonly mode: string }
+}
+
+const SHARED_FILE_SYSTEM = /^(?:nfs4?|cifs|smb3|ceph|fuse\.(?:ceph-fuse|glusterfs))$/
+const MEMORY_FILE_SYSTEM = /^(?:tmpfs|ramfs|devtmpfs|proc|sysfs)$/
+
+/** These paths, everything in them, and the folders that contain them belong to the system. */
+const SYSTEM_PATHS = [
+  ...['bin', 'boot', 'dev', 'lib', 'lib64', 'proc', 'run', 'sbin', 'snap', 'sys'].map((name) => `/${name}`),
+  ...['bin', 'include', 'lib', 'lib64', 'libexec', 'sbin', 'share/ca-certificates', 'share/zoneinfo'].map(
+    (name) => `/usr/${name}`,
+  ),
+  ...['bin', 'lib', 'sbin'].map((name) => `/usr/local/${name}`),
+  ...['lib/containerd', 'lib/dbus', 'lib/docker', 'lock', 'log', 'run', 'snap/docker'].map(
+    (name) => `/var/${name}`,
+  ),
+  ...`ca-certificates containerd docker/certs.d docker/daemon.json fstab
+    group gshadow hostname hosts localtime machine-id mtab nsswitch.conf
+    os-release pam.d passwd pki/ca-trust pki/tls/certs/ca-bundle.crt resolv.conf shadow ssh
+    ssl/certs/ca-certificates.crt sudoers sudoers.d systemd timezone`
+    .split(/\s+/)
+    .map((name) => `/etc/${name}`),
+  '/root/.ssh',
+]
+
+export const isSystemPath = (path: string): boolean =>
+  /\.sock(?:et)?$|^\/(?:home|tmp|var\/tmp)$|^\/home\/[^/]+\/\.ssh(?:\/|$)/.test(path) ||
+  SYSTEM_PATHS.some((system) => isWithin(path, system) || isWithin(system, path))
+
+/** Whether the service's label `swarmdeck.data.shared` or `swarmdeck.data.disposable` lists the mount's target. */
+function isMarked(labels: Readonly<Record<string, unknown>>, mark: MountClass, target: string): boolean {
+  const targets = labels[`swarmdeck.data.${mark}`]
+  return (
+    typeof targets === 'string' &&
+    targets.split(',').some((each) => each.trim() !== '' && cleanPath(each.trim()) === cleanPath(target))
+  )
+}
+
+/** The host path of a bind mount, or of a volume that binds a folder. Null for any other mount. */
+export function hostPathOf({ type, source, driver, options = {} }: MountFacts): string | null {
+  if (type === 'bind') return isHostPath(source) ? cleanPath(source) : source
+  return type === 'volume' ? boundFolderOf(driver || 'local', options) : null
+}
+
+/**
+ * @param labels the service's labels
+ * @param onNode what the node reports about the mount's host path. Without it, a host path counts as local.
+ */
+export function classifyMount(
+  mount: MountFacts,
+  labels: Readonly<Record<string, unknown>> = {},
+  onNode?: HostPathInfo,
+): MountClass {
+  const { type, source, target, driver, options = {} } = mount
+  const kind = volumeKind(driver || 'local', options)
+  const path = hostPathOf(mount)
+  if (!['volume', 'bind', 'cluster'].includes(type) || kind === 'tmpfs') return 'system'
+  if (path !== null && (isSystemPath(path) || (onNode !== undefined && isSystemOnNode(onNode))))
+    return 'system'
+  if (source === '' || isMarked(labels, 'disposable', target)) return 'disposable'
+  const isShared =
+    type === 'cluster' ||
+    (driver || 'local') !== 'local' ||
+    kind === 'nfs' ||
+    kind === 'cifs' ||
+    isMarked(labels, 'shared', target) ||
+    (path !== null && SHARED_FILE_SYSTEM.test(onNode?.fileSystem ?? ''))
+  return isShared ? 'shared' : 'local'
+}
+
+const isSystemOnNode = ({ kind, realPath, fileSystem }: HostPathInfo): boolean =>
+  kind === 'special' ||
+  isSystemPath(realPath) ||
+  (kind !== 'missing' && MEMORY_FILE_SYSTEM.test(fileSystem ?? ''))
