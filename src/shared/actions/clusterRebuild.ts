@@ -26,6 +26,11 @@ export const rebuildCluster = describeAction(
     nodes: z.record(reference, reference).default({}),
     /** The values that the user entered for the secrets listed by `rebuild.propose`, keyed by secret name. */
     secrets: z.record(reference, z.string().max(MAX_SECRET_LENGTH)).default({}),
+    /**
+     * Chooses between a full backup and a later, much smaller one. Maps the `key` of an entry in the `backups`
+     * of `rebuild.propose` to the `path` of an option. An entry that is not listed gets the proposed backup.
+     */
+    backups: z.record(z.string().max(5000), definitionFields.copy).optional(),
     acceptDataLoss,
   }),
   {

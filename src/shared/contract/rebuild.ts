@@ -21,6 +21,27 @@ export const rebuildProposal = z.object({
   secrets: z.array(
     z.object({ name: z.string(), services: z.array(z.string()), isDatabasePassword: z.boolean() }),
   ),
+  /** The data whose backups dropped in size, so that the user must choose between them. */
+  backups: z
+    .array(
+      z.object({
+        /** Use it as a key in the `backups` field of the `cluster.rebuild` action. */
+        key: z.string(),
+        name: z.string(),
+        options: z.array(
+          z.object({
+            path: z.string(),
+            node: z.string(),
+            createdAt: z.string(),
+            bytes: z.number(),
+            empty: z.boolean(),
+          }),
+        ),
+        /** The `path` of the proposed option. */
+        proposed: z.string(),
+      }),
+    )
+    .optional(),
 })
 export type RebuildProposal = z.infer<typeof rebuildProposal>
 

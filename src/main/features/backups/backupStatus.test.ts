@@ -142,3 +142,17 @@ test.each([
   const backup = backupAt(NOW, { kind: 'postgres', dataId: 'database:db', node: backedUpOn })
   expect(getBackupStatuses(prod, [], { data: [database], nodes }, [backup], [])).toMatchObject([{ state }])
 })
+
+test('warns about a nearly empty volume whose service left its data on another node', () => {
+  const left = backupAt('2026-12-22T03:01:00.000Z', { node: 'node2', dataId: 'volume:uploads@node2' })
+  const small = backupAt('2026-12-23T03:01:00.000Z', { bytes: 2560 })
+  expect(statusesOf([small, left], [])[0]).toEqual([
+    'undersized',
+    expect.stringContaining('was only 2.5 KiB, but had 976.6 KiB on node2'),
+    null,
+  ])
+  expect(statusesOf([{ ...small, sizeAcceptedAt: small.createdAt }, left], [])[0]?.[0]).toBe('backedUp')
+  const replica: ClusterData = { ...data, source: { kind: 'volume', volume: 'uploads', node: 'node2' } }
+  const statuses = getBackupStatuses(prod, [], { data: [data, replica], nodes: [] }, [small, left], [])
+  expect(statuses.map(({ state }) => state)).toEqual(['backedUp', 'backedUp'])
+})

@@ -14,7 +14,7 @@ import {
   seriesIdOf,
   type Swarm,
 } from './backupIdentity.ts'
-import { isSizeDrop, findProtectedBackups, findSizeDrops } from './retention.ts'
+import { isSizeDrop, findDropsFromOtherNodes, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 export interface BackupRule {
   readonly name: string
@@ -43,10 +43,10 @@ export function getBackupStatuses(
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
 ): DataWithBackups[] {
-  const backupsByDataId = Map.groupBy(
-    backups.filter((backup) => belongsTo(backup, swarm)),
-    dataIdOfBackup,
-  )
+  const ownBackups = backups.filter((backup) => belongsTo(backup, swarm))
+  const backupsByDataId = Map.groupBy(ownBackups, dataIdOfBackup)
+  const backupsByName = Map.groupBy(ownBackups, ({ name }) => name)
+  const usedIds = new Set(data.map(dataIdOf))
   const unknownSwarmBackups = Map.groupBy(
     backups.filter((backup) => ![swarm, ...others].some((each) => belongsTo(backup, each))),
     seriesIdOf,
@@ -68,7 +68,12 @@ export function getBackupStatuses(
     const matchingRules = rules.filter(({ sources, stack = each.stack }) =>
       sources.length === 0 ? stack === each.stack : sources.some((source) => matchesSource(source, each)),
     )
-    const status = getLostDatabaseStatus(each, series, isLost) ?? computeStatus(each, series, matchingRules)
+    const ownStatus =
+      getLostDatabaseStatus(each, series, isLost) ?? computeStatus(each, series, matchingRules)
+    const status =
+      ownStatus.state === 'backedUp'
+        ? (getLeftDataStatus(series, backupsByName.get(each.name) ?? [], usedIds) ?? ownStatus)
+        : ownStatus
     return { ...each, ...status, dataId, cluster: null, copies: toSummaries(series) }
   })
   for (const { dataId } of present) backupsByDataId.delete(dataId)
@@ -143,6 +148,30 @@ function getLostDatabaseStatus(
   }
 }
 
+/** Returns a warning if the volume is much smaller than the one that its service left on another node. */
+function getLeftDataStatus(
+  backups: readonly StoredBackup[],
+  sameName: readonly StoredBackup[],
+  usedIds: ReadonlySet<string>,
+): Status | null {
+  const [drop] = groupByDestination(backups).flatMap((series) =>
+    findDropsFromOtherNodes(
+      series,
+      sameName.filter(({ destination }) => destination === series[0]?.destination),
+      (backup) => usedIds.has(dataIdOfBackup(backup)),
+    ),
+  )
+  if (!drop?.full) return null
+  const { full, small } = drop
+  return {
+    state: 'undersized',
+    why: `This volume ${describeSmallSize(small)}, but had ${formatPreciseBytes(full.bytes)} on ${full.node}. If the service started without its data, restore the backup from ${full.node}. Otherwise, click “Size is OK”.`,
+  }
+}
+
+const describeSmallSize = ({ empty, bytes }: StoredBackup): string =>
+  empty === true ? 'was empty' : `was only ${formatPreciseBytes(bytes)}`
+
 const groupByDestination = (backups: readonly StoredBackup[]): StoredBackup[][] => [
   ...Map.groupBy(backups, ({ destination }) => destination).values(),
 ]
@@ -175,11 +204,10 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
   const [drop] = groupByDestination(backups).flatMap(findSizeDrops)
   if (drop !== undefined) {
     const { full, small } = drop
-    const size = small.empty === true ? 'was empty' : `was only ${formatPreciseBytes(small.bytes)}`
     const why =
       full === null
         ? 'The newest backup is empty. If there is no data yet, click “Size is OK”.'
-        : `One backup ${size}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or click “Size is OK”.`
+        : `One backup ${describeSmallSize(small)}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or click “Size is OK”.`
     problems.push({ state: 'undersized', why })
   }
   return problems

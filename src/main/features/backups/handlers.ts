@@ -16,7 +16,7 @@ import type { DataSnapshot } from './findClusterData.ts'
 import { belongsTo, dataIdOfBackup } from './backupIdentity.ts'
 import { previewRetention } from './previewBackup.ts'
 import { readData } from './readDataInventory.ts'
-import { findSizeDrops } from './retention.ts'
+import { findDropsFromOtherNodes, findSizeDrops } from './retention.ts'
 import { createScopedBackups } from './scopedBackups.ts'
 import type { BackupTools } from './backupTools.ts'
 
@@ -163,7 +163,10 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
         )
       for (const series of Map.groupBy(ownBackups, ({ destination }) => destination).values()) {
         const newest = series.find(({ fileProblem }) => fileProblem === undefined)
-        if (newest === undefined || findSizeDrops(series).length === 0) continue
+        if (newest === undefined) continue
+        const others = backupStore.listCached().filter((each) => each.destination === newest.destination)
+        const drops = [...findSizeDrops(series), ...findDropsFromOtherNodes(series, others, () => false)]
+        if (drops.length === 0) continue
         await backupStore.updateManifest(newest, { sizeAcceptedAt: newest.createdAt }, signal)
         recordAudit(
           caller,

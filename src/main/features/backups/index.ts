@@ -24,6 +24,7 @@ export { acceptsPassword, type DatabaseCredentials } from './databasePasswords.t
 export { restoreIntoNewVolume } from './restoreNewVolume.ts'
 export { pinConstraints, serverFromSpec } from './restorePlan.ts'
 export { findSizeDrops } from './retention.ts'
+export { chooseBackup, describeBackup, type BackupChoice } from './chooseBackup.ts'
 export { verifyServicesStep } from './verifyRestore.ts'
 export { cleanUpScratch } from '../storage/index.ts'
 export { withTransferProgress } from './transferProgress.ts'

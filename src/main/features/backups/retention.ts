@@ -7,7 +7,7 @@ import {
   type RetentionPolicy,
 } from '../../../shared/model/backup.ts'
 import type { StoredBackup } from './backupTypes.ts'
-import { isLegacy } from './backupIdentity.ts'
+import { isLegacy, seriesIdOf } from './backupIdentity.ts'
 
 export const DAY_MS = 24 * 60 * 60_000
 /**
@@ -54,6 +54,36 @@ export function findSizeDrops(series: Series): SizeDrop[] {
   if (drops.length === 0 && since === undefined && newest?.empty === true)
     return [{ full: null, small: newest }]
   return drops
+}
+
+/**
+ * Finds drops across nodes. If Swarm restarts a service on another node, the service gets an empty volume with
+ * the same name, and the backups of that volume form a new series.
+ * @param others other backups at the same destination, newest first
+ * @param isInUse whether the volume of such a backup is still in use, for example by another replica
+ */
+export function findDropsFromOtherNodes(
+  series: Series,
+  others: Series,
+  isInUse: (backup: StoredBackup) => boolean,
+): SizeDrop[] {
+  const [newest] = series
+  if (newest === undefined || newest.dataId?.startsWith('volume:') !== true) return []
+  const since = acceptedAt(series) ?? ''
+  const candidates = others.filter(
+    (each) =>
+      each.name === newest.name &&
+      each.service === newest.service &&
+      each.swarmId === newest.swarmId &&
+      each.dataId?.startsWith('volume:') === true &&
+      each.dataId !== newest.dataId &&
+      isUsable(each),
+  )
+  return [...Map.groupBy(candidates, seriesIdOf).values()].flatMap(([full]) => {
+    if (full === undefined || full.createdAt < since || isInUse(full)) return []
+    const small = series.findLast(({ createdAt }) => createdAt > full.createdAt)
+    return small !== undefined && isSizeDrop(full, small) ? [{ full, small }] : []
+  })
 }
 
 /**

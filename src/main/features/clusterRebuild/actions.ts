@@ -20,13 +20,19 @@ import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools
 const running = new Set<string>()
 
 async function readSource(
-  { scope, secrets }: Pick<RebuildAction, 'scope' | 'secrets'>,
+  { scope, secrets, backups }: Pick<RebuildAction, 'scope' | 'secrets' | 'backups'>,
   context: RebuildContext,
 ) {
   const { tools, signal } = context
   const source = await (scope.kind === 'node'
     ? readLostNodeSource(scope.node, context)
     : readDefinitionSource(scope, secrets, context))
+  const unknown = Object.keys(backups ?? {}).find((id) => !source.choices?.some(({ key }) => key === id))
+  if (unknown !== undefined)
+    throw new AppError('input.invalid', `This restore has no choice of backups for ${unknown}.`, {
+      field: 'backups',
+      hint: 'Use a key from the proposal’s “backups”.',
+    })
   const nodes = [...(await tools.clusterState(signal)).nodes.values()]
   return { source, nodes, proposed: proposeMapping(source.nodes, nodes, tools.rebuildJournal().read().nodes) }
 }
@@ -42,6 +48,20 @@ export async function proposeRebuild(scope: RebuildScope, context: RebuildContex
       proposed: proposed[index]?.to.id ?? null,
     })),
     secrets: source.missingSecrets,
+    backups: (source.choices ?? [])
+      .filter(({ risk }) => risk !== null)
+      .map(({ key, backup, options }) => ({
+        key,
+        name: options[0]?.name ?? backup.name,
+        options: options.map(({ path, node, createdAt, bytes, empty = false }) => ({
+          path,
+          node,
+          createdAt,
+          bytes,
+          empty,
+        })),
+        proposed: backup.path,
+      })),
   }
 }
 

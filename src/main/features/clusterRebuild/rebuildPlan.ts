@@ -7,6 +7,7 @@ import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
+import type { BackupChoice } from '../backups/index.ts'
 import { placementOf, type NodeMapping, type OldNode } from './nodeMapping.ts'
 
 /**
@@ -16,6 +17,8 @@ import { placementOf, type NodeMapping, type OldNode } from './nodeMapping.ts'
 export interface RebuildSource {
   readonly nodes: ReadonlyArray<OldNode & { readonly data: string[] }>
   readonly missingSecrets: RebuildProposal['secrets']
+  /** The results of `chooseBackup`. */
+  readonly choices?: readonly BackupChoice[]
   plan(mapping: NodeMapping): Promise<RebuildPlan>
 }
 

@@ -49,6 +49,17 @@ const answers = {
   'rebuild.propose': () => ({
     nodes: [{ key: 'old', hostname: 'db1', role: 'worker', data: ['shop_db'], proposed: 'n1' }],
     secrets: [{ name: 'password', services: ['shop_db'], isDatabasePassword: true }],
+    backups: [
+      {
+        key: 'database:shop_db',
+        name: 'shop_db',
+        options: [
+          { path: 'small', node: 'db2', createdAt: '2026-01-03T03:00:00.000Z', bytes: 900, empty: true },
+          { path: 'full', node: 'db1', createdAt: '2026-01-02T03:00:00.000Z', bytes: 2048, empty: false },
+        ],
+        proposed: 'full',
+      },
+    ],
   }),
   'actions.preview': () => ({
     title: '',
@@ -69,18 +80,29 @@ it('proposes the newest usable backup of a whole cluster, and prefers the curren
   expect(proposeDefinition(definitions, 'staging', 'shop')?.path).toBe('prod/day1.json')
 })
 
-it('restores a stack with the displayed node mapping once its secrets are entered', async () => {
+it('restores a stack with the displayed nodes and the chosen backup once its secrets are entered', async () => {
   const page = renderCluster(<RebuildDialog connectionId="c1" stack="shop" onClose={() => {}} />, { answers })
   await screen.findByText('The plan')
   const restore = screen.getByRole('button', { name: 'Restore' })
   expect(restore).toBeDisabled()
+  const backup = screen.getByLabelText<HTMLInputElement>('Backup of shop_db', { selector: 'input' })
+  expect(backup.value).toMatch(/^2(.0)? KiB · db1/)
+  await userEvent.click(backup)
+  await userEvent.click(await screen.findByText(/^Empty · db2/))
   await userEvent.type(screen.getByLabelText('password'), 'pw')
   await waitFor(() => expect(restore).toBeEnabled())
   await userEvent.click(restore)
   const scope = { kind: 'stack', stack: 'shop', copy: 'prod/day3.json' }
   await waitFor(() =>
     expect(page.inputsOf('actions.run')).toMatchObject([
-      { action: { scope, nodes: { old: 'n1' }, secrets: { password: 'pw' } } },
+      {
+        action: {
+          scope,
+          nodes: { old: 'n1' },
+          secrets: { password: 'pw' },
+          backups: { 'database:shop_db': 'small' },
+        },
+      },
     ]),
   )
 })

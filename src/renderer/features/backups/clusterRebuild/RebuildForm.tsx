@@ -11,6 +11,7 @@ import { formatList } from '../../../ui/format.ts'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { DraftActionForm } from '../../actions/DraftActionForm.tsx'
+import { BackupChoices } from './BackupChoices.tsx'
 import { MissingSecrets } from './MissingSecrets.tsx'
 import { NodeMapping } from './NodeMapping.tsx'
 import { UnconnectedNodes } from './UnconnectedNodes.tsx'
@@ -27,6 +28,7 @@ interface RebuildValues {
   /** Maps the key of each old node to the ID of the node that the user chose to replace it. */
   readonly chosenNodes: ReadonlyMap<string, string>
   readonly secretValues: ReadonlyMap<string, string>
+  readonly chosenBackups: ReadonlyMap<string, string>
 }
 
 export function RebuildForm({ scope, ...props }: RebuildFormProps) {
@@ -39,8 +41,10 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
     staleTime: 'static',
     gcTime: 0,
   })
-  const form = useFormState<RebuildValues>({ initial: { chosenNodes: new Map(), secretValues: new Map() } })
-  const { chosenNodes, secretValues } = form.values
+  const form = useFormState<RebuildValues>({
+    initial: { chosenNodes: new Map(), secretValues: new Map(), chosenBackups: new Map() },
+  })
+  const { chosenNodes, secretValues, chosenBackups } = form.values
   if (proposal.data === undefined)
     return (
       <div className={classes.form}>
@@ -53,7 +57,14 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
       </div>
     )
 
-  const { nodes, secrets } = proposal.data
+  const { nodes, secrets, backups = [] } = proposal.data
+  // An earlier choice may belong to another cluster backup.
+  const backupPaths = Object.fromEntries(
+    backups.map(({ key, options, proposed }) => [
+      key,
+      options.find(({ path }) => path === chosenBackups.get(key))?.path ?? proposed,
+    ]),
+  )
   const mapping = new Map(
     nodes.flatMap(({ key, proposed }) => {
       const nodeId = chosenNodes.get(key) ?? proposed
@@ -75,6 +86,11 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
         onChange={(key, nodeId) => form.set({ chosenNodes: new Map(chosenNodes).set(key, nodeId) })}
       />
       <UnconnectedNodes connectionId={connectionId} nodeIds={[...mapping.values()]} />
+      <BackupChoices
+        choices={backups}
+        values={backupPaths}
+        onChange={(key, path) => form.set({ chosenBackups: new Map(chosenBackups).set(key, path) })}
+      />
       <MissingSecrets
         secrets={secrets}
         values={secretValues}
@@ -87,6 +103,7 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
           scope,
           nodes: Object.fromEntries(mapping),
           secrets: Object.fromEntries(enteredSecrets),
+          ...(backups.length > 0 && { backups: backupPaths }),
         }}
         masked={{ secrets: enteredSecrets.map(([name]) => name) }}
         confirm="Restore"
