@@ -9,10 +9,13 @@ import { groupVolumes } from '../../main/features/storage/groupVolumes.ts'
 import { groupByVolume, volumeMounts } from '../../main/features/storage/serviceMounts.ts'
 import type { Inventory } from '../../main/features/backups/backupPlan.ts'
 import { parseOtherMounts } from '../../main/features/backups/readDataInventory.ts'
+import type { HostPathInfo } from '../../shared/storage/classifyMount.ts'
+import { classifyVolumes, findHostPath, listBindMounts } from '../../main/features/backups/hostPathData.ts'
+import { hostMounts } from '../../main/features/storage/hostMounts.ts'
 
 export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
 
-/** @param mounts Docker API mount objects, or strings such as `data:/data`, `/srv:/docs` and `:/anonymous` */
+/** @param mounts Docker API mount objects, or strings such as `data:/data`, `/srv:/docs:ro` and `:/anonymous` */
 export function service(
   name: string,
   mounts: ReadonlyArray<string | object>,
@@ -20,8 +23,8 @@ export function service(
 ) {
   const Mounts = mounts.map((mount) => {
     if (typeof mount !== 'string') return mount
-    const [Source = '', Target] = mount.split(':')
-    return { Type: Source.startsWith('/') ? 'bind' : 'volume', Source, Target }
+    const [Source = '', Target, mode] = mount.split(':')
+    return { Type: Source.startsWith('/') ? 'bind' : 'volume', Source, Target, ReadOnly: mode === 'ro' }
   })
   const { image, labels, mode } = serviceOf(name, overrides)
   const TaskTemplate = { ContainerSpec: { Image: image, Mounts } }
@@ -62,6 +65,8 @@ interface Conditions {
   /** Extra tasks. A task is already generated for each running container in `volumes`. */
   readonly tasks?: readonly Task[]
   readonly down?: string
+  /** What the nodes report about host paths. By default, each is a folder on the node's disk. */
+  readonly onNode?: (node: string, path: string) => Partial<HostPathInfo>
   /** A node that is ready, but whose volumes cannot be read. */
   readonly unread?: readonly [node: string, error: AppError]
 }
@@ -69,7 +74,7 @@ interface Conditions {
 export function inventory(
   services: ReadonlyArray<ReturnType<typeof service>>,
   volumes: ReadonlyArray<ReturnType<typeof volume>>,
-  { tasks = [], down, unread }: Conditions = {},
+  { tasks = [], down, unread, onNode }: Conditions = {},
 ): Inventory {
   const nodes = ['node1', 'node2', 'node3'].map((name) => ({
     ...manager(name),
@@ -87,13 +92,28 @@ export function inventory(
   }
   const errorOf = (name: string): AppError | undefined =>
     name === down ? new AppError('timeout', 'No response.') : unread?.[0] === name ? unread[1] : undefined
+  const readable = new Set(nodes.flatMap(({ id, hostname }) => (errorOf(hostname) === undefined ? id : [])))
+  const all = [
+    ...groupVolumes(volumes, groupByVolume(services.flatMap(({ raw }) => volumeMounts(raw))), state),
+    ...listBindMounts(groupByVolume(services.flatMap(({ raw }) => hostMounts(raw))), state, readable),
+  ]
+  const paths = all.flatMap(({ name, on }) => on.flatMap((each) => findHostPath(name, each) ?? []))
+  const inspect = (node: string, path: string): HostPathInfo => ({
+    kind: 'folder',
+    realPath: path,
+    fileSystem: 'ext4',
+    ...onNode?.(node, path),
+  })
+  const found = new Map(
+    nodes.map(({ id, hostname }) => [id, new Map(paths.map((path) => [path, inspect(hostname, path)]))]),
+  )
   return {
     state,
     nodes: nodes.map(({ id, hostname }) => {
       const error = errorOf(hostname)?.toData() ?? null
       return { nodeId: id, hostname, state: error === null ? 'read' : 'failed', error }
     }),
-    volumes: groupVolumes(volumes, groupByVolume(services.flatMap(({ raw }) => volumeMounts(raw))), state),
+    volumes: classifyVolumes(all, state, found),
     mounts: services.flatMap(({ raw }) => parseOtherMounts(raw)),
   }
 }

@@ -48,7 +48,7 @@ export class Rules {
       throw new AppError('engine.conflict', `A rule with the same ID as “${draft.name}” already exists.`)
     const rule = skipPastAlerts(this.#deps, {
       ...draft,
-      ...(keepId === undefined && { actions: this.#withImageState(draft, []) }),
+      ...(keepId === undefined && { actions: withHostFolders(this.#withImageState(draft, []), []) }),
       when,
       id,
       by: caller.user,
@@ -70,7 +70,8 @@ export class Rules {
     const when =
       to.when === undefined || isDeepStrictEqual(to.when, rule.when) ? rule.when : this.#resolveAlert(to.when)
     const next = { ...rule, ...to, when, changedBy: caller.user, tokenId: caller.access?.id ?? null }
-    if (to.actions !== undefined) next.actions = this.#withImageState(next, rule.actions)
+    if (to.actions !== undefined)
+      next.actions = withHostFolders(this.#withImageState(next, rule.actions), rule.actions)
     if (changesBehavior(to)) validateRule(next)
     const hasSameTrigger = rule.on && next.on && isDeepStrictEqual(rule.when, next.when)
     if (hasSameTrigger) store.save(next, nextAt)
@@ -160,4 +161,21 @@ function rejectUnlessRepeatable(action: Action): void {
     hint: 'Rules can scale, restart and update services, run commands, deploy stacks from Git, back up data, drain and activate nodes, pull images and free up disk space.',
     field: 'actions',
   })
+}
+
+/**
+ * A new backup of a stack or of all data includes host folders by default. In a rule from an earlier release, the
+ * field is absent, which means that they are skipped. An edit of such a rule does not add them.
+ */
+function withHostFolders(
+  actions: AutomationRule['actions'],
+  before: AutomationRule['actions'],
+): AutomationRule['actions'] {
+  const isUndecided = (action: AutomationRule['actions'][number]): boolean =>
+    action.kind === 'backup.create' && action.sources.length === 0 && action.hostFolders === undefined
+  if (before.some(isUndecided)) return actions
+  const hostFolders = !before.some((each) => each.kind === 'backup.create' && each.hostFolders === false)
+  return actions.map((action) =>
+    action.kind === 'backup.create' && isUndecided(action) ? { ...action, hostFolders } : action,
+  )
 }

@@ -25,6 +25,8 @@ import { readArchive, withMountedVolume } from './volumeFiles.ts'
 import type { TransferProgress } from './transferProgress.ts'
 import { proposeStops } from '../services/index.ts'
 import type { BackupTools } from './backupTools.ts'
+import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
+import type { DataInstance } from './hostPathData.ts'
 
 export interface BackupContext {
   readonly action: BackupAction
@@ -151,7 +153,7 @@ const listRunningContainers = async (
   signal: AbortSignal,
 ): Promise<VolumeContainer[]> =>
   (await listVolumeContainers(await host.engine(signal), volume, signal)).filter(
-    (container) => container.running && !isScratch(container),
+    (container) => container.running && container.readOnly !== true && !isScratch(container),
   )
 
 async function readFromAnyNode(
@@ -174,13 +176,16 @@ async function readFromAnyNode(
 }
 
 async function readOnNode(
-  on: NodeVolume,
-  { data, volume: { name: volume, services }, uses, databases }: VolumeItem,
+  on: DataInstance,
+  { data, volume: { name: volume, services }, uses, databases, omitted = [] }: VolumeItem,
   { action, tools, onPaused, compressorOf }: BackupContext,
   progress: TransferProgress,
   signal: AbortSignal,
 ): Promise<StoredBackup> {
   const shouldPause = action.meanwhile !== 'run' || databases.length > 0
+  const reader = await tools.nodeHost(on.nodeId, signal)
+  const hostPath =
+    on.hostPath === undefined ? undefined : await describeHostPath(reader, on.hostPath, omitted, signal)
   async function* mountAndRead(
     use: VolumeUse,
     read: Parameters<typeof withMountedVolume>[3],
@@ -189,14 +194,17 @@ async function readOnNode(
     await cleanUpScratch(await host.engine(signal), signal)
     const options = {
       volume: use.volume,
-      paused: shouldPause ? (await listRunningContainers(host, use.volume, signal)).map(({ id }) => id) : [],
+      hidden: use.on === on ? (hostPath?.excluded ?? []).map(({ path }) => path) : [],
+      paused: shouldPause
+        ? (await listRunningContainers(host, use.on.hostPath ?? use.volume, signal)).map(({ id }) => id)
+        : [],
       logins: tools.logins,
       setStatus: progress.setStatus,
       onPaused: (ids: readonly string[]) => onPaused(use.volume, use.on, ids),
     }
     yield* withMountedVolume(host, options, signal, read)
   }
-  const compressor = await compressorOf(await tools.nodeHost(on.nodeId, signal), signal)
+  const compressor = await compressorOf(reader, signal)
   let files = mountAndRead({ volume, on }, (engine, container) =>
     readArchive(engine, container, { volume, compressor, onBytes: progress.add }, signal),
   )
@@ -215,6 +223,7 @@ async function readOnNode(
     image: data.image,
     volume: { name: volume, driver: on.driver, options: on.options, labels: on.labels },
     mounts: services.map(({ name, target }) => ({ service: name, target })),
+    ...(hostPath && { hostPath }),
   }
   try {
     return await tools.copies.add(
@@ -228,4 +237,23 @@ async function readOnNode(
     // cancellation or a write error, `add` can return while the stream is still open.
     await files.return(undefined)
   }
+}
+
+/** Omits only folders that exist on the node. Their owner and mode are recorded, so that a restore can create them. */
+async function describeHostPath(
+  host: Host,
+  path: string,
+  omitted: readonly string[],
+  signal: AbortSignal,
+): Promise<NonNullable<NewBackup['hostPath']>> {
+  const found = await inspectHostPaths(host, [path, ...omitted], signal)
+  const root = found.get(path)
+  const excluded = omitted.flatMap((each) => {
+    const { kind = 'unknown', realPath = each, attributes = root?.attributes } = found.get(each) ?? {}
+    const relative = each.slice(path.length + 1)
+    // The archive holds a link as a link, so nothing needs to be hidden for it.
+    const isFolder = kind === 'folder' && realPath === `${root?.realPath ?? path}/${relative}`
+    return isFolder || kind === 'unknown' ? { path: relative, ...attributes } : []
+  })
+  return { path, isFile: root?.kind === 'file', excluded }
 }

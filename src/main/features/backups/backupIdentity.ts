@@ -48,10 +48,13 @@ export const originOf = ({
   name,
   node,
   volume,
+  dataId,
 }: Omit<Identity, 'cluster'>): Pick<ClusterData, 'source' | 'name' | 'share'> => ({
   source: kind === 'volume' ? { kind: 'volume', volume: name, node } : { kind: 'database', service: name },
   name,
-  share: volume === null ? null : shareOf(volume.driver, volume.options),
+  share:
+    /^share:(.+)/.exec(dataId ?? '')?.[1] ??
+    (volume === null ? null : shareOf(volume.driver, volume.options)),
 })
 
 export const dataIdOfBackup = (backup: Omit<Identity, 'cluster'>): string =>

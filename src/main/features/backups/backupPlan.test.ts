@@ -157,17 +157,20 @@ describe('the preview', () => {
       service('other', ['/srv/other:/other']),
     ]
     const plan = planBackup(inventory(services, [uploads]), only(on('uploads', 'node1')))
-    expect(plan.unsupported).toHaveLength(1)
-    expect(warnings(plan, 'run')).toEqual([expect.stringContaining('/srv/docs')])
+    expect(warnings(plan, 'run')).toEqual(['1 host folder is not included: /srv/docs.'])
   })
 
   it('names a selected service that has only unsupported mounts, in the preview and the result', () => {
-    const services = [web, service('wiki', ['/srv/wiki:/pages', ':/cache']), service('other', ['/srv:/srv'])]
+    const services = [
+      web,
+      service('wiki', ['/srv/{{.Task.Slot}}:/pages', ':/cache']),
+      service('other', ['/srv:/srv']),
+    ]
     const action = { ...only(on('uploads', 'node1')), reportedServices: ['wiki'] }
     const plan = planBackup(inventory(services, [uploads]), action)
     expect(warnings(plan, 'run')).toEqual([expect.stringContaining('not supported: wiki at /cache')])
     expect(describeOmissions(plan)).toMatchObject([
-      { names: ['wiki at /cache (anonymous volume)', 'wiki at /pages (bind mount of /srv/wiki)'] },
+      { names: ['wiki at /cache (anonymous volume)', 'wiki at /pages (bind mount of /srv/{{.Task.Slot}})'] },
     ])
   })
 })

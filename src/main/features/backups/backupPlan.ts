@@ -2,8 +2,8 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import type { ClusterData, DataSource, UnsupportedMount } from '../../../shared/model/backup.ts'
-import type { Service } from '../../../shared/model/service.ts'
-import type { NodeReadStatus, NodeVolume, Volume } from '../../../shared/model/volume.ts'
+import { type Service, localData } from '../../../shared/model/service.ts'
+import type { NodeReadStatus, Volume } from '../../../shared/model/volume.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import {
@@ -19,6 +19,8 @@ import {
   type SwarmObjects,
 } from './findClusterData.ts'
 import { dataIdOf, dataIdOfBackup } from './backupIdentity.ts'
+import { findOmittedFolders, type DataInstance, type DataVolume } from './hostPathData.ts'
+import { cleanSource, isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 
 export type BackupAction = ActionOf<'backup.create'>
 
@@ -27,7 +29,8 @@ type EarlierBackup = Pick<StoredBackup, 'dataId' | 'kind' | 'name' | 'node' | 'v
 export interface Inventory {
   readonly state: SwarmObjects
   readonly nodes: readonly NodeReadStatus[]
-  readonly volumes: readonly Volume[]
+  /** Includes bind mounts. */
+  readonly volumes: readonly DataVolume[]
   readonly mounts: readonly OtherMount[]
 }
 
@@ -36,9 +39,10 @@ export interface VolumeItem {
   readonly data: ClusterData
   readonly volume: Volume
   /** Nodes that can read the volume, in order of preference. Only a network share has more than one. */
-  readonly readers: readonly [NodeVolume, ...NodeVolume[]]
+  readonly readers: readonly [DataInstance, ...DataInstance[]]
   /** Where running containers have this data mounted, as pairs of volume name and node. */
-  readonly uses: ReadonlyArray<{ readonly volume: string; readonly on: NodeVolume }>
+  readonly uses: ReadonlyArray<{ readonly volume: string; readonly on: DataInstance }>
+  /** The services that the backup may stop. For a bind mount, these are only the services that write to it. */
   readonly services: readonly Service[]
   /**
    * The running databases that store their files in this volume. They are paused during the backup even if
@@ -47,6 +51,8 @@ export interface VolumeItem {
   readonly databases: readonly Service[]
   /** True if no service or container uses the volume on this node. */
   readonly isUnused: boolean
+  /** The folders inside a host folder that the backup omits. */
+  readonly omitted?: readonly string[]
   /** An error to report if the service has moved to another volume that this backup does not include. */
   readonly abandoned?: AppError
 }
@@ -59,8 +65,10 @@ export type BackupItem =
 
 export interface BackupPlan {
   readonly items: readonly BackupItem[]
-  /** The names of the volumes, databases and mounts that a `swarmdeck.backup=false` label excludes. */
+  /** The names of the volumes, databases and mounts that a label or the action's `exclude` leaves out. */
   readonly excluded: readonly string[]
+  /** The bind mounts of the services that the action does not ask for. */
+  readonly skippedPaths: readonly string[]
   readonly unsupported: readonly UnsupportedMount[]
   /** Hostnames of down nodes that were skipped because they hold no service data. */
   readonly skippedNodes: readonly string[]
@@ -83,22 +91,39 @@ export function planBackup(
     stack,
     meanwhile,
     reportedServices = [],
-  }: Pick<BackupAction, 'sources' | 'stack' | 'meanwhile' | 'reportedServices'>,
+    hostFolders = true,
+    exclude: requested = [],
+  }: Pick<BackupAction, 'sources' | 'stack' | 'meanwhile' | 'reportedServices' | 'hostFolders' | 'exclude'>,
   earlierBackups: readonly EarlierBackup[] = [],
 ): BackupPlan {
   const { state, volumes, mounts } = inventory
   const context = { ...inventory, all: findData(state, volumes), isQuiesced: meanwhile !== 'run' }
   const unsupported = findUnsupported(state, volumes, mounts)
+  const exclude = requested.map(cleanSource)
+  const withOmitted = (item: BackupItem): BackupItem => {
+    const omitted = item.kind === 'volume' ? findOmittedFolders(item.readers[0], exclude, inventory) : []
+    return item.kind === 'volume' && omitted.length > 0 ? { ...item, omitted } : item
+  }
+  const listPaths = (all: readonly ClusterData[]): string[] => [
+    ...new Set(all.flatMap((each) => (isHostPath(each.name) && !isLeftOut(each, exclude) ? each.name : []))),
+  ]
   if (sources.length > 0) {
     const items = withoutDuplicates(sources.flatMap((source) => itemsOf(source, context)))
     const services = new Set(items.flatMap((item) => (item.kind === 'missing' ? [] : item.data.services)))
     const reported = [...state.services.values()].filter(({ name }) => reportedServices.includes(name))
     return {
       items: [
-        ...items.map((item) => markAbandoned(item, items, state, earlierBackups)),
+        ...items.map((item) => markAbandoned(withOmitted(item), items, state, earlierBackups)),
         ...checkUnreadNodes(reported, false, context).failed,
       ],
       excluded: [],
+      skippedPaths: listPaths(
+        context.all.filter(
+          (each) =>
+            each.services.some((name) => services.has(name) || reportedServices.includes(name)) &&
+            !items.some((item) => nameOf(item) === each.name),
+        ),
+      ),
       unsupported: unsupported.filter(
         ({ service, excluded }) => reportedServices.includes(service) || (services.has(service) && !excluded),
       ),
@@ -116,11 +141,16 @@ export function planBackup(
   const { failed, skippedNodes } = checkUnreadNodes(services, stack === undefined, context)
   return {
     items: withoutDuplicates([
-      ...data.flatMap(({ source, excluded }) => (excluded ? [] : itemsOf(source, context))),
+      ...data.flatMap((each) =>
+        isLeftOut(each, exclude) || (isHostPath(each.name) && !hostFolders)
+          ? []
+          : itemsOf(each.source, context),
+      ),
       ...(failed.length > 0 ? failed : findUnmountedShares(services, context)),
-    ]),
+    ]).map(withOmitted),
+    skippedPaths: hostFolders ? [] : listPaths(data),
     excluded: [
-      ...new Set(data.flatMap(({ name, excluded }) => (excluded ? name : []))),
+      ...new Set(data.flatMap((each) => (isLeftOut(each, exclude) ? each.name : []))),
       ...unsupportedInScope.flatMap(({ service, target, excluded }) =>
         excluded ? `${service} at ${target}` : [],
       ),
@@ -129,6 +159,13 @@ export function planBackup(
     skippedNodes,
   }
 }
+
+/** @param exclude clean volume names and host paths. They never apply to a database dump. */
+export const isLeftOut = (
+  { excluded, kind, name, hostPath }: ClusterData,
+  exclude: readonly string[],
+): boolean =>
+  excluded || (kind === 'volume' && exclude.some((each) => each === name || isWithin(hostPath ?? name, each)))
 
 export const nameOf = (item: BackupItem | undefined): string =>
   item === undefined ? '' : item.kind === 'missing' ? item.name : item.data.name
@@ -186,7 +223,12 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
   const data = all.find((each) => each.source.kind === 'database' && each.name === service.name)
   if (data !== undefined && data.node !== null) return [{ kind: 'database', data, service }]
   const files = volumes
-    .filter((volume) => servicesOf(volume, state).includes(service) && holdsFilesOf(service, volume))
+    .filter(
+      (volume) =>
+        servicesOf(volume, state).includes(service) &&
+        holdsFilesOf(service, volume) &&
+        volume.on.every((on) => on.class !== 'system'),
+    )
     .flatMap((volume) =>
       volumeData(volume, state).flatMap(({ node }) =>
         volume.on.flatMap((on) => (on.hostname === node ? volumeItem(volume, on, state) : [])),
@@ -213,14 +255,16 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
 const holdsFilesOf = ({ database }: Service, volume: Volume): boolean =>
   database !== undefined && (!database.dumped || database.mount?.source === volume.name)
 
-function volumeItem(volume: Volume, on: NodeVolume, state: SwarmObjects): VolumeItem {
+function volumeItem(volume: DataVolume, on: DataInstance, state: SwarmObjects): VolumeItem {
   const share = shareAt(on)
   const matchingVolumes = share === null ? [on] : volume.on.filter((each) => shareAt(each) === share)
   // Prefer nodes where a running task already has the share mounted.
   const [reader = on, ...others] = [
     ...new Set([...matchingVolumes.filter(isRunningOn), on, ...matchingVolumes]),
   ]
-  const services = servicesOf(volume, state)
+  const services = servicesOf(volume, state).filter(
+    ({ id }) => !isHostPath(volume.name) || volume.services.some((each) => each.id === id && !each.readOnly),
+  )
   const users = matchingVolumes.flatMap((each) => each.users)
   return {
     kind: 'volume',
@@ -240,9 +284,10 @@ function volumeItem(volume: Volume, on: NodeVolume, state: SwarmObjects): Volume
 }
 
 function planVolume(
-  { volume: name, node: reference }: Extract<DataSource, { kind: 'volume' }>,
+  { volume: source, node: reference }: Extract<DataSource, { kind: 'volume' }>,
   { state, nodes, volumes, all, isQuiesced }: Context,
 ): BackupItem {
+  const name = cleanSource(source)
   const node = nodes.find(({ nodeId, hostname }) => nodeId === reference || hostname === reference)
   const volume = volumes.find((each) => each.name === name)
   const on = volume?.on.find(({ nodeId }) => nodeId === node?.nodeId) ?? anyReaderOfShare(volume)
@@ -265,7 +310,7 @@ function planVolume(
 }
 
 /** If the volume points to the same network share on all its nodes, returns one of those nodes. */
-function anyReaderOfShare(volume: Volume | undefined): NodeVolume | undefined {
+function anyReaderOfShare(volume: DataVolume | undefined): DataInstance | undefined {
   const shares = new Set(volume?.on.map(shareAt))
   return shares.size === 1 && !shares.has(null) ? volume?.on[0] : undefined
 }
@@ -326,7 +371,9 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
   )
   const nodesByVolume = new Map(volumes.map((volume) => [volume.name, volume.on]))
   return services.some(({ id, data, running, desired, withoutData }) => {
-    const local = data.localVolumes.filter((name) => !nodesByVolume.get(name)?.some(isExcluded))
+    const local = localData(data).filter(
+      (name) => !nodesByVolume.get(name)?.some((on) => isExcluded(on) || on.class === 'shared'),
+    )
     const nodeTasks = tasks.get(id) ?? []
     if (local.length === 0) return false
     if (nodeTasks.some(({ desiredState }) => desiredState === 'running')) return true
@@ -355,9 +402,17 @@ const findUnmountedShares = (services: readonly Service[], { state, volumes }: C
   })
 
 const volumeNotFoundError = (volume: string, node: string, why = ''): AppError =>
-  new AppError('engine.notFound', `The volume ${volume} no longer exists on ${node}.${why && ` ${why}`}`, {
-    hint: 'Exclude the volume from the backup, or choose the node that now has the volume.',
-  })
+  isHostPath(volume)
+    ? new AppError('engine.notFound', `No service keeps data in ${volume} on ${node}.${why && ` ${why}`}`, {
+        hint: 'Choose a path that a service mounts, and the node that runs the service.',
+      })
+    : new AppError(
+        'engine.notFound',
+        `The volume ${volume} no longer exists on ${node}.${why && ` ${why}`}`,
+        {
+          hint: 'Exclude the volume from the backup, or choose the node that now has the volume.',
+        },
+      )
 
 function unreadableNodeError(
   { nodeId, hostname }: NodeReadStatus,

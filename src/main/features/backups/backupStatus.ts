@@ -15,6 +15,8 @@ import {
   type Swarm,
 } from './backupIdentity.ts'
 import { isSizeDrop, findDropsFromOtherNodes, findProtectedBackups, findSizeDrops } from './retention.ts'
+import { cleanSource, isHostPath } from '../../../shared/storage/hostPaths.ts'
+import { isLeftOut } from './backupPlan.ts'
 
 export interface BackupRule {
   readonly name: string
@@ -22,6 +24,9 @@ export interface BackupRule {
   readonly sources: readonly DataSource[]
   /** If `sources` is empty, the rule backs up only this stack's data. */
   readonly stack?: string | undefined
+  /** If `sources` is empty, the rule covers bind mounts only if this is true. */
+  readonly hostFolders?: boolean | undefined
+  readonly exclude?: readonly string[] | undefined
   /** The last two scheduled times, most recent first. Empty if the rule has no schedule. */
   readonly due: readonly Date[]
   /** The error of the last run, or null if it did not fail. */
@@ -65,11 +70,19 @@ export function getBackupStatuses(
   const present = data.map((each): DataWithBackups => {
     const dataId = dataIdOf(each)
     const series = backupsByDataId.get(dataId) ?? []
-    const matchingRules = rules.filter(({ sources, stack = each.stack }) =>
-      sources.length === 0 ? stack === each.stack : sources.some((source) => matchesSource(source, each)),
+    const inScope = rules.filter(({ sources, stack = each.stack, hostFolders = false }) =>
+      sources.length === 0
+        ? stack === each.stack && (hostFolders || !isHostPath(each.name))
+        : sources.some((source) => matchesSource(source, each)),
     )
+    const matchingRules = inScope.filter(
+      ({ sources, exclude = [] }) =>
+        sources.length > 0 || !isLeftOut({ ...each, excluded: false }, exclude.map(cleanSource)),
+    )
+    const excluded = each.excluded || (inScope.length > 0 && matchingRules.length === 0)
     const ownStatus =
-      getLostDatabaseStatus(each, series, isLost) ?? computeStatus(each, series, matchingRules)
+      getLostDatabaseStatus(each, series, isLost) ??
+      computeStatus({ ...each, excluded }, series, matchingRules)
     const status =
       ownStatus.state === 'backedUp'
         ? (getLeftDataStatus(series, backupsByName.get(each.name) ?? [], usedIds) ?? ownStatus)
@@ -106,6 +119,7 @@ export function getBackupStatuses(
           version: null,
           sizeBytes: bytes,
           excluded: false,
+          ...(newest.hostPath && { hostPath: newest.hostPath.path }),
           cluster: isOwn ? null : newest.cluster,
           ...(isOwn || swarmId === undefined ? {} : { otherSwarmId: swarmId }),
           copies: toSummaries(series),

@@ -9,7 +9,7 @@ import type { BackupStorage } from './storage/storage.ts'
  */
 export type NewBackup = Pick<
   BackupManifest,
-  'kind' | 'cluster' | 'name' | 'service' | 'node' | 'image' | 'volume' | 'mounts' | 'dataId'
+  'kind' | 'cluster' | 'name' | 'service' | 'node' | 'image' | 'volume' | 'mounts' | 'dataId' | 'hostPath'
 >
 
 /** `path` is the path of the manifest at the destination. */

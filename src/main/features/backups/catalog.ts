@@ -93,7 +93,13 @@ export function openCatalog(
     log: deps.log,
     rules: (connectionId) =>
       rules(connectionId).flatMap((rule) =>
-        backupActionsOf(rule).map(({ sources, stack }) => ({ ...rule, sources, stack })),
+        backupActionsOf(rule).map(({ sources, stack, hostFolders, exclude }) => ({
+          ...rule,
+          sources,
+          stack,
+          hostFolders,
+          exclude,
+        })),
       ),
     findRulesUsing: (destination) =>
       clusters
@@ -177,7 +183,7 @@ export function openCatalog(
   const disposers = [
     clusters.onChange(claimLegacy),
     destinationStore.onChange(claimLegacy),
-    publishCoverage({ clusters, destinationStore, store: backupStore, usesStore }),
+    publishCoverage({ clusters, destinationStore, store: backupStore, usesStore, rules }),
   ]
   return {
     extendTools,

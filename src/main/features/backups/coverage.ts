@@ -8,6 +8,9 @@ import type { BackupStore } from './backupTypes.ts'
 import { backupLabel } from './databaseImages.ts'
 import type { DestinationStore } from './destinationStore.ts'
 import { belongsTo, dataIdOf, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
+import { cleanSource, isWithin } from '../../../shared/storage/hostPaths.ts'
+import { localData } from '../../../shared/model/service.ts'
+import type { Action } from '../../../shared/actions/index.ts'
 
 /** The IDs of the nodes that hold each service's local volumes, by service ID. */
 type DataNodes = ReadonlyMap<string, readonly string[]>
@@ -21,7 +24,7 @@ export function findDataNodes(
   previous?: DataNodes,
 ): DataNodes {
   const found = new Map<string, string[]>()
-  for (const { id, data } of services.values()) if (data.localVolumes.length > 0) found.set(id, [])
+  for (const { id, data } of services.values()) if (localData(data).length > 0) found.set(id, [])
   for (const { serviceId, nodeId, phase } of tasks.values())
     if (nodeId !== null && phase === 'running') found.get(serviceId)?.push(nodeId)
   return new Map([...found].map(([id, nodes]) => [id, nodes.length > 0 ? nodes : (previous?.get(id) ?? [])]))
@@ -32,12 +35,14 @@ export function findDataNodes(
  * null if any volume has no backup.
  *
  * Local volumes with the same name hold different data on each node, so each node needs its own backup. If a
- * service's nodes are unknown, a backup from any node counts.
+ * service's nodes are unknown, a backup from any node counts. The backup of a host folder covers the paths in it.
+ * @param excluded the volumes and host paths that the user left out of a backup rule
  */
 export function computeCoverage(
   { services, nodes }: Pick<ClusterState, 'services' | 'nodes'>,
   dataNodes: DataNodes,
   backups: readonly NewestBackup[],
+  excluded: readonly string[] = [],
 ): ServiceBackups {
   const byName = Map.groupBy(
     backups.toSorted((a, b) => b.createdAt.localeCompare(a.createdAt)),
@@ -55,10 +60,16 @@ export function computeCoverage(
   }
   const found = new Map<string, string | null>()
   for (const { id, name, labels, data, database } of services.values()) {
-    if (data.localVolumes.length === 0 || labels[backupLabel] === 'false') continue
+    const sources = localData(data).filter(
+      (source) =>
+        source === database?.dumpedVolume ||
+        !excluded.some((each) => isWithin(data.boundFolders?.[source] ?? source, each) || each === source),
+    )
+    if (sources.length === 0 || labels[backupLabel] === 'false') continue
     const nodeIds = dataNodes.get(id) ?? []
-    const times = data.localVolumes.flatMap((volume) => {
-      if (volume === database?.dumpedVolume) return newest(name, ({ kind }) => kind !== 'volume')
+    const times = sources.flatMap((source) => {
+      if (source === database?.dumpedVolume) return newest(name, ({ kind }) => kind !== 'volume')
+      const volume = findCoveringName(source, byName)
       if (nodeIds.length === 0) return newest(volume, ({ kind }) => kind === 'volume')
       return nodeIds.map((nodeId) => newestOnNode(volume, nodeId))
     })
@@ -68,6 +79,15 @@ export function computeCoverage(
     )
   }
   return found
+}
+
+/** Returns the source itself, or the closest folder above it that has newer backups. */
+function findCoveringName(source: string, byName: ReadonlyMap<string, readonly NewestBackup[]>): string {
+  const timeOf = (name: string): string => byName.get(name)?.[0]?.createdAt ?? ''
+  let best = source
+  for (let end = source.lastIndexOf('/'); end > 0; end = source.lastIndexOf('/', end - 1))
+    if (timeOf(source.slice(0, end)) > timeOf(best)) best = source.slice(0, end)
+  return best
 }
 
 /** Returns the newest backup of each volume or database. Ignores backups that are damaged or failed a test. */
@@ -90,6 +110,7 @@ interface CoverageDeps {
   readonly clusters: Pick<Clusters, 'all' | 'snapshot' | 'setBackups' | 'onChange'>
   readonly destinationStore: Pick<DestinationStore, 'onChange'>
   readonly store: Pick<BackupStore, 'listCached'>
+  readonly rules: (connectionId: string) => ReadonlyArray<{ readonly actions: readonly Action[] }>
   /** Returns true if the connection's backups are kept in `store`. */
   readonly usesStore: (connection: { readonly demo: boolean }) => boolean
 }
@@ -100,8 +121,10 @@ export function publishCoverage({
   destinationStore: records,
   store,
   usesStore,
+  rules,
 }: CoverageDeps): () => void {
   const lastRuns = new Map<string, { inputs: readonly unknown[]; dataNodes: DataNodes }>()
+  let excluded = { backups: store.listCached(), byConnection: new Map<string, readonly string[]>() }
   const update = (): void => {
     const backups = store.listCached()
     for (const connection of clusters.all().filter(usesStore)) {
@@ -113,7 +136,20 @@ export function publishCoverage({
       if (inputs.every((input, index) => input === last?.inputs[index])) continue
       const dataNodes = findDataNodes(state, last?.dataNodes)
       lastRuns.set(id, { inputs, dataNodes })
-      const found = computeCoverage(state, dataNodes, findNewestBackups(backups, connection))
+      // Rules are read from the database, so read them only once for each list of backups.
+      if (excluded.backups !== backups) excluded = { backups, byConnection: new Map() }
+      const leftOut =
+        excluded.byConnection.get(id) ??
+        rules(id).flatMap(({ actions }) =>
+          actions.flatMap((each) => (each.kind === 'backup.create' ? (each.exclude ?? []) : [])),
+        )
+      excluded.byConnection.set(id, leftOut)
+      const found = computeCoverage(
+        state,
+        dataNodes,
+        findNewestBackups(backups, connection),
+        leftOut.map(cleanSource),
+      )
       clusters.setBackups(id, found.size > 0 ? found : null)
     }
   }

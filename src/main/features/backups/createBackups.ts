@@ -136,7 +136,12 @@ interface Omission {
  * Lists the data that a backup skips, for both the preview and the result. Skipped data does not make the
  * backup fail.
  */
-export function describeOmissions({ excluded, unsupported, skippedNodes }: BackupPlan): Omission[] {
+export function describeOmissions({
+  excluded,
+  unsupported,
+  skippedNodes,
+  skippedPaths,
+}: BackupPlan): Omission[] {
   const all: Omission[] = [
     {
       tone: 'warn',
@@ -145,8 +150,14 @@ export function describeOmissions({ excluded, unsupported, skippedNodes }: Backu
       advice: 'This data is not backed up. To back it up, move it to a named volume.',
     },
     {
+      tone: 'warn',
+      summary: `${pluralize(skippedPaths.length, 'host folder is', 'host folders are')} not included`,
+      names: skippedPaths,
+      advice: 'To back them up, add the host folders to this backup.',
+    },
+    {
       tone: 'idle',
-      summary: `${pluralize(excluded.length, 'item is', 'items are')} excluded by label`,
+      summary: `${pluralize(excluded.length, 'item is', 'items are')} excluded`,
       names: excluded,
       advice: '',
     },

@@ -123,21 +123,22 @@ it('lists the mounts that hold data but cannot be backed up', () => {
     [
       service('web', [
         '/srv/docs:/docs',
+        '/srv/{{.Task.Slot}}:/slot',
         ':/cache',
         'named:/named',
         '/var/run/docker.sock:/var/run/docker.sock',
         { Type: 'tmpfs', Target: '/tmp' },
       ]),
       service('db', ['/srv/pg:/var/lib/postgresql/data'], postgres),
-      service('logs', ['/var/log:/log'], off),
+      service('logs', ['/var/log:/log', ':/buffer'], off),
     ],
     [volume('a'.repeat(64), 'node1', [], { users: [declared] })],
     { tasks: [taskOf('db.1', 'node1')] },
   )
   expect(findUnsupported(state, volumes, mounts)).toMatchObject([
-    { service: 'logs', kind: 'bind', excluded: true },
+    { service: 'logs', kind: 'anonymous', excluded: true },
     { service: 'web', kind: 'anonymous', target: '/cache', source: null },
     { service: 'web', kind: 'anonymous', target: '/declared' },
-    { service: 'web', kind: 'bind', target: '/docs', source: '/srv/docs', excluded: false },
+    { service: 'web', kind: 'bind', target: '/slot', source: '/srv/{{.Task.Slot}}', excluded: false },
   ])
 })

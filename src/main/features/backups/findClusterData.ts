@@ -8,6 +8,9 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { backupLabel } from './databaseImages.ts'
 import { shareOf } from './backupIdentity.ts'
 import { isScratch } from '../storage/index.ts'
+import type { DataInstance, DataVolume } from './hostPathData.ts'
+import { isSystemPath } from '../../../shared/storage/classifyMount.ts'
+import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 
 export interface DataSnapshot {
   /** Unreachable nodes are listed with their error. Their volumes may be missing from `data`. */
@@ -30,12 +33,14 @@ export type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes'>
 export const isExcluded = ({ labels }: Pick<Service, 'labels'>): boolean => labels[backupLabel] === 'false'
 
 /** Returns databases, then volumes, each sorted by name. */
-export function findData(state: SwarmObjects, volumes: readonly Volume[]): ClusterData[] {
+export function findData(state: SwarmObjects, volumes: readonly DataVolume[]): ClusterData[] {
   const databases = [...state.services.values()].flatMap((service) =>
     service.database?.dumped === true ? [databaseData(service, service.database.kind, state, volumes)] : [],
   )
   const files = volumes.flatMap((volume) =>
-    isAnonymous(volume) ? [] : volumeData(withoutDumped(volume, state), state),
+    isAnonymous(volume)
+      ? []
+      : volumeData(withoutDumped({ ...volume, on: volume.on.filter(needsOwnBackup) }, state), state),
   )
   return [...databases.toSorted(byName), ...files.toSorted(byName)]
 }
@@ -45,6 +50,8 @@ export function findData(state: SwarmObjects, volumes: readonly Volume[]): Clust
  * anonymous if a service mounts it by name.
  */
 const isAnonymous = ({ anonymous, services }: Volume): boolean => anonymous && services.length === 0
+
+const needsOwnBackup = (on: DataInstance): boolean => on.class !== 'system' && on.isCovered !== true
 
 const byName = (a: ClusterData, b: ClusterData): number =>
   a.name.localeCompare(b.name) || (a.node ?? '').localeCompare(b.node ?? '')
@@ -81,13 +88,15 @@ export const servicesOf = (volume: Volume, { services }: SwarmObjects): Service[
 export const isRunningOn = ({ users }: NodeVolume): boolean =>
   users.some((user) => user.running && !isScratch(user))
 
-export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
+/** A shared host folder is identified by its path, because each node may reach the file server under another name. */
+export const shareAt = ({ driver, options, hostPath, class: kind }: DataInstance): string | null =>
+  hostPath !== undefined && kind === 'shared' ? hostPath : shareOf(driver, options)
 
 /**
  * Leaves out data that a database dump already covers. Local volumes with the same name on other nodes hold
  * different data, so they are still backed up if a running container uses them.
  */
-function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
+function withoutDumped(volume: DataVolume, state: SwarmObjects): DataVolume {
   const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)
   if (databases.length === 0) return volume
   const hasDatabase = ({ users }: NodeVolume): boolean =>
@@ -97,7 +106,7 @@ function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
 }
 
 /** Returns one entry for each node that uses the volume, or a single entry for a network share. */
-export function volumeData(volume: Volume, state: SwarmObjects): ClusterData[] {
+export function volumeData(volume: DataVolume, state: SwarmObjects): ClusterData[] {
   const running = volume.on.filter(isRunningOn)
   // If the service is stopped, include the volume on every node, because any of them could hold the current data.
   const isStopped = running.length === 0 && servicesOf(volume, state).length > 0
@@ -107,7 +116,7 @@ export function volumeData(volume: Volume, state: SwarmObjects): ClusterData[] {
   return [...running, ...idle].filter(isFirstOfShare).map((each) => describeVolume(volume, each, state))
 }
 
-export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjects): ClusterData {
+export function describeVolume(volume: Volume, on: DataInstance, state: SwarmObjects): ClusterData {
   const { name, stack } = volume
   const users = servicesOf(volume, state)
   return {
@@ -120,8 +129,9 @@ export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjec
     image: users[0]?.image ?? null,
     version: null,
     sizeBytes: on.sizeBytes,
-    excluded: isExcluded(on) || (users.length > 0 && users.every(isExcluded)),
+    excluded: isExcluded(on) || on.class === 'disposable' || (users.length > 0 && users.every(isExcluded)),
     share: shareAt(on),
+    ...(on.hostPath !== undefined && { hostPath: on.hostPath }),
   }
 }
 
@@ -144,9 +154,6 @@ function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVol
  */
 const getNodeReference = ({ nodeId, hostname }: NodeVolume, nodes: SwarmObjects['nodes']): string =>
   [...nodes.values()].filter((node) => node.hostname === hostname).length === 1 ? hostname : nodeId
-
-/** Mount sources that contain no application data: sockets, devices, kernel file systems and time zone files. */
-const SYSTEM_PATH = /\.sock(?:et)?$|^\/(?:proc|sys|dev|run|var\/run|etc\/localtime|etc\/timezone)(?:\/|$)/
 
 const UNSUPPORTED_KINDS: Readonly<Record<string, UnsupportedMount['kind']>> = {
   bind: 'bind',
@@ -177,8 +184,9 @@ export function findUnsupported(
     const service = services.get(serviceId)
     const kind = UNSUPPORTED_KINDS[type]
     const path = target.replace(/(?<=.)\/+$/, '')
-    if (service === undefined || kind === undefined || SYSTEM_PATH.test(source) || isDumped(service, path))
-      continue
+    if (service === undefined || kind === undefined || isDumped(service, path)) continue
+    // Only bind mounts with a template cannot be backed up, because their path differs between tasks.
+    if (kind === 'bind' && (!source.includes('{{') || isSystemPath(cleanPath(source)))) continue
     const { name, stack } = service
     const mount = { service: name, stack, kind, source: source || null, target: path }
     found.set(`${name} ${path}`, { ...mount, excluded: isExcluded(service) })

@@ -37,8 +37,9 @@ export interface ExpectedFile {
 }
 
 export interface LoadTarget {
+  /** A volume name or a host path. */
   readonly volume: string
-  /** An existing folder in the target volume. If set, the files are unpacked into `<folder>/volume`. */
+  /** An existing folder in the target volume, or '' for its root. If not null, the files are unpacked into `<folder>/volume`. */
   readonly folder: string | null
   /** The data layout of the database service. If null, the image's default is used. */
   readonly database: DatabaseStorage | null
@@ -92,7 +93,7 @@ export async function* loadBackup(
       },
     )
   } catch (error) {
-    throw explainLoadError(error, backup, (target?.folder ?? null) !== null)
+    throw explainLoadError(error, backup, Boolean(target?.folder))
   }
 }
 

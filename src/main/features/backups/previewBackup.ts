@@ -13,6 +13,7 @@ import { planDefinition } from './clusterDefinitions/captureDefinition.ts'
 import { describeDefinition, predictExpiredDefinitions } from './clusterDefinitions/previewDefinition.ts'
 import { readPlan } from './readDataInventory.ts'
 import type { BackupTools } from './backupTools.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 const MAX_LISTED_NAMES = 8
 
@@ -55,6 +56,7 @@ export function describePlan(
 ): Consequence[] {
   const { items } = plan
   const volumes = items.filter((item) => item.kind === 'volume')
+  const omitted = [...new Set(volumes.flatMap((item) => item.omitted ?? []))]
   const summary = (group: readonly BackupItem[], noun: string, verb: string): Consequence[] => {
     const names = formatList([...new Set(group.map(nameOf))], MAX_LISTED_NAMES)
     const text = `${pluralize(group.length, noun)} will be ${verb}: ${names}.`
@@ -66,7 +68,24 @@ export function describePlan(
       'database',
       'dumped while running',
     ),
-    ...summary(volumes, 'volume', 'copied'),
+    ...summary(
+      volumes.filter(({ data }) => !isHostPath(data.name)),
+      'volume',
+      'copied',
+    ),
+    ...summary(
+      volumes.filter(({ data }) => isHostPath(data.name)),
+      'host path',
+      'copied',
+    ),
+    ...(omitted.length === 0
+      ? []
+      : [
+          consequence(
+            'idle',
+            `Subfolders that will not be copied: ${formatList(omitted, MAX_LISTED_NAMES)}.`,
+          ),
+        ]),
     ...describeInterruptions(volumes, meanwhile),
     ...items.flatMap(describeProblem),
     ...describeOmissions(plan).map(({ tone, summary: text, names, advice }) =>
@@ -93,9 +112,11 @@ function describeInterruptions(
   meanwhile: BackupAction['meanwhile'],
 ): Consequence[] {
   const groups = { run: new Set<string>(), pause: new Set<string>(), stop: new Set<string>() }
-  for (const { services, databases, uses } of volumes) {
+  for (const { data, services, databases, uses } of volumes) {
     const running = new Set(
-      uses.flatMap(({ on }) => on.users.flatMap((user) => (user.running ? (user.service ?? user.name) : []))),
+      uses
+        .flatMap(({ on }) => on.users.flatMap((user) => (user.running ? (user.service ?? user.name) : [])))
+        .filter((user) => !isHostPath(data.name) || services.some(({ name }) => name === user)),
     )
     const stopped = meanwhile === 'stop' ? services.filter(stopsForBackup).map(({ name }) => name) : []
     const others = meanwhile === 'run' && databases.length === 0 ? groups.run : groups.pause

@@ -25,7 +25,19 @@ export async function previewRestore(
   const { tools, signal } = context
   const state = await tools.clusterState(signal)
   const plan = await planRestore(action, context)
-  const { backup, node, volume, isInPlace, share, leftShare, server, users, from } = plan
+  const {
+    backup,
+    node,
+    volume,
+    isInPlace,
+    share,
+    leftShare,
+    server,
+    users,
+    from,
+    hostPath,
+    readers = [],
+  } = plan
   const names = formatList(users.map(({ name }) => name))
   const isSingleService = users.length === 1
   const backupTime = formatUtcTime(backup.createdAt)
@@ -39,9 +51,9 @@ export async function previewRestore(
     'busy',
     !isInPlace
       ? `The backup will be loaded into the new volume ${volume} on ${node.hostname}.`
-      : share === null
+      : share === null && hostPath === undefined
         ? `The backup will first be loaded into a temporary volume next to ${volume} on ${node.hostname}.`
-        : `The backup will first be loaded into a hidden folder on ${share.address}.`,
+        : `The backup will first be loaded into a hidden folder on ${share?.address ?? node.hostname}.`,
     server === null
       ? ''
       : `The dump will be loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords will come from the backup.`,
@@ -76,13 +88,16 @@ export async function previewRestore(
       ),
     ),
   ]
+  const kept = (hostPath?.keep ?? []).flatMap(({ path, ifMissing }) => (ifMissing === true ? [] : path))
   const replaceConsequences = [
     consequence(
       'bad',
       `The data in ${volume} will be replaced with the backup from ${backupTime}.`,
-      share === null
-        ? `The current files will be moved to a volume named ${volume}-before-DATE. Remove that volume after you have checked the restore.`
-        : `All current files will be moved to the folder ${SHARE_BEFORE_PREFIX}DATE on the share. Remove that folder after you have checked the restore.`,
+      hostPath !== undefined
+        ? `The current content will be moved to a folder ${SHARE_BEFORE_PREFIX}… next to it. Remove that folder after you have checked the restore.${kept.length === 0 ? '' : ` ${formatList(kept)} will stay in place.`}`
+        : share === null
+          ? `The current files will be moved to a volume named ${volume}-before-DATE. Remove that volume after you have checked the restore.`
+          : `All current files will be moved to the folder ${SHARE_BEFORE_PREFIX}DATE on the share. Remove that folder after you have checked the restore.`,
     ),
     ...(users.length === 0
       ? []
@@ -93,6 +108,9 @@ export async function previewRestore(
             `${isSingleService ? 'The service' : 'The services'} will keep running while the backup loads.${share === null ? '' : ' If clients outside this swarm use the share, stop them manually.'}`,
           ),
         ]),
+    ...(readers.length === 0
+      ? []
+      : [consequence('warn', `Restart ${formatList(readers)} afterward to load the restored data.`)]),
   ]
   await tools.preflight(await proposeRestore(plan, context), context)
   const body: PreviewBody = {

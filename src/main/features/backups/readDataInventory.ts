@@ -3,10 +3,20 @@ import { z } from 'zod'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { collectFromServices, listRawServices } from '../../core/state/read/rawServices.ts'
-import { groupByVolume, readVolumes, volumeMounts, type ReadVolumesDeps } from '../storage/index.ts'
+import {
+  groupByVolume,
+  readVolumes,
+  volumeMounts,
+  type ReadVolumesDeps,
+  hostMounts,
+} from '../storage/index.ts'
 import { planBackup, type BackupAction, type BackupPlan, type Inventory } from './backupPlan.ts'
 import { findData, findUnsupported, type DataSnapshot, type OtherMount } from './findClusterData.ts'
 import type { BackupTools } from './backupTools.ts'
+import { Semaphore } from '../../core/jobs/semaphore.ts'
+import type { Volume } from '../../../shared/model/volume.ts'
+import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
+import { classifyVolumes, findHostPath, listBindMounts, type HostPathsByNode } from './hostPathData.ts'
 
 const mountRecord = z.object({ Type: text, Source: text, Target: text })
 const serviceRecord = z.object({
@@ -33,13 +43,57 @@ export async function* readInventory(
 ): AsyncGenerator<Inventory & { readonly ended: boolean }> {
   const services = await collectFromServices(
     deps.engine,
-    (raw) => ({ named: volumeMounts(raw), other: parseOtherMounts(raw) }),
+    (raw) => ({ named: volumeMounts(raw), binds: hostMounts(raw), other: parseOtherMounts(raw) }),
     signal,
   )
   const mounts = groupByVolume(services.flatMap(({ named }) => named))
   const other = services.flatMap((service) => service.other)
-  for await (const { nodes, volumes, ended } of readVolumes({ ...deps, mounts }, includeSizes, signal))
-    yield { state: deps.state, nodes, volumes, mounts: other, ended }
+  const { state } = deps
+  for await (const { nodes, volumes, ended } of readVolumes({ ...deps, mounts }, includeSizes, signal)) {
+    const inventory = { state, nodes, mounts: other, ended }
+    if (!ended) {
+      yield { ...inventory, volumes: classifyVolumes(volumes, state, new Map()) }
+      continue
+    }
+    const nodeIds = new Set(nodes.flatMap(({ nodeId, error }) => (error === null ? nodeId : [])))
+    const all = [
+      ...volumes,
+      ...listBindMounts(groupByVolume(services.flatMap(({ binds }) => binds)), state, nodeIds),
+    ]
+    yield { ...inventory, volumes: classifyVolumes(all, state, await inspectNodes(all, deps, signal)) }
+  }
+}
+
+const MAX_CONCURRENT_NODES = 8
+
+/** Asks only the nodes that have a host path. */
+async function inspectNodes(
+  volumes: readonly Volume[],
+  { tools }: ReadVolumesDeps,
+  signal: AbortSignal,
+): Promise<HostPathsByNode> {
+  const paths = volumes.flatMap(({ name, on }) =>
+    on.flatMap((each) => {
+      const path = findHostPath(name, each)
+      return path === null ? [] : { nodeId: each.nodeId, path }
+    }),
+  )
+  const slots = new Semaphore(MAX_CONCURRENT_NODES)
+  const results = [...Map.groupBy(paths, ({ nodeId }) => nodeId)].map(async ([nodeId, onNode]) => {
+    const release = await slots.acquire(signal)
+    try {
+      const host = await tools.nodeHost(nodeId, signal)
+      return [
+        [nodeId, await inspectHostPaths(host, [...new Set(onNode.map(({ path }) => path))], signal)] as const,
+      ]
+    } catch {
+      signal.throwIfAborted()
+      return []
+    } finally {
+      release()
+    }
+  })
+  return new Map((await Promise.all(results)).flat())
 }
 
 /** Yields an initial snapshot, then an update after each node is read. Throws the same errors as `readVolumes`. */
@@ -65,9 +119,11 @@ const MAX_FILTER_IDS = 50
  * which is slow.
  */
 export async function readPlan(
-  action: BackupAction,
+  request: BackupAction,
   { engine, tools, signal }: ActionContext<BackupTools>,
 ): Promise<BackupPlan> {
+  // Only rules from earlier releases lack the field. They must not grow unless the user agrees.
+  const action = { ...request, hostFolders: request.hostFolders ?? tools.caller.ruleId === undefined }
   const state = await tools.clusterState(signal)
   const running = new Set(findData(state, []).flatMap(({ name, node }) => (node === null ? [] : name)))
   const names = new Set(action.sources.map((source) => (source.kind === 'database' ? source.service : '')))

@@ -1,4 +1,4 @@
-// Restores a backup into a new volume or an empty share as a single step of a larger operation.
+// Restores a backup into a new volume, an empty share or a host path as a single step of a larger operation.
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { Outcome, StepProgress } from '../../core/actions/steps.ts'
@@ -26,15 +26,23 @@ interface RestoreDeps {
 
 /**
  * Throws if the target is a local volume that already exists. Skips the restore if the target is a network
- * share that contains files. Temporary data is removed even if the restore fails or is stopped.
+ * share that contains files. A host path that is not shared is created, or its content is set aside. No container may
+ * write to it. Temporary data is removed even if the restore fails or is stopped.
  */
 export async function* restoreIntoNewVolume(
-  target: Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'server' | 'database' | 'share'>,
+  target: Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'server' | 'database' | 'share'> & {
+    /** The path of a bind mount, or of the folder that `volume` binds. The caller creates such a volume. */
+    readonly hostPath?: string | undefined
+  },
   { tools, steps, onRestored }: RestoreDeps,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {
   const unused = { users: [], uses: [], mounted: [], from: null, leftShare: null }
-  const restore = new VolumeRestore({ ...target, ...unused, isInPlace: false }, [], tools)
+  const hostPath =
+    target.hostPath === undefined
+      ? undefined
+      : { path: target.hostPath, keep: target.backup.hostPath?.excluded ?? [] }
+  const restore = new VolumeRestore({ ...target, ...unused, hostPath, isInPlace: false }, [], tools)
   if (target.share !== null) {
     const { address } = target.share
     yield { detail: `Checking whether the share ${address} is empty` }
@@ -61,8 +69,11 @@ export async function* restoreIntoNewVolume(
   }
   try {
     const outcome = yield* restore.loadStep().run(steps, signal)
-    if (outcome.state === 'done') onRestored()
-    return outcome
+    if (outcome.state !== 'done') return outcome
+    onRestored()
+    return hostPath === undefined
+      ? outcome
+      : { ...outcome, detail: `${outcome.detail}. ${restore.describe()}` }
   } finally {
     const cleanup = yield* restore.cleanUpStep().run(steps, AbortSignal.timeout(CLEANUP_TIMEOUT_MS))
     if (cleanup.state === 'failed') yield { detail: cleanup.detail, log: [cleanup.detail] }

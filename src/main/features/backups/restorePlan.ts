@@ -19,7 +19,6 @@ import {
   resolveNodes,
   compareLocations,
   readVolumes,
-  readServiceMounts,
   inspectVolume,
   readVolumeUsage,
   type VolumeInstance,
@@ -28,6 +27,8 @@ import {
   type VolumeMove,
   isScratch,
   notSwappableError,
+  readDataMounts,
+  type PathToKeep,
 } from '../storage/index.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import type { NewServer } from './loadDatabase.ts'
@@ -36,6 +37,8 @@ import { verifyRunningServer } from './verifyRestore.ts'
 import type { BackupTools } from './backupTools.ts'
 import type { Proposal } from '../../core/actions/proposal.ts'
 import { proposeStops, toSpecChange } from '../services/index.ts'
+import { boundFolderOf, isHostPath } from '../../../shared/storage/hostPaths.ts'
+import { findHostPathUsers, listHostPathInstances } from './restoreHostPath.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
 
@@ -49,13 +52,17 @@ export interface VolumeUse {
 export interface RestorePlan {
   readonly backup: StoredBackup
   readonly node: SwarmNode
-  /** The volume that holds the restored data afterward. */
+  /** The volume or host path that holds the restored data afterward. */
   readonly volume: string
   readonly isInPlace: boolean
   /**
    * Set if the restore target is a network share. The share must be empty, except for an in-place restore.
    */
   readonly share: { readonly address: string; readonly volume: DriverConfig } | null
+  /** Set if the target is a bind mount, or a volume that binds a folder. `keep` lists the paths in it that stay. */
+  readonly hostPath?: { readonly path: string; readonly keep: readonly PathToKeep[] } | undefined
+  /** Services that only read the host path and cannot be stopped. They keep running. */
+  readonly readers?: readonly string[]
   /**
    * The temporary database server that the dump is loaded into. Null if the backup contains files instead of a
    * database dump.
@@ -95,7 +102,7 @@ export async function planRestore(
   const { engine, tools, signal } = actionContext
   const state = await tools.clusterState(signal)
   const backup = await tools.copies.find({ destination, path }, signal)
-  const context = { ...actionContext, state, mounts: await readServiceMounts(engine, signal) }
+  const context = { ...actionContext, state, mounts: await readDataMounts(engine, signal) }
   const service = [...state.services.values()].find(({ name }) => name === backup.service)
   const server =
     backup.kind === 'volume' ? null : await resolveServerConfig(backup, backup.kind, service, actionContext)
@@ -104,6 +111,18 @@ export async function planRestore(
     backup.kind === 'volume'
       ? findCurrentVolume(backup, context.mounts, service !== undefined)
       : await findDumpVolume(backup, service, context)
+  if (
+    backup.hostPath?.isFile === true &&
+    (into.kind === 'newVolume' || (typeof from === 'string' && !isHostPath(from)))
+  )
+    throw new AppError(
+      'input.invalid',
+      `${backup.name} is a single file, so it cannot be restored into a volume.`,
+      {
+        field: 'into',
+        hint: 'Deploy a service that mounts the file, then restore in place.',
+      },
+    )
   const target =
     into.kind === 'newVolume'
       ? await planNewVolume(backup, into, from, context)
@@ -182,6 +201,15 @@ async function planNewVolume(
   if (!move) return { ...common, users: [], uses: [], from: null, leftShare: null }
   if (from instanceof AppError)
     throw new AppError(from.code, from.message, { field: 'move', hint: from.hint })
+  if (isHostPath(from))
+    throw new AppError(
+      'input.invalid',
+      `The services mount the host folder ${from}, so they cannot be switched to a volume.`,
+      {
+        field: 'move',
+        hint: 'Restore in place, or restore into a new volume without switching to it.',
+      },
+    )
   const { users, uses } = findUsers([from], context)
   if (users.length === 0)
     throw new AppError('input.invalid', `No service mounts a volume that contains ${backup.name}’s data.`, {
@@ -214,15 +242,31 @@ async function planInPlace(backup: StoredBackup, from: string | AppError, contex
   const { engine, state, tools, signal } = context
   const all = findUsers([from], context)
   const tasks = runningTasks(state, all.users)
-  const current = findVolumeInUse(await readVolumeUsage(engine, state, from, tools, signal), {
-    volume: from,
-    origin: backup.node,
-    users: all.users,
-    taskNodeIds: new Set(tasks.flatMap(({ nodeId }) => nodeId ?? [])),
-  })
+  const current = findVolumeInUse(
+    isHostPath(from)
+      ? listHostPathInstances(from, context)
+      : await readVolumeUsage(engine, state, from, tools, signal),
+    {
+      volume: from,
+      origin: backup.node,
+      users: all.users,
+      taskNodeIds: new Set(tasks.flatMap(({ nodeId }) => nodeId ?? [])),
+      isShared: backup.dataId?.startsWith('share:') === true,
+    },
+  )
   const { node } = current
   const common = { node, volume: from, from, isInPlace: true, leftShare: null }
   if (isShare(current)) return { ...common, ...(await planShare(from, current, context)) }
+  const path = boundFolderOf(current.driver, current.options)
+  if (path !== null) {
+    const { mounts, containers, ...found } = await findHostPathUsers(
+      { source: from, path, node, backup },
+      context,
+    )
+    const { users, uses } = findUsers([...mounts.keys()], { ...context, mounts })
+    assertStoppable(from, users, containers)
+    return { ...common, ...found, users, uses }
+  }
   if (volumeKind(current.driver, current.options) !== 'local') throw notSwappableError(from)
   // Exclude services that run only on other nodes. A local volume with the same name on another node is a
   // different volume.

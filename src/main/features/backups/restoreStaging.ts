@@ -22,7 +22,13 @@ import {
   describeFileFailure,
   runVolumeScript,
   type ScriptResult,
+  hostStagingFolder,
+  hostTarget,
+  runHostScript,
+  type PathToKeep,
+  type ScriptJob,
 } from '../storage/index.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 /** The label of a staging volume. Its value is a `Staging` object as JSON. */
 export const stagingLabel = 'swarmdeck.restore-staging'
@@ -35,7 +41,10 @@ const stagingRecord = z.object({
    * the restore creates a new volume.
    */
   before: z.string().nullable(),
+  /** True if the backup is staged in a hidden folder, as it is for shares and host paths. */
   isShare: z.boolean(),
+  /** Set if the target is a host path. `before` is then a path on the node. */
+  host: hostTarget.optional(),
   /** An image with a shell, in which the restore scripts run. */
   image: z.string(),
   createdAt: z.iso.datetime(),
@@ -47,7 +56,7 @@ const activeStagingVolumes = new Set<string>()
 
 export const newStaging = (restore: Omit<Staging, 'staging' | 'createdAt'>): Staging => ({
   ...restore,
-  staging: `${restore.target}-restoring-${randomBytes(4).toString('hex')}`,
+  staging: `${isHostPath(restore.target) ? 'folder' : restore.target}-restoring-${randomBytes(4).toString('hex')}`,
   createdAt: new Date().toISOString(),
 })
 
@@ -57,6 +66,22 @@ export async function createStaging(host: Host, staging: Staging, signal: AbortS
   const volume = { name: staging.staging, driver: 'local', options: {}, labels }
   await createVolume(await host.engine(signal), volume, signal)
 }
+
+/** Runs a script for a backup that is staged in a hidden folder. */
+export function runFolderScript(
+  job: ScriptJob,
+  script: Parameters<typeof runShareScript>[1],
+  { host, ...names }: Staging & { readonly keep?: readonly PathToKeep[] | undefined },
+  signal: AbortSignal,
+): Promise<ScriptResult> {
+  if (host === undefined) return runShareScript(job, script, names, signal)
+  const mount = { Type: 'volume', Source: names.staging, Target: '/staging', VolumeOptions: { NoCopy: true } }
+  return runHostScript(job, script, { ...names, host }, signal, [mount])
+}
+
+/** The hidden folder with the staged backup: a path on the node, or a name in the share. */
+export const stagingFolderOf = ({ host, staging }: Staging): string =>
+  host === undefined ? shareStagingFolder(staging) : hostStagingFolder({ host, staging })
 
 /** Marks the staging volume as unused, so that the next restore on the node can remove it. */
 export const releaseStaging = ({ staging }: Staging): void => void activeStagingVolumes.delete(staging)
@@ -82,8 +107,8 @@ export async function removeStaging(
       ? mixedShareError(staging)
       : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
   // Check that the volume still exists, because mounting a missing volume would create it.
-  if (isShare && (await inspectVolume(engine, target, signal)) !== null) {
-    const result = await runShareScript(job, 'clean', staging, signal)
+  if (isShare && (staging.host !== undefined || (await inspectVolume(engine, target, signal)) !== null)) {
+    const result = await runFolderScript(job, 'clean', staging, signal)
     if (result.status !== 0) throw toError(result)
   } else if (!isShare && needsRepair) {
     const result = await runVolumeScript(job, 'repair', staging, signal)
@@ -95,12 +120,14 @@ export async function removeStaging(
   return { isUntouched }
 }
 
-const mixedShareError = ({ staging, target, before }: Staging): AppError =>
-  new AppError(
+function mixedShareError(staging: Staging): AppError {
+  const { target, before } = staging
+  return new AppError(
     'host.commandFailed',
-    `The restore of ${target} was interrupted while files were being moved. Nothing was deleted. ${before === null ? '' : `The remaining original files are in the folder ${before} on the share. `}The remaining backup files are in ${shareStagingFolder(staging)}.`,
+    `The restore of ${target} was interrupted while files were being moved. Nothing was deleted. ${before === null ? '' : `The remaining original files are in the folder ${before}. `}The remaining backup files are in ${stagingFolderOf(staging)}.`,
     { hint: 'Run the in-place restore again, or stop the services and move the files manually.' },
   )
+}
 
 const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels: labelMap })) })
 

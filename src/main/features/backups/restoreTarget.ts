@@ -11,6 +11,7 @@ import {
   type ServiceMounts,
   type VolumeUsage,
 } from '../storage/index.ts'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 
 const MANUAL_MOUNT_HINT = 'Restore into a new volume without switching to it. Then manually mount that volume'
 
@@ -46,10 +47,10 @@ export function findCurrentVolume(
   )
 }
 
-/** The named volume that holds a database's data folder. */
+/** The named volume or host folder that holds a database's data folder. */
 export function findDatabaseVolume(service: string, storage: DatabaseStorage): string | AppError {
   const { mount, mountAt, whyNoMount } = storage
-  if (mount?.type === 'volume') return mount.source
+  if (mount?.type === 'volume' || mount?.type === 'bind') return mount.source
   const reason = whyNoMount ?? `The data is in a ${mount?.type ?? ''} mount at ${mountAt}, not in a volume.`
   return new AppError('input.invalid', `The data of ${service} cannot be replaced. ${reason}`, {
     field: 'into',
@@ -64,12 +65,14 @@ interface Usage {
   readonly users: ReadonlyArray<Pick<Service, 'constraints'>>
   /** IDs of the nodes that are running a task of any service that uses the volume. */
   readonly taskNodeIds: ReadonlySet<string>
+  /** True if a host folder is the same on every node. */
+  readonly isShared?: boolean
 }
 
 /** Finds the active instance of a volume, ignoring stale volumes with the same name on other nodes. */
 export function findVolumeInUse(
   { instances, unreachable }: Pick<VolumeUsage, 'instances' | 'unreachable'>,
-  { volume, origin, users, taskNodeIds }: Usage,
+  { volume, origin, users, taskNodeIds, isShared = false }: Usage,
 ): VolumeInstance {
   const createError = (message: string): AppError =>
     new AppError('input.invalid', message, {
@@ -91,6 +94,7 @@ export function findVolumeInUse(
   if (
     first !== undefined &&
     location !== null &&
+    (isShared || volumeKind(first.driver, first.options) !== 'bind') &&
     candidates.every((each) => getVolumeLocation(each) === location)
   )
     return first

@@ -23,6 +23,7 @@ import type { ExpectedFile } from './loadBackup.ts'
 import type { RestorePlan, VolumeUse } from './restorePlan.ts'
 import { createHelperContainer } from './volumeFiles.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
+import { cleanPath, isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 const START_TIMEOUT_MS = 90_000
 const POLL_INTERVAL_MS = 500
@@ -47,7 +48,7 @@ export async function verifyVolume(
   { volume, folder, expected, logins }: VolumeContent,
   signal: AbortSignal,
 ): Promise<void> {
-  if ((await inspectVolume(engine, volume, signal)) === null)
+  if (!isHostPath(volume) && (await inspectVolume(engine, volume, signal)) === null)
     throw new AppError('operation.failed', `The volume ${volume} was removed during the restore.`)
   const id = await createHelperContainer(engine, { volume, readOnly: true, paused: [], logins }, signal)
   const container = { name: volume, node: '', id, isRunning: false, engine }
@@ -116,7 +117,7 @@ export async function verifyRunningServer(
   })
 }
 
-type RestoredData = Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'share' | 'users' | 'uses'>
+type RestoredData = Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'share' | 'hostPath' | 'users' | 'uses'>
 
 /**
  * Checks that the services use the restored data. This is the last step of a restore that stops or moves
@@ -197,7 +198,9 @@ async function* verifyService(
   return null
 }
 
-const containerRecord = z.object({ Mounts: list(z.object({ Type: text, Name: text, Destination: text })) })
+const containerRecord = z.object({
+  Mounts: list(z.object({ Type: text, Name: text, Source: z.string().optional(), Destination: text })),
+})
 type ContainerMount = z.infer<typeof containerRecord>['Mounts'][number]
 
 async function verifyContainer(
@@ -212,7 +215,7 @@ async function verifyContainer(
   for (const use of plan.uses.filter(({ serviceId }) => serviceId === service.id)) {
     const problem = findMountProblem(Mounts, use)
     if (problem !== null) throw dataNotUsedError(service, problem, plan)
-    if (plan.share === null) continue
+    if (plan.share === null || plan.hostPath !== undefined) continue
     // Check that the volume points to the restored network share. On this node, the same name could belong to
     // a different volume.
     const found = await inspectVolume(engine, use.volume, signal)
@@ -245,6 +248,7 @@ export function findMountProblem(
   )
   if (dataMount === undefined) return `no volume is mounted at ${folder}`
   if (dataMount.Type === 'volume' && dataMount.Name === volume) return null
+  if (dataMount.Type === 'bind' && cleanPath(dataMount.Source ?? '') === volume) return null
   const source =
     dataMount.Type !== 'volume'
       ? `a ${dataMount.Type} mount`

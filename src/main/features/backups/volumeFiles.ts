@@ -22,6 +22,7 @@ import {
 } from '../storage/index.ts'
 import { compressOnNode, type NodeCompressor } from './compressOnNode.ts'
 import { compressStream, gunzipStream, batchChunks, inspectZstdStream } from './compression.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
 const ARCHIVE_ROOT = 'volume'
@@ -31,7 +32,10 @@ const RETRY_DELAY_MS = 2000
 const PAUSE_TIMEOUT_MS = 30_000
 
 interface ReadOptions {
+  /** A volume name or a host path. */
   readonly volume: string
+  /** Folders in the volume that appear empty, relative to its root. */
+  readonly hidden?: readonly string[]
   /** IDs of the containers to pause during the read. */
   readonly paused: readonly string[]
   readonly logins: RegistryAuthProvider
@@ -56,16 +60,20 @@ interface ArchiveOptions {
  */
 export async function* withMountedVolume(
   host: Host,
-  { volume, paused, logins, setStatus, onPaused }: ReadOptions,
+  { volume, hidden = [], paused, logins, setStatus, onPaused }: ReadOptions,
   signal: AbortSignal,
   read: (engine: Engine, helperId: string) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const engine = await host.engine(signal)
   // Check that the volume exists, because Docker would create an empty one when the helper container mounts
   // it.
-  if ((await inspectVolume(engine, volume, signal)) === null)
+  if (!isHostPath(volume) && (await inspectVolume(engine, volume, signal)) === null)
     throw new AppError('engine.notFound', `There is no volume named ${volume} on this node.`)
-  const helperId = await createHelperContainer(engine, { volume, readOnly: true, paused, logins }, signal)
+  const helperId = await createHelperContainer(
+    engine,
+    { volume, hidden, readOnly: true, paused, logins },
+    signal,
+  )
   try {
     onPaused(paused)
     for (const id of paused) {
@@ -237,27 +245,31 @@ function withoutFileNames(error: AppError): AppError {
   })
 }
 
-interface HelperOptions extends Pick<ReadOptions, 'paused' | 'logins'> {
+interface HelperOptions extends Pick<ReadOptions, 'hidden' | 'paused' | 'logins'> {
   readonly volume: string | null
   readonly readOnly: boolean
 }
 
 export async function createHelperContainer(
   engine: Engine,
-  { volume, readOnly, paused, logins }: HelperOptions,
+  { volume, hidden = [], readOnly, paused, logins }: HelperOptions,
   signal: AbortSignal,
 ): Promise<string> {
-  const mount = {
-    Type: 'volume',
-    Source: volume,
-    Target: `/${ARCHIVE_ROOT}`,
-    ReadOnly: readOnly,
-    VolumeOptions: { NoCopy: true },
-  }
+  const volumeMount = { Type: 'volume', VolumeOptions: { NoCopy: true } }
+  const mounts = [
+    {
+      ...(isHostPath(volume ?? '') ? { Type: 'bind' } : volumeMount),
+      Source: volume,
+      Target: `/${ARCHIVE_ROOT}`,
+      ReadOnly: readOnly,
+    },
+    // An empty anonymous volume hides a folder. It is removed with the container.
+    ...hidden.map((path) => ({ ...volumeMount, Target: `/${ARCHIVE_ROOT}/${path}` })),
+  ]
   const body = {
     Entrypoint: ['none'],
     Labels: scratchLabels(paused),
-    HostConfig: { NetworkMode: 'none', Mounts: volume === null ? [] : [mount] },
+    HostConfig: { NetworkMode: 'none', Mounts: volume === null ? [] : mounts },
   }
   const create = (image: string): Promise<string> =>
     createContainer(
@@ -270,6 +282,10 @@ export async function createHelperContainer(
     try {
       return await create(id)
     } catch (error) {
+      if (error instanceof AppError && error.message.includes('bind source path does not exist'))
+        throw new AppError('engine.notFound', `${volume ?? ''} does not exist on this node.`, {
+          hint: 'If the data was deleted, restore its backup in place.',
+        })
       // The containerd store also lists images that have no layers for the node's platform.
       if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
     }

@@ -1,5 +1,6 @@
 // Restores a backup. The backup is loaded into a staging area and verified while the services keep running.
 // It then either becomes a new volume or replaces the current data. Replaced data is moved aside, not deleted.
+import { posix } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
@@ -18,13 +19,15 @@ import {
   isScratch,
   cleanUpScratch,
   checkShareEmpty,
-  runShareScript,
   SHARE_BEFORE_PREFIX,
-  shareStagingFolder,
   describeFileFailure,
   runVolumeScript,
   type ScriptJob,
   type ScriptResult,
+  EXIT_KEPT_PATH_SET_ASIDE,
+  EXIT_SHARE_HAS_FILES,
+  resolveHostTarget,
+  setAsideFolder,
 } from '../storage/index.ts'
 import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
 import { hasStarted, volumeExistsError, type RestorePlan } from './restorePlan.ts'
@@ -35,10 +38,13 @@ import {
   removeAbandonedStaging,
   removeStaging,
   type Staging,
+  runFolderScript,
+  stagingFolderOf,
 } from './restoreStaging.ts'
 import { verifyVolume } from './verifyRestore.ts'
 import type { BackupTools } from './backupTools.ts'
 import { FALLBACK_IMAGE, findScriptImage } from './scriptImage.ts'
+import { isWithin } from '../../../shared/storage/hostPaths.ts'
 
 /** A task's container can keep running for a while after its service was scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
@@ -54,7 +60,10 @@ export class VolumeRestore {
   /** Set while a staging volume may exist. */
   #staging: Staging | null = null
   /** Name of the volume or folder that the replaced data is moved to. */
-  readonly #previousDataName: string | null
+  #previousDataName: string | null
+  /** False if a host path was missing or empty, so that nothing is moved aside. */
+  #hasPreviousData = true
+  readonly #stamp = new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
   /** True while the new volume contains only part of the backup. */
   #isPartial = false
   #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'
@@ -66,19 +75,21 @@ export class VolumeRestore {
     this.#plan = plan
     this.#stoppedServices = stoppedServices
     this.#tools = tools
-    const stamp = new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
     const prefix = plan.share === null ? `${plan.volume}-before-` : SHARE_BEFORE_PREFIX
-    this.#previousDataName = plan.isInPlace ? prefix + stamp : null
+    this.#previousDataName = plan.isInPlace ? prefix + this.#stamp : null
   }
 
   /** Tells the user where the previous data and the restored data are at this point of the restore. */
   describe(): string {
-    const { volume, node, share } = this.#plan
+    const { volume, node, share, hostPath } = this.#plan
     const before =
-      share === null ? this.#previousDataName : `the share’s folder ${this.#previousDataName ?? ''}`
+      share === null || hostPath !== undefined
+        ? this.#previousDataName
+        : `the share’s folder ${this.#previousDataName ?? ''}`
     if (this.#mayBeMixed) return this.#describeMixedShare()
     if (this.#phase === 'unchanged') return 'The current data was not changed'
-    if (before === null) return `${volume} on ${node.hostname} contains the restored data`
+    if (before === null || !this.#hasPreviousData)
+      return `${volume} on ${node.hostname} contains the restored data`
     return this.#phase === 'restored'
       ? `${volume} contains the restored data. The previous data is in ${before}`
       : `The previous data is either in ${volume} on ${node.hostname} or in ${before}`
@@ -87,8 +98,8 @@ export class VolumeRestore {
   #describeMixedShare(): string {
     const { share, volume } = this.#plan
     const stoppedServices = this.#stoppedServices
-    const files = `${share?.address ?? volume} may contain a mix of original and restored files. Nothing was deleted. The remaining original files are in the folder ${this.#previousDataName ?? ''}. The remaining backup files are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
-    const repair = 'Check the share. If files are missing, restore in place again or move the files manually'
+    const files = `${share?.address ?? volume} may contain a mix of original and restored files. Nothing was deleted. The remaining original files are in the folder ${this.#previousDataName ?? ''}. The remaining backup files are in ${this.#staging === null ? '' : stagingFolderOf(this.#staging)}`
+    const repair = 'If files are missing, restore in place again or move the files manually'
     if (stoppedServices.length === 0) return `${files}. ${repair}`
     const names = formatList(stoppedServices.map(({ name }) => name))
     const counts = stoppedServices.map(({ name, replicas }) => `${name}=${replicas}`)
@@ -108,7 +119,10 @@ export class VolumeRestore {
   async checkShareEmpty(signal: AbortSignal): Promise<ScriptResult> {
     const host = await this.#tools.nodeHost(this.#plan.node.id, signal)
     const image = (await this.#findImage(await host.engine(signal), signal)) ?? FALLBACK_IMAGE
-    return checkShareEmpty(this.#createScriptJob(host, { image }), signal)
+    const job = this.#createScriptJob(host, { image })
+    if (this.#plan.hostPath === undefined) return checkShareEmpty(job, signal)
+    const { kind } = await resolveHostTarget(job, this.#plan.hostPath.path, signal)
+    return { status: kind === 'empty' || kind === 'missing' ? 0 : EXIT_SHARE_HAS_FILES, output: '' }
   }
 
   loadStep(): Step {
@@ -138,7 +152,7 @@ export class VolumeRestore {
     for (const { id } of this.#stoppedServices) this.#tools.replicaJournal.pins?.releaseLater(id)
     return {
       state: 'skipped',
-      detail: 'The services were left stopped because the data on the share may be incomplete',
+      detail: 'The services were left stopped because the data may be incomplete',
     }
   }
 
@@ -159,17 +173,23 @@ export class VolumeRestore {
   }
 
   async *#load(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-    const { backup, node, volume, share, server, database, isInPlace } = this.#plan
+    const { backup, node, volume, hostPath, server, database, isInPlace } = this.#plan
     const { copies, logins } = this.#tools
     const host = await this.#tools.nodeHost(node.id, signal)
     const staging = await this.#prepare(host, signal)
-    // When restoring to a network share, files go directly to a staging folder there. A database dump is
-    // first loaded on the node's local disk, because the running database is still using the share.
-    const folder = share === null || staging === null ? null : shareStagingFolder(staging.staging)
-    const isUpload = folder !== null && server === null
+    // For a share or host path, files go directly to the hidden staging folder. A database dump is first loaded
+    // into the staging volume, because the running database is still using its folder.
+    const folder = staging?.isShare === true ? stagingFolderOf(staging) : null
+    // For a host path, only the staging folder is mounted, so that no link in the backup can lead out of it.
+    const inFolder =
+      folder === null
+        ? null
+        : staging?.host === undefined
+          ? { volume, folder }
+          : { volume: folder, folder: '' }
+    const isUpload = inFolder !== null && server === null
     const target = {
-      volume: isUpload ? volume : (staging?.staging ?? volume),
-      folder: isUpload ? folder : null,
+      ...(isUpload ? inFolder : { volume: staging?.staging ?? volume, folder: null }),
       database: database?.mount ? database : null,
     }
     let loaded: LoadResult
@@ -180,20 +200,24 @@ export class VolumeRestore {
       throw error
     }
     const { summary, expected } = loaded
-    this.#expected = expected
+    const kept = (hostPath?.keep ?? []).filter(({ ifMissing }) => ifMissing !== true)
+    this.#expected = expected.filter((file) => !kept.some(({ path }) => isWithin(file.path, path)))
     if (staging !== null && folder !== null && !isUpload) {
       yield { detail: `Copying the database to ${volume}` }
       this.#assertSucceeded(
-        await runShareScript(this.#createScriptJob(host, staging), 'upload', staging, signal),
+        await runFolderScript(this.#createScriptJob(host, staging), 'upload', staging, signal),
       )
     }
     const location =
-      folder === null ? { volume: target.volume, folder: '' } : { volume, folder: `${folder}/volume` }
+      inFolder === null
+        ? { volume: target.volume, folder: '' }
+        : { ...inFolder, folder: posix.join(inFolder.folder, 'volume') }
     await verifyVolume(await host.engine(signal), { ...location, expected, logins }, signal)
     await copies.recordLoad(backup, { holds: summary })
     if (!isInPlace) {
       if (staging !== null) {
-        if (share === null) await this.#createNewVolume(host, signal)
+        if (!staging.isShare) await this.#createNewVolume(host, signal)
+        if (hostPath !== undefined) await waitUntilUnused(host, hostPath.path, signal)
         await this.#swap(host, staging)
       }
       this.#isPartial = false
@@ -207,20 +231,29 @@ export class VolumeRestore {
    * volume swap script. The backup is then loaded directly into the new volume.
    */
   async #prepare(host: Host, signal: AbortSignal): Promise<Staging | null> {
-    const { volume, share, isInPlace } = this.#plan
+    const { volume, share, hostPath, isInPlace } = this.#plan
+    const isInFolder = share !== null || hostPath !== undefined
     const { logins } = this.#tools
     const engine = await host.engine(signal)
     await cleanUpScratch(engine, signal)
     await removeAbandonedStaging(host, logins, signal).catch(() => {
       // Ignore the error: failing to clean up after an earlier restore must not block this restore.
     })
-    const needsStaging = isInPlace || share !== null
+    const needsStaging = isInPlace || isInFolder
     const image = (await this.#findImage(engine, signal)) ?? (needsStaging ? FALLBACK_IMAGE : null)
     if (image !== null) {
+      const target =
+        hostPath && (await resolveHostTarget(this.#createScriptJob(host, { image }), hostPath.path, signal))
+      if (target !== undefined) {
+        // A shared folder may be in use elsewhere, so only a restore in place replaces its content.
+        this.#previousDataName = isInPlace || share === null ? setAsideFolder(target, this.#stamp) : null
+        this.#hasPreviousData = target.kind === 'folder' || target.kind === 'file'
+      }
       const staging = newStaging({
         target: volume,
         before: this.#previousDataName,
-        isShare: share !== null,
+        isShare: isInFolder,
+        ...(target && { host: { path: target.path, workFolder: target.workFolder } }),
         image,
       })
       this.#staging = staging
@@ -228,9 +261,9 @@ export class VolumeRestore {
       const job = this.#createScriptJob(host, staging)
       try {
         this.#assertSucceeded(
-          await (share === null
+          await (!isInFolder
             ? runVolumeScript(job, 'probe', staging, signal)
-            : runShareScript(job, 'prepare', staging, signal)),
+            : runFolderScript(job, 'prepare', staging, signal)),
         )
         return staging
       } catch (error) {
@@ -264,7 +297,7 @@ export class VolumeRestore {
   }
 
   async *#replace(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-    const { node, volume, share, mounted } = this.#plan
+    const { node, volume, mounted } = this.#plan
     const [staging, before] = [this.#staging, this.#previousDataName]
     if (staging === null || before === null) throw new AppError('internal', 'The backup was not loaded.')
     yield { detail: `Waiting until ${volume} is no longer in use` }
@@ -273,18 +306,18 @@ export class VolumeRestore {
     const host = await this.#tools.nodeHost(node.id, signal)
     signal.throwIfAborted()
     if (
-      share === null &&
+      !staging.isShare &&
       !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
     )
       throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
     // Set `#mayBeMixed` and `#phase` before reporting progress, because each report also saves the state for
     // crash recovery.
-    this.#mayBeMixed = share !== null
+    this.#mayBeMixed = staging.isShare
     this.#phase = 'swapping'
     yield { detail: `Replacing the data of ${volume}` }
     await this.#swap(host, staging)
     this.#phase = 'restored'
-    return { state: 'done', detail: `The previous data is in ${before}` }
+    return { state: 'done', detail: this.#hasPreviousData ? `The previous data is in ${before}` : '' }
   }
 
   /**
@@ -299,7 +332,7 @@ export class VolumeRestore {
         : runVolumeScript(this.#createScriptJob(host, staging), 'swap', staging, signal)),
     )
     const content = {
-      volume: staging.target,
+      volume: staging.host?.path ?? staging.target,
       folder: '',
       expected: this.#expected,
       logins: this.#tools.logins,
@@ -311,8 +344,13 @@ export class VolumeRestore {
     const resumeRecovery = suspendRecovery(this.#stoppedServices, this.#tools.replicaJournal)
     let result: ScriptResult | undefined
     try {
-      const script = this.#plan.isInPlace ? 'swap' : 'fill'
-      result = await runShareScript(this.#createScriptJob(host, staging), script, staging, signal)
+      const script = staging.before === null ? 'fill' : 'swap'
+      result = await runFolderScript(
+        this.#createScriptJob(host, staging),
+        script,
+        { ...staging, keep: this.#plan.hostPath?.keep },
+        signal,
+      )
       // Exit status 1 means that the script rolled back its changes.
       if (result.status === 1) this.#phase = 'unchanged'
       return result
@@ -331,7 +369,7 @@ export class VolumeRestore {
       const containers = await listVolumeContainers(await host.engine(signal), staging.staging, signal)
       if (containers.some(({ running }) => running)) return false
       return (
-        (await runShareScript(this.#createScriptJob(host, staging), 'check', staging, signal)).status === 0
+        (await runFolderScript(this.#createScriptJob(host, staging), 'check', staging, signal)).status === 0
       )
     } catch {
       return false
@@ -346,7 +384,7 @@ export class VolumeRestore {
       if (this.#mayBeMixed)
         return {
           state: 'skipped',
-          detail: 'Temporary data was kept because the data on the share may be incomplete',
+          detail: 'Temporary data was kept because the data may be incomplete',
         }
       yield { detail: 'Removing temporary data' }
       const host = await this.#tools.nodeHost(node.id, signal)
@@ -374,10 +412,18 @@ export class VolumeRestore {
   #assertSucceeded(result: ScriptResult): void {
     if (result.status === 0) return
     const { backup, volume, share, isInPlace } = this.#plan
+    if (result.status === EXIT_KEPT_PATH_SET_ASIDE)
+      throw new AppError(
+        'operation.failed',
+        `${volume} was restored, but a path that the backup omits could not be put back.`,
+        {
+          hint: `Move it back from ${this.#previousDataName ?? ''}.`,
+        },
+      )
     const error = new AppError(
       'host.commandFailed',
       `The backup could not be written to ${volume}: ${describeFileFailure(result)}.`,
-      isInPlace && !this.#mayBeMixed
+      isInPlace && !this.#mayBeMixed && this.#plan.hostPath === undefined
         ? { hint: 'Restore into a new volume and move the services to it.' }
         : {},
     )
@@ -397,6 +443,7 @@ async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal):
       // - It is a backup's temporary container, which reads the volume without being started.
       if (
         container.running &&
+        (container.readOnly !== true || isScratch(container)) &&
         (container.task || isScratch(container) || (await hasStarted(engine, container.id, signal)))
       )
         names.push(isScratch(container) ? 'A running backup' : container.name)

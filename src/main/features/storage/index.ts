@@ -49,6 +49,7 @@ export {
   runHostScript,
   setAsideFolder,
   resolveHostTarget,
+  type PathToKeep,
   type HostTarget,
 } from './replaceData/replaceHostPath.ts'
 export { findOverlapping, hostMounts, listBoundVolumes, readDataMounts } from './hostMounts.ts'

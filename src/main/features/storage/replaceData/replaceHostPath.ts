@@ -28,6 +28,9 @@ export const hostTarget = z.object({
 })
 export type HostTarget = z.infer<typeof hostTarget>
 
+/** With `ifMissing`, the path stays only if the staged data does not have it. */
+export type PathToKeep = KeptPath & { readonly ifMissing?: boolean }
+
 export interface HostSwap {
   readonly host: HostTarget
   /** A name that ends in `-ID`, with an ID that is unique to this operation and path. */
@@ -35,7 +38,7 @@ export interface HostSwap {
   /** From `setAsideFolder`. Null if `fill` is used. */
   readonly before: string | null
   /** The paths inside the folder that the staged data omits. They stay in place. */
-  readonly keep?: readonly KeptPath[] | undefined
+  readonly keep?: readonly PathToKeep[] | undefined
 }
 
 /** The data was replaced, but a path in `keep` is still in the folder with the old content. */
@@ -76,7 +79,10 @@ const RESOLVE = [
   `echo "$kind $own \${real:-/}"; exit ${EXIT_RESOLVED}`,
 ].join('\n')
 
-/** Continues after the arguments that all scripts share. The rest are the owner, mode and path of each kept path. */
+/**
+ * The arguments after the first four are the owner, mode and path of each kept path.
+ * The owner `?` stands for `ifMissing`.
+ */
 const SWAP_START = [
   IN_WORK_FOLDER,
   FUNCTIONS,
@@ -84,7 +90,7 @@ const SWAP_START = [
   '[ -e "$staged" ] && [ ! -L "$staged" ] && [ ! -L "$path" ] || exit 1',
   'each_kept() { action=$1; shift; while [ $# -gt 2 ]; do "$action" "$1" "$2" "$3" || return 1; shift 3; done; }',
   // A kept folder is empty in the staged data. It is used if the node does not have that folder.
-  'set_attributes() { (enter "$staged/$3" && chown "$1" . && chmod "$2" .) 2>/dev/null || true; }',
+  'set_attributes() { ([ -n "$2" ] && enter "$staged/$3" && chown "$1" . && chmod "$2" .) 2>/dev/null || true; }',
   'each_kept set_attributes "$@"',
   'owner=$(stat -c %u:%g "$staged") && mode=$(stat -c %a "$staged") || exit 1',
 ].join('\n')
@@ -113,13 +119,17 @@ export const hostScripts = {
     SWAP_START,
     SWAP_WHOLE,
     // A kept path at the top level is not moved at all, because it may be a mount point.
-    'skip() { case $3 in */*) ;; *) ! exists "$path/$3" || skipped="$skipped/$3/" ;; esac; }',
+    'skip() {',
+    '  [ "$1" = "?" ] && exists "$staged/$3" && return 0',
+    '  case $3 in */*) ;; *) ! exists "$path/$3" || skipped="$skipped/$3/" ;; esac',
+    '}',
     'skipped=; each_kept skip "$@"',
     `(set -- "$path" "$stage" "$before"\n${shareScripts.swap}\n) || exit`,
     SET_ROOT_ATTRIBUTES,
     'move_back() (',
     '  old=$before/$3 new=$path/$3',
     '  enter "${old%/*}" 2>/dev/null && exists "$old" || exit 0',
+    '  [ "$1" = "?" ] && exists "$new" && exit 0',
     '  enter "${new%/*}" && { ! exists "$new" || mv "$new" "$stage/placeholder"; } && mv "$old" "$new" || exit 1',
     '  rm -rf "$stage/placeholder"',
     ')',
@@ -198,7 +208,11 @@ export function runHostScript(
     shareStagingFolder(staging),
     before === null ? '' : inContainer(before),
     inContainer(path),
-    ...kept.flatMap((each: KeptPath) => [each.owner ?? '', each.mode ?? '', each.path]),
+    ...kept.flatMap((each: PathToKeep) => [
+      each.ifMissing === true ? '?' : (each.owner ?? ''),
+      each.mode ?? '',
+      each.path,
+    ]),
   ] as const
   return runScript(job, command, [rootMount(false), ...mounts], signal)
 }

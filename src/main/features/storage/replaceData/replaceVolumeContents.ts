@@ -154,6 +154,6 @@ export async function runVolumeScript(
 export const notSwappableError = (volume: string): AppError =>
   new AppError(
     'input.invalid',
-    `${volume} is neither a plain local volume nor an NFS or CIFS share, so its data cannot be replaced in place.`,
+    `${volume} uses a device or a plugin, so its data cannot be replaced in place.`,
     { field: 'into', hint: 'Restore into a new volume.' },
   )

@@ -1,0 +1,187 @@
+// Backs up and restores bind mounts and volumes that bind a folder, on a real swarm.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { action as actionSchema, type ActionInput } from '../../../shared/actions/index.ts'
+import type { BackupOverview } from '../../../shared/model/backupOverview.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { dockerOn, formatOperation, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
+import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+
+const IMAGE = 'registry.lab:5000/web:1.0'
+const destination = 'disk'
+const onNode = (script: string): string => labScript('exec', 'node2', 'sh', '-ec', script).trim()
+/** Lists the owner, mode and checksum of everything at the path. */
+const fingerprint = (path: string): string =>
+  onNode(
+    `find ${path} -printf '%P %U:%G %m %l\\n' | sort; find ${path} -type f | sort | xargs -r cat | sha256sum`,
+  )
+const containerOf = (service: string): string => dockerOn(2, 'ps', '-q', '--filter', `name=${service}.`)
+
+describe.skipIf(!hasLab)('host folders, on the lab', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-host-folders-'))
+  let lab: LabApp
+  beforeAll(async () => {
+    lab = await labApp()
+    const place = { kind: 'folder', path: folder } as const
+    await lab.app.handlers.backups.saveDestination({ name: destination, place, isNew: true }, lab.context)
+  })
+  afterAll(async () => {
+    await lab.close()
+    rmSync(folder, { recursive: true })
+  })
+
+  /** The part of the name before `_` is the stack. */
+  async function createService(
+    name: string,
+    mounts: readonly string[],
+    flags: readonly string[] = [],
+    image = IMAGE,
+  ) {
+    const common = `--detach --name ${name} --label com.docker.stack.namespace=${name.split('_')[0]} --stop-grace-period 1s --constraint node.hostname==node2`
+    dockerOn(
+      1,
+      'service',
+      'create',
+      ...common.split(' '),
+      ...mounts.flatMap((each) => ['--mount', each]),
+      ...flags,
+      image,
+    )
+    onTestFinished(() => void tryOn(1, 'docker', 'service', 'rm', name))
+    await eventually(async () => {
+      expect(containerOf(name)).not.toBe('')
+      expect(
+        (await readData()).filter(({ services, node }) => services.includes(name) && node === 'node2'),
+      ).not.toEqual([])
+    }, 120_000)
+  }
+  async function expectSuccess(action: ActionInput) {
+    const operation = await lab.runToEnd(action, 240_000)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
+    return operation
+  }
+  const backUp = (stack: string, options: object = {}) =>
+    expectSuccess({ kind: 'backup.create', sources: [], stack, destination, ...options })
+  async function readData() {
+    let overview: BackupOverview | undefined
+    for await (overview of lab.app.handlers.backups.read({ connectionId: lab.connectionId }, lab.context))
+      continue
+    return overview?.data ?? []
+  }
+  async function newestOf(name: string) {
+    const copy = (await readData()).find((each) => each.name === name)?.copies[0]?.path
+    assert(copy !== undefined, `${name} has no backup`)
+    return { destination, copy, name }
+  }
+  const restoreOf = async (name: string): Promise<ActionInput> => ({
+    kind: 'backup.restore',
+    ...(await newestOf(name)),
+    into: { kind: 'inPlace' },
+  })
+
+  it(
+    'restores a folder with all its services stopped, and keeps what was left out',
+    { tags: ['data'], timeout: 600_000 },
+    async () => {
+      onNode(`mkdir -p /srv/shop/uploads /srv/shop/media /srv/outside; cd /srv/shop; echo safe >/srv/outside/file
+      head -c 300000 /dev/urandom >uploads/photo; head -c 5000000 /dev/urandom >media/film; mkdir docs; echo backup >docs/file
+      ln -s /srv/outside link; chown -R 33:33 .; chmod 750 .`)
+      await createService('shop_web', [
+        'type=bind,src=/srv/shop/,dst=/app',
+        'type=bind,src=/var/run/docker.sock,dst=/docker.sock',
+      ])
+      await createService('other_worker', ['type=bind,src=/srv/shop/uploads,dst=/uploads'])
+      const original = fingerprint('/srv/shop')
+      await backUp('shop', { exclude: ['/srv/shop/media'], meanwhile: 'pause' })
+      const rows = (await readData()).filter(({ stack }) => stack === 'shop')
+      expect(rows).toMatchObject([
+        { name: '/srv/shop', hostPath: '/srv/shop', node: 'node2', state: 'backedUp' },
+      ])
+      expect(rows[0]?.copies[0]?.bytes).toBeLessThan(400_000)
+      expect(
+        (await expectSuccess({ kind: 'backup.test', ...(await newestOf('/srv/shop')) })).detail,
+      ).toContain('2 files')
+
+      onNode('cd /srv/shop; echo later >uploads/photo; rm -r docs; ln -s /srv/outside docs; chmod 777 .')
+      const earlier = ['shop_web', 'other_worker'].map(containerOf)
+      const restored = await expectSuccess(await restoreOf('/srv/shop'))
+
+      expect(fingerprint('/srv/shop')).toBe(original)
+      expect(onNode('cat /srv/outside/file')).toBe('safe')
+      const setAside = /previous data is in (\S+)/.exec(restored.detail)?.[1]
+      expect(onNode(`cat ${setAside}/uploads/photo; ls -A /srv | grep -c restoring || true`)).toBe('later\n0')
+      expect(['shop_web', 'other_worker'].map(containerOf).filter((id) => earlier.includes(id))).toEqual([])
+      expect(dockerOn(2, 'exec', containerOf('other_worker'), 'wc', '-c', '/uploads/photo')).toMatch(
+        /^300000 /,
+      )
+
+      // The whole folder is lost, including the part that was left out.
+      onNode('rm -r /srv/shop')
+      await expectSuccess(await restoreOf('/srv/shop'))
+      expect(onNode('cd /srv/shop; stat -c "%n %u %a" . media; ls media; cat docs/file')).toBe(
+        '. 33 750\nmedia 33 755\nbackup',
+      )
+    },
+  )
+
+  it('restores a single file, and a volume that binds a mount point', { timeout: 600_000 }, async () => {
+    onNode(`mkdir -p /srv/disk /mnt/files /etc/site; mount --bind /srv/disk /mnt/files; echo backup >/mnt/files/file
+      echo backup >/etc/site/site.conf; chown 101:101 /etc/site/site.conf; chmod 640 /etc/site/site.conf`)
+    const config = 'type=bind,src=/etc/site/site.conf,dst=/site.conf,readonly'
+    await createService('site_web', [
+      config,
+      'src=site_files,dst=/files,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=/mnt/files',
+    ])
+    await createService('site_proxy', [config], ['--mode', 'global'])
+    const original = fingerprint('/etc/site/site.conf')
+
+    const oldRule = { ...lab.context, caller: { ...lab.context.caller, ruleId: 'earlier' } }
+    const action = actionSchema.parse({ kind: 'backup.create', sources: [], stack: 'site', destination })
+    const started = await lab.app.handlers.actions.run({ connectionId: lab.connectionId, action }, oldRule)
+    expect((await lab.until(started, ({ state }) => state !== 'running')).detail).toMatch(
+      /^Backed up site_files .*1 host folder is not included/,
+    )
+    await backUp('site')
+    onNode('echo later >/etc/site/site.conf; chmod 600 /etc/site/site.conf; echo later >/mnt/files/file')
+
+    await expectSuccess(await restoreOf('/etc/site/site.conf'))
+    await expectSuccess(await restoreOf('site_files'))
+    expect(fingerprint('/etc/site/site.conf')).toBe(original)
+    expect(dockerOn(2, 'exec', containerOf('site_web'), 'cat', '/site.conf', '/files/file')).toBe(
+      'backup\nbackup',
+    )
+    expect(onNode('cat /etc/site/.swarmdeck-before-*/site.conf /mnt/files/.swarmdeck-before-*/file')).toBe(
+      'later\nlater',
+    )
+  })
+
+  it('restores the dump of a database into its bind mount', { timeout: 900_000 }, async () => {
+    labScript('databases')
+    onNode('mkdir -p /srv/crm/db')
+    await createService(
+      'crm_db',
+      ['type=bind,src=/srv/crm/db,dst=/var/lib/postgresql/data'],
+      ['--env', 'POSTGRES_PASSWORD=secret'],
+      'registry.lab:5000/postgres:15',
+    )
+    const query = (sql: string): string =>
+      dockerOn(2, 'exec', containerOf('crm_db'), 'psql', '-h', '127.0.0.1', '-U', 'postgres', '-Atc', sql)
+    await eventually(() => void query('CREATE TABLE notes AS SELECT generate_series(1, 100) AS id'), 120_000)
+    expect((await backUp('crm')).detail).toMatch(/^Backed up crm_db \(/)
+    query('DELETE FROM notes')
+    await expectSuccess(await restoreOf('crm_db'))
+    await eventually(() => expect(query('SELECT count(*) FROM notes')).toBe('100'), 60_000)
+    expect(onNode('cat /srv/crm/.swarmdeck-before-*/PG_VERSION')).toBe('15')
+  })
+
+  it('does not restore into a path that now leads to a system folder', { timeout: 300_000 }, async () => {
+    onNode('mkdir -p /srv/blog; echo backup >/srv/blog/file')
+    await createService('blog_web', ['type=bind,src=/srv/blog,dst=/data'])
+    await backUp('blog')
+    const restore = await restoreOf('/srv/blog')
+    onNode('mv /srv/blog /srv/blog-moved; ln -s /var/log /srv/blog')
+    await expect(lab.runToEnd(restore)).rejects.toThrow('/srv/blog belongs to the system')
+  })
+})
