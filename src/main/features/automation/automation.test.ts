@@ -381,3 +381,16 @@ it('an image rule saves the current image of its service, and keeps it after an 
   rules.change(id, { actions: [restart, update] }, caller)
   expect(rules.get(id).rule.actions).toEqual([restart, { ...update, lastImage: 'web:0.9' }])
 })
+
+it('a new backup rule includes host folders, but an edit does not add them to a rule from an earlier release', () => {
+  const { rules } = startProcess()
+  const backup = action.parse({ kind: 'backup.create', sources: [], destination: 'disk' })
+  const created = rules.add({ ...nightly, actions: [backup] }, caller)
+  const earlier = rules.add({ ...nightly, actions: [backup], keepId: 'earlier' }, caller)
+  expect(created.actions).toEqual([{ ...backup, hostFolders: true }])
+  for (const { id } of [created, earlier]) rules.change(id, { actions: [restart, backup] }, caller)
+  expect([created, earlier].map(({ id }) => rules.get(id).rule.actions[1])).toEqual([
+    { ...backup, hostFolders: true },
+    backup,
+  ])
+})

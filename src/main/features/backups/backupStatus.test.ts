@@ -156,3 +156,11 @@ test('warns about a nearly empty volume whose service left its data on another n
   const statuses = getBackupStatuses(prod, [], { data: [data, replica], nodes: [] }, [small, left], [])
   expect(statuses.map(({ state }) => state)).toEqual(['backedUp', 'backedUp'])
 })
+
+test('a rule covers a bind mount only if it includes host folders and does not leave the path out', () => {
+  const folder = { name: '/srv/media', hostPath: '/srv/media' }
+  const statusWith = (rule: Partial<BackupRule>) => statusesOf([], [{ ...nightly, ...rule }], folder)[0]
+  expect(statusWith({})?.[1]).toContain('exists only on')
+  expect(statusWith({ hostFolders: true })?.[1]).toContain('on its next run')
+  expect(statusWith({ hostFolders: true, exclude: ['/srv/'] })?.[0]).toBe('excluded')
+})

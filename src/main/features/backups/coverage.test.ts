@@ -81,3 +81,21 @@ test('picks the newest usable backup that belongs to this swarm', () => {
     { dataId: 'volume:uploads@node4', kind: 'volume', name: 'uploads', createdAt: '2026-12-22T03:00:00Z' },
   ])
 })
+
+test('a host folder is covered by its own backup or that of a folder above it, unless a rule leaves it out', () => {
+  const withFolder = (name: string, Source: string) =>
+    serviceOf(
+      name,
+      requirementsOf({ ContainerSpec: { Mounts: [{ Type: 'bind', Source, Target: '/data' }] } }),
+    )
+  const services = byId([
+    withFolder('web', '/srv/shop/uploads'),
+    withFolder('wiki', '/srv/shopping'),
+    withFolder('player', '/srv/media/films'),
+  ])
+  const backups = [backup('volume', '/srv/shop', '2026-12-23T03:00:00Z')]
+  expect([...computeCoverage({ services, nodes: new Map() }, new Map(), backups, ['/srv/media'])]).toEqual([
+    ['id-web', '2026-12-23T03:00:00Z'],
+    ['id-wiki', null],
+  ])
+})

@@ -113,9 +113,9 @@ describe.skipIf(!hasLab)('host folders, on the lab', () => {
       const setAside = /previous data is in (\S+)/.exec(restored.detail)?.[1]
       expect(onNode(`cat ${setAside}/uploads/photo; ls -A /srv | grep -c restoring || true`)).toBe('later\n0')
       expect(['shop_web', 'other_worker'].map(containerOf).filter((id) => earlier.includes(id))).toEqual([])
-      expect(dockerOn(2, 'exec', containerOf('other_worker'), 'wc', '-c', '/uploads/photo')).toMatch(
-        /^300000 /,
-      )
+      expect(
+        dockerOn(2, 'exec', containerOf('other_worker'), 'busybox', 'wc', '-c', '/uploads/photo'),
+      ).toMatch(/^300000 /)
 
       // The whole folder is lost, including the part that was left out.
       onNode('rm -r /srv/shop')
