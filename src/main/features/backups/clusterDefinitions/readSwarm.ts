@@ -6,6 +6,7 @@ import type {
   SavedObject,
   SavedVolume,
 } from '../../../../shared/model/clusterDefinition.ts'
+import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { getPath, listOf, textOf, withPath, type Json } from '../../../../shared/util/json.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { labelMap, parseList, parseRecord, stackOf, text } from '../../../core/docker/fieldSchemas.ts'
@@ -147,7 +148,7 @@ async function readVolumeDefinitions(
   for (const { name, on, services, anonymous, kind } of volumes) {
     const isMounted = services.some((each) => stack === null || each.stack === stack)
     const isStandalone = !anonymous && (kind !== 'local' || on.some(({ users }) => users.length > 0))
-    if (!isMounted && !(stack === null && isStandalone)) continue
+    if (isHostPath(name) || (!isMounted && !(stack === null && isStandalone))) continue
     for (const { nodeId, driver, options, labels } of on) {
       // Mounting a network share can require a password. The volume inventory omits passwords, so inspect
       // the volume on its node.
