@@ -20,7 +20,7 @@ const NODE_TIMEOUT_MS = 90_000
  * Appends the key to authorized_keys only if it is missing. A second entry would bypass any restrictions on
  * the existing one, such as `command=`.
  */
-const APPEND_KEY_SCRIPT = String.raw`
+export const APPEND_KEY_SCRIPT = String.raw`
 set -e
 read -r type key
 cd

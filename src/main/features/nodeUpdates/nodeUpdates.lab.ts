@@ -92,57 +92,61 @@ wait; docker service update -d --constraint-rm node.hostname==node2 db`,
     removeFolder(folder)
   }, 120_000)
 
-  test('upgrades and reboots every manager while a service responds and the quorum holds', async () => {
-    const checks = await instance.app.handlers.nodeUpdates.check({ connectionId }, instance.context)
-    expect(checks).toMatchObject(NODES.map(() => ({ error: null, pending: { dockerMajor: 99 } })))
-    const { consequences } = await instance.preview(connectionId, { kind: 'node.update' })
-    expect(consequences.map(({ text }) => text)).toEqual(
-      expect.arrayContaining([
-        'Services that will be down during the node update: db.',
-        'Docker 99 will not be installed.',
-      ]),
-    )
-    const major = await instance.preview(connectionId, { kind: 'node.update', dockerMajor: true })
-    expect(JSON.stringify(major)).toContain(
-      'mounted by web. Check that each service supports the new version.',
-    )
-    const bootIds = await onAll(`cat ${BOOT_ID_PATH}`)
-    const finished = new AbortController()
-    const outages: string[] = []
-    const monitor = async () => {
-      while (!finished.signal.aborted) {
-        await Promise.any(
-          NODES.map(async (node) =>
-            (
-              await fetch(`http://${lab.address(node)}:8080/`, { signal: AbortSignal.timeout(10_000) })
-            ).text(),
-          ),
-        ).catch(() => outages.push('web'))
-        // A manager listens on the Raft port only while it is running and unlocked.
-        const listeners = await Promise.all(NODES.map((node) => isListening(lab.address(node), 2377)))
-        if (listeners.filter(Boolean).length < 2) outages.push('quorum')
-        await pause(500, finished.signal)
+  test(
+    'upgrades and reboots every manager while a service responds and the quorum holds',
+    { tags: ['data'] },
+    async () => {
+      const checks = await instance.app.handlers.nodeUpdates.check({ connectionId }, instance.context)
+      expect(checks).toMatchObject(NODES.map(() => ({ error: null, pending: { dockerMajor: 99 } })))
+      const { consequences } = await instance.preview(connectionId, { kind: 'node.update' })
+      expect(consequences.map(({ text }) => text)).toEqual(
+        expect.arrayContaining([
+          'Services that will be down during the node update: db.',
+          'Docker 99 will not be installed.',
+        ]),
+      )
+      const major = await instance.preview(connectionId, { kind: 'node.update', dockerMajor: true })
+      expect(JSON.stringify(major)).toContain(
+        'mounted by web. Check that each service supports the new version.',
+      )
+      const bootIds = await onAll(`cat ${BOOT_ID_PATH}`)
+      const finished = new AbortController()
+      const outages: string[] = []
+      const monitor = async () => {
+        while (!finished.signal.aborted) {
+          await Promise.any(
+            NODES.map(async (node) =>
+              (
+                await fetch(`http://${lab.address(node)}:8080/`, { signal: AbortSignal.timeout(10_000) })
+              ).text(),
+            ),
+          ).catch(() => outages.push('web'))
+          // A manager listens on the Raft port only while it is running and unlocked.
+          const listeners = await Promise.all(NODES.map((node) => isListening(lab.address(node), 2377)))
+          if (listeners.filter(Boolean).length < 2) outages.push('quorum')
+          await pause(500, finished.signal)
+        }
       }
-    }
 
-    const [operation] = await Promise.all([
-      instance.runToEnd(connectionId, { kind: 'node.update' }, TIMEOUT_MS).finally(() => finished.abort()),
-      monitor(),
-    ])
+      const [operation] = await Promise.all([
+        instance.runToEnd(connectionId, { kind: 'node.update' }, TIMEOUT_MS).finally(() => finished.abort()),
+        monitor(),
+      ])
 
-    expect(operation.state, formatOperation(operation)).toBe('converged')
-    expect(outages).toEqual([])
-    expect(await onAll(countRejectedConnections)).toEqual(['0', '0', '0'])
-    expect(await readVersions('sample')).toEqual(['2', '2', '2'])
-    expect(await readVersions('moby-engine')).toEqual(['20.10', '20.10', '20.10'])
-    expect(new Set([...bootIds, ...(await onAll(`cat ${BOOT_ID_PATH}`))]).size).toBe(6)
-    expect(await readAvailability()).toBe('active active active')
-    expect(await readDataNodes()).toBe('node2')
-    expect(
-      await sh('node1', `docker service inspect -f '{{.Spec.TaskTemplate.Placement.Constraints}}' db`),
-    ).toBe('[]')
-    expect(JSON.stringify([operation, instance.logged])).not.toContain('SWMKEY')
-  })
+      expect(operation.state, formatOperation(operation)).toBe('converged')
+      expect(outages).toEqual([])
+      expect(await onAll(countRejectedConnections)).toEqual(['0', '0', '0'])
+      expect(await readVersions('sample')).toEqual(['2', '2', '2'])
+      expect(await readVersions('moby-engine')).toEqual(['20.10', '20.10', '20.10'])
+      expect(new Set([...bootIds, ...(await onAll(`cat ${BOOT_ID_PATH}`))]).size).toBe(6)
+      expect(await readAvailability()).toBe('active active active')
+      expect(await readDataNodes()).toBe('node2')
+      expect(
+        await sh('node1', `docker service inspect -f '{{.Spec.TaskTemplate.Placement.Constraints}}' db`),
+      ).toBe('[]')
+      expect(JSON.stringify([operation, instance.logged])).not.toContain('SWMKEY')
+    },
+  )
 
   test('stops at a failed upgrade, and continues after the repair', async () => {
     await onAll(publish('sample', '3', 'test -e /repaired || { systemctl restart docker; exit 1; }'))

@@ -2,7 +2,7 @@ import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { BrokenRoute, NetworkState } from '../../../shared/model/networkTest.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { rawNode } from '../../../testing/engine/swarmObjects.ts'
+import { rawNode, rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 import {
   fakeNodeHost,
@@ -142,6 +142,26 @@ test.each([
   const { run, read } = await setUp({})
   expect(await run(phase)).toMatchObject({ state: 'stopped' })
   expect(await read()).toEqual({ availability: 'active', ...expected })
+})
+
+test.each([
+  { Type: 'volume', Source: 'uploads', Target: '/data' },
+  { Type: 'bind', Source: '/srv/uploads', Target: '/data' },
+])('a service with data in a $Type mount is pinned before its node is drained', async (mount) => {
+  const { swarm, worker, run } = await setUp({})
+  const service = rawService('files', 1)
+  service.Spec.TaskTemplate['ContainerSpec'] = { Image: 'web:1', Mounts: [mount] }
+  const task = rawTask('files', 1, 'node2')
+  swarm.services.set(service.ID, service)
+  swarm.tasks = [task]
+  let placementAtDrain: unknown
+  swarm.onChange = () => {
+    const isDrained = worker.Spec.Availability === 'drain'
+    if (isDrained) placementAtDrain ??= service.Spec.TaskTemplate['Placement'] ?? 'none'
+    swarm.tasks = isDrained ? [] : [task]
+  }
+  expect(await run()).toMatchObject({ state: 'converged' })
+  expect(placementAtDrain).toEqual({ Constraints: [`node.id==${worker.ID}`] })
 })
 
 test('a drained node stays drained', async () => {

@@ -4,6 +4,9 @@ import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ObjectData } from '../../../shared/actions/secrets.ts'
 import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 
+export const VALUE_NOT_SAVED =
+  'Swarmdeck did not save the value that you entered earlier. Enter the value again.'
+
 /**
  * SwarmKit rejects a value that is exactly at its size limit, so each maximum is one byte less. In older
  * Docker versions, configs have the same limit as secrets.
@@ -51,9 +54,7 @@ function bytesOf(data: ObjectData): Buffer {
     case 'version':
       throw invalidDataError('You can select an existing version only when you rotate a secret or config.')
     case 'hidden':
-      throw invalidDataError(
-        'Swarmdeck did not save the value that you entered earlier. Enter the value again.',
-      )
+      throw invalidDataError(VALUE_NOT_SAVED)
     default:
       return assertNever(data)
   }

@@ -5,6 +5,7 @@ import { z } from 'zod'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { startWebHost, type WebHost } from '../webServer.ts'
+import { VALUE_NOT_SAVED } from '../../features/secrets/secretOrConfigValue.ts'
 
 const token = 'a-test-token-0123456789'
 let app: App
@@ -122,7 +123,7 @@ describe('bad input', () => {
       const response = await send(method, path, body)
       expect(response).toMatchObject({ status, success: false, code, error: expect.stringMatching(/\w \w/) })
       expect(response.field).toBe(field)
-      expect(response.error).not.toContain('redacted from the recorded action')
+      expect(response.error).not.toContain(VALUE_NOT_SAVED)
     },
   )
 })

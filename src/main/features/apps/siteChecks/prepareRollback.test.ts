@@ -1,10 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { action } from '../../../../shared/actions/index.ts'
+import type { Service } from '../../../../shared/model/service.ts'
 import { runAction } from '../../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
 import { imageOf, rawSpec, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
 import { prepareRollback } from './prepareRollback.ts'
 
 const { signal } = new AbortController()
@@ -20,7 +22,7 @@ const specOf = (build: string, volume?: string): RawSpec => ({
   },
 })
 
-async function prepare(original: RawSpec) {
+async function prepare(original: RawSpec, fields: Partial<Service> = {}) {
   const service = {
     ID: 'web',
     Version: { Index: 1 },
@@ -59,7 +61,7 @@ async function prepare(original: RawSpec) {
     logins: async () => null,
     findVolumes: async () => new Map(),
   })
-  const rollBack = await prepareRollback([sampleService({ id: 'web' })], cluster, tools, signal)
+  const rollBack = await prepareRollback([sampleService({ id: 'web', ...fields })], cluster, tools, signal)
   return { service, deploy, engine, rollBack }
 }
 
@@ -104,6 +106,18 @@ test.each([
   for (const spec of specs) deploy(spec)
   await expect(rollBack(signal)).rejects.toMatchObject({ code })
   expect(service.Spec).toBe(specs.at(-1))
+})
+
+test('does not roll back a database, which may have upgraded its files', async () => {
+  const { database } = normalizeService({
+    ID: 'web',
+    Version: { Index: 1 },
+    Spec: { ...specOf('a'), TaskTemplate: { ContainerSpec: { Image: 'postgres:17' } } },
+  })
+  const { service, deploy, rollBack } = await prepare(specOf('a'), { database })
+  deploy(specOf('b'))
+  await expect(rollBack(signal)).rejects.toThrow('None of the changed services can be rolled back safely.')
+  expect(service.Spec).toEqual(specOf('b'))
 })
 
 test('rolls back a service that was pinned for the duration of the deploy', async () => {
