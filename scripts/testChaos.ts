@@ -83,8 +83,11 @@ async function runSteps(): Promise<void> {
   for (const step of chosenSteps(options.steps ?? Infinity)) {
     if (shouldStop() || Date.now() - startedAt > minutes * 60_000) return
     lastStep = Number(step.id)
-    const action = step.action.prerequisite?.(runner.context(step.id))
-    if (action) await runStep(runner, { id: `${step.id}a`, kind: step.kind, action, failure: null })
+    const prerequisites = step.action.prerequisites?.(runner.context(step.id)) ?? []
+    for (const [index, action] of prerequisites.entries()) {
+      const id = `${step.id}${'abc'.charAt(index)}`
+      if (!shouldStop()) await runStep(runner, { id, kind: step.kind, action, failure: null })
+    }
     if (!shouldStop()) await runStep(runner, step)
   }
 }

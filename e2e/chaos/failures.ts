@@ -26,7 +26,7 @@ export function killNode(random: Random, { label, find } = pickNode(random)): Fa
     async start(context) {
       const node = find(context)
       await context.lab.control('kill', node)
-      return { killedNode: node, end: () => context.lab.powerOn(node) }
+      return { killedNode: node, blocksSwarmdeck: node === MANAGER, end: () => context.lab.powerOn(node) }
     },
   }
 }
@@ -39,7 +39,10 @@ export function cutSsh(random: Random, { label, find } = pickNode(random)): Fail
     async start(context) {
       const node = find(context)
       await context.lab.shell(node, `iptables -w -I ${rule}`)
-      return { end: async () => void (await context.lab.shell(node, `iptables -w -D ${rule}`)) }
+      return {
+        blocksSwarmdeck: node === MANAGER,
+        end: async () => void (await context.lab.shell(node, `iptables -w -D ${rule}`)),
+      }
     },
   }
 }
@@ -48,7 +51,7 @@ export const killSwarmdeck = (): Failure => ({
   description: 'kill Swarmdeck',
   async start({ swarmdeck }) {
     await swarmdeck.kill()
-    return { end: () => swarmdeck.start() }
+    return { blocksSwarmdeck: true, end: () => swarmdeck.start() }
   },
 })
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Backup } from './backupLedger.ts'
 import {
+  checkHostFolders,
   checkNewBackups,
   checkOutcome,
   checkPruning,
@@ -9,7 +10,7 @@ import {
   movedBySwarm,
   type Violation,
 } from './invariants.ts'
-import type { Task } from './lab.ts'
+import type { DataCopy, Task } from './lab.ts'
 import type { BackupRequest } from './step.ts'
 import type { Outcome } from './swarmdeck.ts'
 
@@ -90,6 +91,29 @@ describe('acknowledged writes', () => {
     expect(movedBySwarm(moved, undefined)).toBe(false)
     expect(movedBySwarm({ ...moved, workload: 'pinned' }, 'node2')).toBe(false)
     expect(movedBySwarm(history('d'), 'node2')).toBe(false)
+  })
+})
+
+describe('host folders', () => {
+  const current: DataCopy = { node: 'node2', folder: oldTask.volume, fileId: '1', writes: writes('abcd') }
+  const outdated: DataCopy = { ...current, node: 'node3', fileId: '2', writes: writes('a') }
+  const setAside = (copy: DataCopy): DataCopy => ({ ...copy, folder: '.swarmdeck-before-1' })
+  const restored = { ...current, fileId: '3', writes: writes('ad') }
+  const moved = { ...current, node: 'node3', fileId: '3' }
+
+  test.each([
+    [
+      'a restore sets the data aside',
+      [restored, setAside({ ...current, writes: writes('abc') }), outdated],
+      0,
+    ],
+    ['a restore deletes the data', [restored, outdated], 1],
+    ['a move sets the outdated copy aside', [current, moved, setAside(outdated)], 0],
+    ['a move overwrites the outdated copy', [current, moved], 1],
+    ['a move deletes its source', [moved, setAside(outdated)], 1],
+    ['the outdated copy is emptied', [current, { ...outdated, writes: writes('') }], 1],
+  ])('%s', (_, after, count) => {
+    expect(checkHostFolders(history('abcd'), [current, outdated], after)).toHaveLength(count)
   })
 })
 

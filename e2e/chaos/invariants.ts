@@ -1,17 +1,19 @@
 // The invariants that must hold after every step. These functions are pure: runStep.ts collects the observations.
 import type { Backup } from './backupLedger.ts'
-import type { Task } from './lab.ts'
+import type { DataCopy, Task } from './lab.ts'
 import type { BackupRequest } from './step.ts'
 import type { Outcome } from './swarmdeck.ts'
-import { serviceName, type WorkloadName } from './workloads.ts'
+import { serviceName, unpinnedWorkloads, type WorkloadName } from './workloads.ts'
 import type { Write } from './writer.ts'
 
 export interface Violation {
   readonly invariant:
     | 'writes-survive'
+    | 'old-data-survives'
     | 'backup-restores'
     | 'backups-survive'
     | 'services-run'
+    | 'stops-are-short'
     | 'success-is-true'
     | 'actions-complete'
     | 'rules-do-no-harm'
@@ -30,8 +32,8 @@ export interface History {
   /** The writes that the workload has stored at the end of the step. */
   readonly after: ReadonlySet<string>
   /**
-   * The writes found in any volume of the workload, on any node. They are collected only if Swarm moved the
-   * service. Otherwise this is null.
+   * The writes found in any volume or host folder of the workload, on any node. They are collected only if
+   * Swarm moved the service. Otherwise this is null.
    */
   readonly anywhere: ReadonlySet<string> | null
 }
@@ -45,7 +47,7 @@ const summarize = (ids: readonly string[]): string =>
 const formatLocation = ({ node, volume }: Task): string => `${volume} on ${node}`
 
 /**
- * Returns whether Swarm rescheduled the `floating` workload because its node was killed. Local volumes do not
+ * Returns whether Swarm rescheduled an unpinned workload because its node was killed. Local volumes do not
  * follow a task, so the workload sees an empty or outdated volume on the new node. This is not data loss, as
  * long as each write still exists on some node.
  */
@@ -54,7 +56,8 @@ export function movedBySwarm(
   killedNode: string | undefined,
 ): boolean {
   const tasks = [taskAfter, ...during.map(({ task }) => task)]
-  if (workload !== 'floating' || tasks.every(({ node }) => node === taskBefore.node)) return false
+  if (!unpinnedWorkloads.includes(workload) || tasks.every(({ node }) => node === taskBefore.node))
+    return false
   return killedNode === taskBefore.node
 }
 
@@ -100,6 +103,47 @@ function compareWithBackup(
   const leftOver = missingFrom(restored, before).filter((id) => after.has(id))
   return leftOver.length === 0 ? null : `still has ${summarize(leftOver)} of the replaced data`
 }
+
+/**
+ * Checks that no content of a host folder was deleted on any node. A restore or move may only set it aside.
+ * @param before the workload's host folders, including the set-aside ones, when the step started
+ */
+export function checkHostFolders(
+  { taskBefore, taskAfter, before: writes, during }: History,
+  before: readonly DataCopy[],
+  after: readonly DataCopy[],
+): Violation[] {
+  const tasks = [taskBefore, taskAfter, ...during.map(({ task }) => task)]
+  const lostWrites = [...new Set(tasks.map(({ node }) => node))].flatMap((node) => {
+    const stored = new Set(after.flatMap((copy) => (copy.node === node ? [...copy.writes] : [])))
+    const lost = missingFrom(stored, [
+      ...(node === taskBefore.node ? writes : []),
+      ...during.filter(({ task }) => task.node === node).map(({ id }) => id),
+    ])
+    return lost.length === 0 ? [] : [`no folder on ${node} has ${summarize(lost)}`]
+  })
+  const unused = before.filter(({ node, folder }) => node !== taskBefore.node || folder !== taskBefore.volume)
+  return [...lostWrites, ...findDeletedCopies(unused, after)].map((detail) => ({
+    invariant: 'old-data-survives',
+    detail,
+  }))
+}
+
+/**
+ * Describes the outdated copies that no longer exist on their node under any name. The current data includes
+ * the writes of an outdated copy, so the two are told apart by their log file's identity.
+ */
+export const findDeletedCopies = (before: readonly DataCopy[], after: readonly DataCopy[]): string[] =>
+  before
+    .filter(
+      ({ node, fileId, writes }) =>
+        writes.size > 0 &&
+        !after.some(
+          (copy) =>
+            copy.node === node && copy.fileId === fileId && missingFrom(copy.writes, writes).length === 0,
+        ),
+    )
+    .map(({ node, folder }) => `the old content of ${folder} on ${node} is gone`)
 
 /**
  * Checks that each new backup contains all writes that were made before the action started. If a backup action

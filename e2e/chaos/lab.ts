@@ -1,11 +1,18 @@
 // Controls the swarm that the chaos test runs on. State is read directly from the nodes, so that the test does
 // not rely on anything that Swarmdeck reports.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RunningLab } from '../../scripts/labControl.ts'
 import { run } from '../../scripts/processes.ts'
-import { READ_FILES, serviceName, type WorkloadName, workloads } from './workloads.ts'
+import {
+  HOST_FOLDER,
+  READ_FILES,
+  serviceName,
+  type WorkloadName,
+  workloadNames,
+  workloads,
+} from './workloads.ts'
 
 export const NODES = ['node1', 'node2', 'node3'] as const
 export const MANAGER = 'node1'
@@ -17,7 +24,17 @@ export const RECOVERY_TIMEOUT_MS = 180_000
 
 export interface Location {
   readonly node: string
+  /** A volume name or a host path. */
   readonly volume: string
+}
+
+/** The contents of a volume or host folder. */
+export interface DataCopy {
+  readonly node: string
+  readonly folder: string
+  /** The inode number and creation time of the log file. A rename preserves them, but a copy does not. */
+  readonly fileId: string
+  readonly writes: ReadonlySet<string>
 }
 
 /** A running or paused container of a workload. */
@@ -132,11 +149,51 @@ export class Lab {
     }
   }
 
-  /** Reads the writes from every volume of a file-based workload. Includes all nodes and unused volumes. */
-  async readAllVolumes(workload: WorkloadName): Promise<Set<string>> {
-    const folders = `/var/lib/docker/volumes/${serviceName(workload)}*/_data`
-    const script = `for folder in ${folders}; do [ ! -d "$folder" ] || (cd "$folder"; ${READ_FILES}); done`
-    const contents = await Promise.all(NODES.map((node) => this.shell(node, script)))
-    return new Set(contents.flatMap(lines))
+  /** Returns the IDs of the writes in a folder on a node, without going through a container. */
+  async readFolder(node: string, folder: string): Promise<Set<string>> {
+    return new Set(lines(await this.shell(node, `cd '${folder}' || exit; ${READ_FILES}`)))
+  }
+
+  /**
+   * Reads every volume or host folder of a file-based workload on all nodes, including unused ones and content
+   * that Swarmdeck has set aside.
+   */
+  async readCopies(workload: WorkloadName): Promise<DataCopy[]> {
+    const setAside = `${posix.dirname(HOST_FOLDER)}/.swarmdeck-before-*`
+    const folders =
+      workload === 'bind'
+        ? `${HOST_FOLDER} ${setAside}`
+        : `/var/lib/docker/volumes/${serviceName(workload)}*/_data`
+    const script = `for folder in ${folders}; do (cd "$folder" 2>/dev/null || exit 0; echo "#$folder"; stat -c %i,%w log 2>/dev/null || echo none; ${READ_FILES}); done`
+    const copies = await Promise.all(
+      NODES.map(async (node) =>
+        (await this.shell(node, script))
+          .split('#')
+          .slice(1)
+          .map((section) => {
+            const [folder = '', fileId = '', ...writes] = lines(section)
+            return { node, folder, fileId, writes: new Set(writes) }
+          }),
+      ),
+    )
+    return copies.flat()
+  }
+
+  /** The workloads that are scaled to zero. Only Swarmdeck does that. */
+  async findStopped(): Promise<WorkloadName[]> {
+    const format = '--format={{.Spec.Name}}={{.Spec.Mode.Replicated.Replicas}}'
+    const found = lines(
+      await this.docker(MANAGER, 'service', 'inspect', format, ...workloadNames.map(serviceName)),
+    )
+    return workloadNames.filter((workload) => found.includes(`${serviceName(workload)}=0`))
+  }
+
+  inspectService(service: string, format: string): Promise<string> {
+    return this.docker(MANAGER, 'service', 'inspect', `--format=${format}`, service)
+  }
+
+  async readConstraints(service: string): Promise<string[]> {
+    const format = '{{with .Spec.TaskTemplate.Placement}}{{range .Constraints}}{{println .}}{{end}}{{end}}'
+    return lines(await this.inspectService(service, format))
   }
 }

@@ -5,9 +5,12 @@ import { deploy } from './actions/deploy.ts'
 import { drain } from './actions/drain.ts'
 import { git } from './actions/git.ts'
 import { image } from './actions/image.ts'
+import { lostNode } from './actions/lostNode.ts'
 import { migrate } from './actions/migrate.ts'
-import { move } from './actions/move.ts'
+import { brokenMove, move } from './actions/move.ts'
+import { moveBack } from './actions/moveBack.ts'
 import { rename } from './actions/rename.ts'
+import { restart } from './actions/restart.ts'
 import { restore } from './actions/restore.ts'
 import { retention } from './actions/retention.ts'
 import { rule } from './actions/rule.ts'
@@ -20,17 +23,21 @@ import type { Action, ScheduledFailure, Step } from './step.ts'
  * occurs, relative to the other actions.
  */
 const actionKinds: ReadonlyArray<{ kind: string; weight: number; create: (random: Random) => Action }> = [
-  { kind: 'backup', weight: 3, create: backup },
+  { kind: 'backup', weight: 2, create: backup },
   { kind: 'restore', weight: 3, create: restore },
-  { kind: 'migrate', weight: 2, create: migrate },
-  { kind: 'move', weight: 3, create: move },
+  { kind: 'lostNode', weight: 3, create: lostNode },
+  { kind: 'migrate', weight: 1, create: migrate },
+  { kind: 'move', weight: 2, create: move },
+  { kind: 'moveBack', weight: 3, create: moveBack },
+  { kind: 'brokenMove', weight: 2, create: brokenMove },
+  { kind: 'restart', weight: 2, create: restart },
   { kind: 'deploy', weight: 2, create: deploy },
   { kind: 'drain', weight: 1, create: drain },
   { kind: 'rename', weight: 1, create: rename },
   { kind: 'retention', weight: 1, create: retention },
-  { kind: 'rule', weight: 2, create: rule },
-  { kind: 'image', weight: 3, create: image },
-  { kind: 'git', weight: 2, create: git },
+  { kind: 'rule', weight: 1, create: rule },
+  { kind: 'image', weight: 2, create: image },
+  { kind: 'git', weight: 1, create: git },
 ]
 export const actionKindNames = actionKinds.map(({ kind }) => kind)
 
@@ -51,9 +58,10 @@ export function* planSteps(seed: number): Generator<Step, never> {
     const { kind, create } = actions.next().value
     const action = create(random)
     const failure =
-      action.withoutFailure !== true && random.chance(FAILURE_PERCENT)
+      action.requiredFailure ??
+      (action.withoutFailure !== true && random.chance(FAILURE_PERCENT)
         ? { ...pickTiming(random), ...(action.failure ?? failures.next().value(random)) }
-        : null
+        : null)
     yield { id: String(number), kind, action, failure }
   }
 }
@@ -70,6 +78,12 @@ const pickTiming = (random: Random): Pick<ScheduledFailure, 'delayMs' | 'duratio
 
 export function describeStep({ id, action, failure }: Step): string {
   if (failure === null) return `${id}. ${action.description}`
-  const start = failure.delayMs === null ? 'beforehand' : `after ${failure.delayMs / 1000} s`
+  const { delayMs } = failure
+  const start =
+    delayMs === null
+      ? 'beforehand'
+      : delayMs === 'untilStopped'
+        ? 'once it has stopped'
+        : `after ${delayMs / 1000} s`
   return `${id}. ${action.description}; ${start}, ${failure.description} for ${failure.durationMs / 1000} s`
 }

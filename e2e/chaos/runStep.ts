@@ -1,7 +1,8 @@
 // Runs one test step while clients keep writing data. Then reads the nodes' state and checks the invariants.
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { BackupLedger } from './backupLedger.ts'
+import { runActionWithFailure } from './injectFailure.ts'
 import {
+  checkHostFolders,
   checkNewBackups,
   checkOutcome,
   checkPruning,
@@ -12,7 +13,7 @@ import {
 } from './invariants.ts'
 import { type Lab, RECOVERY_TIMEOUT_MS } from './lab.ts'
 import { observe, prepareWorkloads, restartWorkload, type Snapshot } from './scenario.ts'
-import type { ActionResult, Context, Step } from './step.ts'
+import type { Context, Step } from './step.ts'
 import type { Outcome, Swarmdeck } from './swarmdeck.ts'
 import { forWorkloads, mapWorkloads, type WorkloadName, workloadNames } from './workloads.ts'
 import { Writer } from './writer.ts'
@@ -60,7 +61,9 @@ export class StepRunner {
     const writers = mapWorkloads((workload) => new Writer(lab, workload, step.id))
     const violations = await this.#waitForServices(writers)
     const earlyWrites = mapWorkloads((workload) => writers[workload].acknowledged.length)
-    const { result, killedNode } = await runActionWithFailure(step, context)
+    const foldersBefore = await lab.readCopies('bind')
+    const { result, killedNode, leftStopped } = await runActionWithFailure(step, context)
+    violations.push(...leftStopped)
     await lab.waitForNodes()
     await this.#swarmdeck.waitForNodes()
     violations.push(...toFalseSuccessViolations(await result.finish?.()))
@@ -69,7 +72,7 @@ export class StepRunner {
     violations.push(...(await this.#waitForServices(writers)))
     await forWorkloads((workload) => writers[workload].stop())
 
-    const { outcome, backup, restored, deletedWrites = [] } = result
+    const { outcome, backup, restored = [], lostNode, deletedWrites = [] } = result
     const end = await forWorkloads((workload) => observe(lab, workload))
     this.#snapshots = end
     const histories = await forWorkloads(async (workload): Promise<History> => {
@@ -83,21 +86,25 @@ export class StepRunner {
         during: acknowledged.slice(early.length),
         after: end[workload].writes,
       }
-      const anywhere = movedBySwarm(history, killedNode) ? await lab.readAllVolumes(workload) : null
-      return { ...history, anywhere }
+      // After a lost node is restored, its workloads must have their data again, even if Swarm moved them first.
+      if (!movedBySwarm(history, outcome.status === 'succeeded' ? killedNode : (killedNode ?? lostNode)))
+        return { ...history, anywhere: null }
+      const copies = await lab.readCopies(workload)
+      return { ...history, anywhere: new Set(copies.flatMap(({ writes }) => Array.from(writes))) }
     })
+    violations.push(...checkHostFolders(histories.bind, foldersBefore, await lab.readCopies('bind')))
 
     violations.push(...(await this.#ledger.refresh(backup?.owner ?? null)))
     const { backups } = this.#ledger
     const added = backups.filter(({ path }) => !context.backups.some((known) => known.path === path))
     for (const history of Object.values(histories)) {
-      const restoredWrites = restored?.workload === history.workload ? restored.writes : null
+      const restoredWrites = restored.find(({ workload }) => workload === history.workload)?.writes ?? null
       violations.push(...checkWrites(history, outcome, restoredWrites))
       violations.push(...checkNewBackups(history, added, backup, outcome))
     }
     violations.push(...checkPruning(context.backups, backups, backup))
     const moved = Object.values(histories).filter(({ anywhere }) => anywhere !== null)
-    violations.push(...checkOutcome(outcome, step.failure !== null || moved.length > 0))
+    violations.push(...checkOutcome(outcome, step.failure !== null))
     if (outcome.status === 'succeeded')
       violations.push(...toFalseSuccessViolations(await result.verify?.(this.context(step.id))))
 
@@ -129,20 +136,3 @@ export class StepRunner {
 
 const toFalseSuccessViolations = (claims: readonly string[] = []): Violation[] =>
   claims.map((detail) => ({ invariant: 'success-is-true', detail }))
-
-/** Runs the step's action and injects its failure, if any. Resolves when both have finished. */
-async function runActionWithFailure(
-  { action, failure }: Step,
-  context: Context,
-): Promise<{ result: ActionResult; killedNode: string | undefined }> {
-  if (failure === null) return { result: await action.run(context), killedNode: undefined }
-  const failureStarted = sleep(failure.delayMs ?? 0).then(() => failure.start(context))
-  if (failure.delayMs === null) await failureStarted
-  const failureFinished = failureStarted.then(async (active) => {
-    await sleep(failure.durationMs)
-    await active.end()
-    return active.killedNode
-  })
-  const [result, killedNode] = await Promise.all([action.run(context), failureFinished])
-  return { result, killedNode }
-}

@@ -5,18 +5,20 @@ import { OPERATION_TIMEOUT_S, type Swarmdeck } from './swarmdeck.ts'
 import {
   BULK_PREFIX,
   forWorkloads,
+  HOST_FOLDER,
   serviceName,
   SHELL_IMAGE,
   STACK,
+  unpinnedWorkloads,
   type WorkloadName,
   workloads,
 } from './workloads.ts'
 
 /**
- * A filler service that runs on the same node as the `floating` workload. Its tasks make that node look busy,
+ * A filler service that runs on the same node as an unpinned workload. Its tasks make that node look busy,
  * so Swarm prefers another node when it reschedules the workload.
  */
-const FILLER_SERVICE = 'crowd'
+const fillerName = (workload: WorkloadName): string => `crowd-${workload}`
 
 export interface Snapshot {
   readonly task: Task
@@ -33,10 +35,16 @@ export async function setUp(lab: Lab, swarmdeck: Swarmdeck): Promise<Snapshots> 
   await lab.docker(MANAGER, 'swarm', 'update', '--dispatcher-heartbeat=10s', '--task-history-limit=2')
   await lab.waitForNodes()
   await swarmdeck.install()
+  await Promise.all(NODES.map((node) => lab.shell(node, `mkdir -p ${HOST_FOLDER}`)))
   const compose = stackFile(initialLocations, () => 'initial')
   await swarmdeck.data('POST', '/api/swarm/deploy-stack', { name: STACK, compose, wait: OPERATION_TIMEOUT_S })
   const snapshots = await forWorkloads((workload) => observe(lab, workload))
-  await createFillerService(lab, snapshots.floating.task.node)
+  // One other node keeps its empty folder, so `bind` can start there without its data. The third node lacks the
+  // folder, so a move or restore has to create it.
+  const withoutFolder = snapshots.bind.task.node === 'node3' ? 'node2' : 'node3'
+  await lab.shell(withoutFolder, `rmdir ${HOST_FOLDER}`)
+  for (const workload of unpinnedWorkloads)
+    await createFillerService(lab, workload, snapshots[workload].task.node)
   return snapshots
 }
 
@@ -45,25 +53,27 @@ export function observe(lab: Lab, workload: WorkloadName): Promise<Snapshot> {
     const tasks = await lab.findTasks(workload)
     const [task] = tasks
     if (task === undefined || tasks.length > 1) throw new Error(`${workload} has ${tasks.length} containers.`)
-    return { task, writes: await lab.readTask(workload, task) }
+    const writes = workload === 'bind' ? lab.readFolder(task.node, task.volume) : lab.readTask(workload, task)
+    return { task, writes: await writes }
   })
 }
 
 /**
  * Restores the starting conditions for the next step:
  * - Each workload has enough data to make backups and moves slow.
- * - The `floating` workload has no placement constraint, and runs on the same node as the filler service.
+ * - Each unpinned workload has no placement constraint, and runs on the same node as its filler service.
  */
 export async function prepareWorkloads(lab: Lab, snapshots: Snapshots): Promise<Snapshots> {
   // Swarmdeck adds a placement constraint when it moves a service or restores it to a new volume. Remove that
   // constraint again. Swarm does not restart the task for this change.
-  const floating = serviceName('floating')
-  const removals = (await readConstraints(lab, floating)).map((each) => `--constraint-rm=${each}`)
-  if (removals.length > 0) await updateService(lab, floating, ...removals)
-  const { node } = snapshots.floating.task
-  if (!(await readConstraints(lab, FILLER_SERVICE)).includes(`node.hostname==${node}`)) {
-    await lab.docker(MANAGER, 'service', 'rm', FILLER_SERVICE)
-    await createFillerService(lab, node)
+  for (const workload of unpinnedWorkloads) {
+    const service = serviceName(workload)
+    const removals = (await lab.readConstraints(service)).map((each) => `--constraint-rm=${each}`)
+    if (removals.length > 0) await updateService(lab, service, ...removals)
+    const { node } = snapshots[workload].task
+    if ((await lab.readConstraints(fillerName(workload))).includes(`node.hostname==${node}`)) continue
+    await lab.docker(MANAGER, 'service', 'rm', fillerName(workload))
+    await createFillerService(lab, workload, node)
   }
   return await forWorkloads(async (workload) => {
     const { task, writes } = snapshots[workload]
@@ -76,7 +86,7 @@ export async function prepareWorkloads(lab: Lab, snapshots: Snapshots): Promise<
 /** Unpauses a workload and scales it to one replica. Returns a description of its previous state. */
 export async function restartWorkload(lab: Lab, workload: WorkloadName): Promise<string> {
   const service = serviceName(workload)
-  const replicas = await inspectService(lab, service, '{{.Spec.Mode.Replicated.Replicas}}')
+  const replicas = await lab.inspectService(service, '{{.Spec.Mode.Replicated.Replicas}}')
   const format = '--format={{.Node}} {{.CurrentState}} {{.Error}}'
   const [newest] = (await lab.docker(MANAGER, 'service', 'ps', '--no-trunc', format, service)).split('\n')
   let paused = 0
@@ -89,22 +99,14 @@ export async function restartWorkload(lab: Lab, workload: WorkloadName): Promise
   return `${replicas} replicas, ${paused} paused, newest task: ${newest || 'none'}`
 }
 
-async function createFillerService(lab: Lab, node: string): Promise<void> {
+async function createFillerService(lab: Lab, workload: WorkloadName, node: string): Promise<void> {
   const options = [
-    `--name=${FILLER_SERVICE}`,
+    `--name=${fillerName(workload)}`,
     '--replicas=2',
     `--constraint=node.hostname==${node}`,
     '--stop-signal=KILL',
   ]
   await lab.docker(MANAGER, 'service', 'create', '--detach', '--no-resolve-image', ...options, SHELL_IMAGE)
-}
-
-const inspectService = (lab: Lab, service: string, format: string): Promise<string> =>
-  lab.docker(MANAGER, 'service', 'inspect', `--format=${format}`, service)
-
-async function readConstraints(lab: Lab, service: string): Promise<string[]> {
-  const format = '{{with .Spec.TaskTemplate.Placement}}{{range .Constraints}}{{println .}}{{end}}{{end}}'
-  return (await inspectService(lab, service, format)).split('\n').filter((line) => line !== '')
 }
 
 const updateService = (lab: Lab, service: string, ...options: string[]): Promise<string> =>

@@ -27,8 +27,10 @@ export interface Action {
    * rarely affect. Steps without a failure ignore it.
    */
   readonly failure?: Omit<ScheduledFailure, 'durationMs'>
-  /** An action that has to run first, as a separate step. */
-  prerequisite?(context: Context): Action | null
+  /** A failure that is always injected. */
+  readonly requiredFailure?: ScheduledFailure
+  /** Actions that have to run first, as separate steps without failures. */
+  prerequisites?(context: Context): readonly Action[]
   run(context: Context): Promise<ActionResult>
 }
 
@@ -36,8 +38,10 @@ export interface Action {
 export interface ActionResult {
   readonly outcome: Outcome
   readonly backup?: BackupRequest
-  /** The backup that the action tried to restore over the workload's data. */
-  readonly restored?: Backup
+  /** The backups that the action tried to restore over their workloads' data. */
+  readonly restored?: readonly Backup[]
+  /** The node that the action killed and restored from backups. */
+  readonly lostNode?: string
   /** The IDs of writes that the action deleted on purpose. They do not count as data loss. */
   readonly deletedWrites?: readonly string[]
   /**
@@ -68,12 +72,18 @@ export interface Failure {
 
 export interface ActiveFailure {
   readonly killedNode?: string
+  /** Whether Swarmdeck cannot change any service until the failure ends. */
+  readonly blocksSwarmdeck?: boolean
   end(): Promise<void>
 }
 
 export interface ScheduledFailure extends Failure {
-  /** The delay from the start of the action to the failure. If null, the failure is injected before the action. */
-  readonly delayMs: number | null
+  /**
+   * The delay from the start of the action to the failure. If null, the failure is injected before the action.
+   * `untilStopped` injects it as soon as Swarmdeck has stopped a service.
+   */
+  readonly delayMs: number | 'untilStopped' | null
+  /** The failure lasts longer if Swarmdeck has yet to restart a service that it stopped. */
   readonly durationMs: number
 }
 

@@ -104,8 +104,8 @@ export class Swarmdeck {
   }
 
   /**
-   * Runs an action and waits for it to finish. The test never sets `acceptDataLoss`, so Swarmdeck must reject
-   * any action that needs this confirmation.
+   * Runs an action and waits for it to finish. Only the restore of a lost node sets `acceptDataLoss`, so
+   * Swarmdeck must reject any other action that needs this confirmation.
    */
   act(action: ActionInput): Promise<Outcome> {
     return this.change('POST', `/api/actions?wait=${OPERATION_TIMEOUT_S}`, action)

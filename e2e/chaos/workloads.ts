@@ -1,12 +1,20 @@
 // Defines the services that the test checks for data loss. Each has shell commands that write and read its
 // data.
 // Each write stores one line of text, which is also the ID of the write.
+import type { Random } from './random.ts'
+
 export const STACK = 'shop'
 export const SHELL_IMAGE = 'registry.lab:5000/web:1.0'
 
-/** `floating` has no placement constraint, so Swarm may start it on any node. */
-export const workloadNames = ['pinned', 'floating', 'db'] as const
+/** `bind` keeps its data in a host folder. The other workloads use named volumes. */
+export const workloadNames = ['pinned', 'floating', 'db', 'bind'] as const
 export type WorkloadName = (typeof workloadNames)[number]
+
+/** These workloads have no placement constraint, so Swarm may start them on any node. */
+export const unpinnedWorkloads: readonly WorkloadName[] = ['floating', 'bind']
+
+/** Favors `bind`, because the other three workloads all exercise the code for named volumes. */
+export const pickWorkload = (random: Random): WorkloadName => random.pick([...workloadNames, 'bind'] as const)
 
 export interface Workload {
   readonly image: string
@@ -64,6 +72,7 @@ export const workloads: Readonly<Record<WorkloadName, Workload>> = {
   pinned: files,
   floating: files,
   db: postgres,
+  bind: files,
 }
 
 export const serviceName = (workload: WorkloadName): string => `${STACK}_${workload}`
@@ -72,17 +81,21 @@ export const serviceName = (workload: WorkloadName): string => `${STACK}_${workl
 export const volumeName = (workload: WorkloadName, suffix: string): string =>
   `${serviceName(workload)}-${suffix}`
 
-/** The workload that a service or volume belongs to. */
+/** The folder that `bind` mounts. Like Swarmdeck, the test treats this path as a volume name. */
+export const HOST_FOLDER = `/srv/${serviceName('bind')}`
+
+/** The workload that a service, volume or host folder belongs to. */
 export const workloadOf = (name: string): WorkloadName | undefined =>
-  workloadNames.find((workload) => name.startsWith(serviceName(workload)))
+  name === HOST_FOLDER ? 'bind' : workloadNames.find((workload) => name.startsWith(serviceName(workload)))
 
 export function mapWorkloads<T>(map: (workload: WorkloadName) => T): Record<WorkloadName, T> {
-  return { pinned: map('pinned'), floating: map('floating'), db: map('db') }
+  return { pinned: map('pinned'), floating: map('floating'), db: map('db'), bind: map('bind') }
 }
 
 export async function forWorkloads<T>(
   map: (workload: WorkloadName) => Promise<T>,
 ): Promise<Record<WorkloadName, T>> {
-  const [pinned, floating, db] = await Promise.all([map('pinned'), map('floating'), map('db')])
-  return { pinned, floating, db }
+  const { pinned, floating, db, bind } = mapWorkloads(map)
+  await Promise.all([pinned, floating, db, bind])
+  return { pinned: await pinned, floating: await floating, db: await db, bind: await bind }
 }

@@ -5,11 +5,11 @@ import type { Random } from '../random.ts'
 import { initialLocations, stackFile } from '../stackFile.ts'
 import type { Action } from '../step.ts'
 import { OPERATION_TIMEOUT_S } from '../swarmdeck.ts'
-import { STACK, workloadNames } from '../workloads.ts'
+import { pickWorkload, STACK } from '../workloads.ts'
 
 export function deploy(random: Random): Action {
   const file = random.pick(['original', 'updated'])
-  const changed = random.pick(workloadNames)
+  const changed = pickWorkload(random)
   return {
     description: `deploy the ${file} stack file with a change to ${changed}`,
     async run({ swarmdeck, tasks, stepId }) {

@@ -2,10 +2,10 @@
 import { MANAGER } from '../lab.ts'
 import type { Random } from '../random.ts'
 import type { Action } from '../step.ts'
-import { workloadNames } from '../workloads.ts'
+import { pickWorkload } from '../workloads.ts'
 
 export function drain(random: Random): Action {
-  const workload = random.pick(workloadNames)
+  const workload = pickWorkload(random)
   return {
     description: `drain the node of ${workload}`,
     async run({ lab, swarmdeck, tasks }) {

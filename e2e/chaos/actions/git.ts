@@ -77,7 +77,7 @@ export function git(random: Random): Action {
   const push = random.pick(pushes)
   return {
     description: `on the auto-deployed branch, ${push.description}`,
-    prerequisite: ({ lab }) => (existsSync(repositoryIn(lab)) ? null : setUp),
+    prerequisites: ({ lab }) => (existsSync(repositoryIn(lab)) ? [] : [setUp]),
     async run(context) {
       const repository = new TestRepository(repositoryIn(context.lab))
       push.apply(repository, `step${context.stepId}`)

@@ -44,13 +44,15 @@ export function image(random: Random): Action {
   return {
     description: `run an image rule that ${hasFixedTag ? 'names' : 'follows'} the tag, after ${events[event]}`,
     withoutFailure: event === 'registryDown',
-    prerequisite: () => ({
-      description: 'create the services and the image rule',
-      async run(context) {
-        setup = await setUp(context, event, hasFixedTag)
-        return { outcome: { status: 'succeeded', detail: '' } }
+    prerequisites: () => [
+      {
+        description: 'create the services and the image rule',
+        async run(context) {
+          setup = await setUp(context, event, hasFixedTag)
+          return { outcome: { status: 'succeeded', detail: '' } }
+        },
       },
-    }),
+    ],
     async run(context) {
       if (setup === undefined) throw new Error('The image rule was not set up.')
       return run(context, event, hasFixedTag, setup)

@@ -5,7 +5,7 @@ import type { Action } from '../step.ts'
 import { SHELL_IMAGE, volumeName, workloadNames } from '../workloads.ts'
 
 export function migrate(random: Random): Action {
-  const workload = random.pick(workloadNames)
+  const workload = random.pick(workloadNames.filter((name) => name !== 'bind'))
   const removeOld = random.chance(50)
   return {
     description: `migrate ${workload} to a new volume${removeOld ? ' and remove the old one' : ''}`,

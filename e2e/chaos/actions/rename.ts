@@ -7,7 +7,7 @@ import { manualBackup } from './backup.ts'
 export const rename = (): Action => ({
   description: 'rename the cluster',
   withoutFailure: true,
-  prerequisite: ({ backups }) => (backups.length === 0 ? manualBackup('pinned', 'run', 2) : null),
+  prerequisites: ({ backups }) => (backups.length === 0 ? [manualBackup('pinned', 'run', 2)] : []),
   async run({ swarmdeck, stepId }) {
     const before = await backupsOfDataInUse(swarmdeck)
     return {

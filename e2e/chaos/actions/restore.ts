@@ -1,31 +1,22 @@
-// Restores one of a workload's backups. The restore either overwrites the current volume or switches the
-// service to a new volume.
+// Restores one of a workload's backups. The restore either overwrites the current volume or host folder, or
+// switches the service to a new volume.
 import type { Backup } from '../backupLedger.ts'
 import { NODES } from '../lab.ts'
 import type { Random } from '../random.ts'
 import type { Action, Context } from '../step.ts'
 import { DESTINATION } from '../swarmdeck.ts'
-import { serviceName, volumeName, workloadNames } from '../workloads.ts'
+import { pickWorkload, serviceName, volumeName, type WorkloadName } from '../workloads.ts'
 import { manualBackup } from './backup.ts'
 
 export function restore(random: Random): Action {
-  const workload = random.pick(workloadNames)
+  const workload = pickWorkload(random)
   const age = random.pick(['oldest', 'newest'])
-  const node = random.chance(50) ? null : random.pick(NODES)
-  // Use only backups of the service's current volume. Other backups would be restored into a volume that the
-  // service no longer mounts.
-  const findBackup = ({ backups, tasks }: Context): Backup | undefined =>
-    backups
-      .filter(({ writes }) => writes !== null)
-      .filter(
-        ({ name, node: source }) =>
-          name === serviceName(workload) ||
-          (name === tasks[workload].volume && source === tasks[workload].node),
-      )
-      .at(age === 'oldest' ? 0 : -1)
+  const node = workload === 'bind' || random.chance(50) ? null : random.pick(NODES)
+  const findBackup = (context: Context): Backup | undefined =>
+    listCurrentBackups(workload, context).at(age === 'oldest' ? 0 : -1)
   return {
     description: `restore the ${age} backup of ${workload} ${node === null ? 'in place' : `and move it to ${node}`}`,
-    prerequisite: (context) => (findBackup(context) === undefined ? manualBackup(workload, 'run', 2) : null),
+    prerequisites: (context) => (findBackup(context) === undefined ? [manualBackup(workload, 'run', 2)] : []),
     async run(context) {
       const restored = findBackup(context)
       if (restored === undefined)
@@ -40,10 +31,21 @@ export function restore(random: Random): Action {
       })
       return {
         outcome,
-        restored,
+        restored: [restored],
         verify: ({ tasks: { [workload]: task } }) =>
           node === null || task.volume === volume ? [] : [`${workload} uses ${task.volume}, not ${volume}`],
       }
     },
   }
 }
+
+/**
+ * Lists the backups of the workload's current data, oldest first. Other backups would be restored into a volume
+ * that the service no longer mounts.
+ */
+export const listCurrentBackups = (workload: WorkloadName, { backups, tasks }: Context): Backup[] =>
+  backups.filter(
+    ({ name, node, writes }) =>
+      writes !== null &&
+      (name === serviceName(workload) || (name === tasks[workload].volume && node === tasks[workload].node)),
+  )
