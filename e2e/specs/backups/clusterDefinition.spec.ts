@@ -24,5 +24,5 @@ test('testing a backup reports whether it is complete and what is missing', asyn
   await dialog.getByRole('button', { name: /^Remove \d+ backups$/ }).click()
   await expect(definitions).toContainText('1 item missing')
   await definitions.getByRole('button', { name: 'Test…' }).press('Enter')
-  await expect(dialog).toContainText('The backup of auth_db is no longer at the destination.')
+  await expect(dialog).toContainText('auth_db has no usable backup.')
 })

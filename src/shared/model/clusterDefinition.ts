@@ -60,13 +60,23 @@ const savedVolume = z.object({
 })
 export type SavedVolume = z.infer<typeof savedVolume>
 
+/** What a node reported about a host path that a service mounts. `owner` is `UID:GID`, and `mode` is octal. */
+const savedHostPath = z.object({
+  path: z.string(),
+  kind: z.enum(['folder', 'file', 'special']),
+  realPath: z.string(),
+  fileSystem: z.string().nullable(),
+  attributes: z.object({ owner: z.string(), mode: z.string() }).exactOptional(),
+})
+export type SavedHostPath = z.infer<typeof savedHostPath>
+
 const savedData = z.object({
   dataId: z.string(),
   kind: dataKind,
   /** The name of the volume or database service. */
   name: z.string(),
   services: z.array(z.string()),
-  /** The volume that held the data. Null for a database without a named volume. */
+  /** The volume or host path that held the data. Null for a database that had neither. */
   volume: z.string().nullable(),
   nodeId: z.string().nullable(),
   /** The path of the backup's manifest at the same destination. Null if the data has no backup. */
@@ -103,6 +113,7 @@ export const clusterDefinition = z.object({
   configs: z.array(savedObject),
   secrets: z.array(savedSecret),
   volumes: z.array(savedVolume),
+  hostPaths: z.array(savedHostPath).optional(),
   services: z.array(savedService),
   /**
    * Each stack's revisions, oldest first, with their files, variables and Git sources. A stack that was

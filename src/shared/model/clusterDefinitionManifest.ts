@@ -35,6 +35,8 @@ export const definitionManifest = z.object({
   serviceCount: z.number().int(),
   /** Whether the user agreed to save secret values. */
   secretValues: z.boolean(),
+  /** Whether a restore asks for secret values or credentials. Absent in manifests of earlier releases. */
+  needsSecrets: z.boolean().optional(),
   /** How many required items were missing from the backup when it was saved. */
   missingCount: z.number().int(),
   /**
@@ -59,5 +61,7 @@ export const definitionSummary = definitionManifest.extend({
    * destination.
    */
   lostCount: z.number().int(),
+  /** True if one of the data backups is empty or much smaller than an earlier backup. */
+  hasSizeDrop: z.boolean().optional(),
 })
 export type DefinitionSummary = z.infer<typeof definitionSummary>

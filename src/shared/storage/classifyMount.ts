@@ -33,7 +33,8 @@ export interface HostPathInfo {
   readonly attributes?: { readonly owner: string; readonly mode: string }
 }
 
-const SHARED_FILE_SYSTEM = /^(?:nfs4?|cifs|smb3|ceph|fuse\.(?:ceph-fuse|glusterfs))$/
+export const isNetworkFileSystem = (type: string | null | undefined): boolean =>
+  /^(?:nfs4?|cifs|smb3|ceph|fuse\.(?:ceph-fuse|glusterfs))$/.test(type ?? '')
 const MEMORY_FILE_SYSTEM = /^(?:tmpfs|ramfs|devtmpfs|proc|sysfs)$/
 
 /** These paths, everything in them, and the folders that contain them belong to the system. */
@@ -58,6 +59,9 @@ const SYSTEM_PATHS = [
 export const isSystemPath = (path: string): boolean =>
   /\.sock(?:et)?$|^\/(?:home|tmp|var\/tmp)$|^\/home\/[^/]+\/\.ssh(?:\/|$)/.test(path) ||
   SYSTEM_PATHS.some((system) => isWithin(path, system) || isWithin(system, path))
+
+/** A folder that a service keeps its logs in. It is a system path, but a restore may create it empty. */
+export const isLogFolder = (path: string): boolean => path.startsWith('/var/log/')
 
 /** Whether the service's label `swarmdeck.data.shared` or `swarmdeck.data.disposable` lists the mount's target. */
 function isMarked(labels: Readonly<Record<string, unknown>>, mark: MountClass, target: string): boolean {
@@ -96,7 +100,7 @@ export function classifyMount(
     kind === 'nfs' ||
     kind === 'cifs' ||
     isMarked(labels, 'shared', target) ||
-    (path !== null && SHARED_FILE_SYSTEM.test(onNode?.fileSystem ?? ''))
+    (path !== null && isNetworkFileSystem(onNode?.fileSystem))
   return isShared ? 'shared' : 'local'
 }
 

@@ -135,6 +135,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       readImage: unexpected('a cluster definition'),
       add: unexpected('a cluster definition'),
       addImage: unexpected('a cluster definition'),
+      listOfSwarm: unexpected('a cluster definition'),
       recordTest: unexpected('a cluster definition'),
       remove: unexpected('a cluster definition'),
     },

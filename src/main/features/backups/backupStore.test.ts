@@ -76,7 +76,13 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
 const backupsFor = (swarmId: string, caller: Partial<Caller> = {}, name = volume.cluster): ScopedBackups =>
   createScopedBackups(
-    { store, swarm: () => ({ swarmId, name }), log: () => {}, now: () => now },
+    {
+      store,
+      definitions: { listOfSwarm: async () => [] },
+      swarm: () => ({ swarmId, name }),
+      log: () => {},
+      now: () => now,
+    },
     { via: 'rest', user: 'test', ...caller },
   )
 const dataFile = ({ path, file }: StoredBackup): string => join(folder, path, '..', file)

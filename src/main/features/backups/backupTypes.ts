@@ -76,15 +76,18 @@ export interface ScopedBackups extends BackupAccess {
   seriesOf(backup: StoredBackup): StoredBackup[]
   /**
    * Predicts which backups `prune` could delete once each data source in `dataIds` has been backed up again.
+   * @param expiredDefinitions the paths of the cluster definitions that the same run would delete
    */
   wouldDelete(
     destination: string,
     dataIds: readonly string[],
     keep: RetentionPolicy | undefined,
     signal: AbortSignal,
+    expiredDefinitions?: readonly string[],
   ): Promise<StoredBackup[]>
   /**
-   * Applies the retention policy after the new backup `added` has been stored.
+   * Applies the retention policy after the new backup `added` has been stored. Keeps the backups that a
+   * cluster definition refers to.
    * @returns the deleted backups
    */
   prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>

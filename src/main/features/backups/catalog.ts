@@ -77,7 +77,12 @@ export function openCatalog(
     definitions,
     readSettings: (request) => readSettings(request, { ...common, stacks, allRules, secrets: store.secrets }),
     copies: createScopedBackups(
-      { store: backupStore, swarm: () => clusters.connection(common.connection.id), log: deps.log },
+      {
+        store: backupStore,
+        definitions,
+        swarm: () => clusters.connection(common.connection.id),
+        log: deps.log,
+      },
       common.caller,
     ),
   })

@@ -41,7 +41,10 @@ export function chooseBackup(
 ): BackupChoice {
   const key = dataIdOfBackup(expected)
   const { series = [], others = [] } = Object.groupBy(
-    backups.filter(({ destination, kind }) => destination === expected.destination && kind === expected.kind),
+    backups.filter(
+      ({ destination, name, dataId }) =>
+        destination === expected.destination && (name === expected.name || dataId === key),
+    ),
     (each) => (seriesIdOf(each) === seriesIdOf(expected) ? 'series' : 'others'),
   )
   const fuller = [...findSizeDrops(series), ...findDropsFromOtherNodes(series, others, isInUse)]

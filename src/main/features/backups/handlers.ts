@@ -133,6 +133,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
       const ruleBackups = createScopedBackups(
         {
           store: backupStore,
+          definitions: deps.tools(connection).definitions,
           swarm: () => clusters.connection(connectionId),
           log: deps.log,
           now: () => runsAt,

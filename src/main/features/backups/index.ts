@@ -25,6 +25,14 @@ export { restoreIntoNewVolume } from './restoreNewVolume.ts'
 export { pinConstraints, serverFromSpec } from './restorePlan.ts'
 export { findSizeDrops } from './retention.ts'
 export { chooseBackup, describeBackup, type BackupChoice } from './chooseBackup.ts'
+export {
+  isTemporary,
+  planDefinitionData,
+  type DefinitionData,
+  type PlannedData,
+} from './clusterDefinitions/planDefinitionData.ts'
+export type { SavedMount } from './clusterDefinitions/savedMounts.ts'
+export { FALLBACK_IMAGE, findScriptImage } from './scriptImage.ts'
 export { verifyServicesStep } from './verifyRestore.ts'
 export { cleanUpScratch } from '../storage/index.ts'
 export { withTransferProgress } from './transferProgress.ts'

@@ -172,11 +172,7 @@ export async function previewRetention(
   runsAt: Date,
 ): Promise<Consequence> {
   const { items } = await readPlan(action, context)
-  const { destination, keep } = action
-  const deleted = [
-    ...(await context.tools.copies.wouldDelete(destination, dataIdsOf(items), keep, context.signal)),
-    ...(await predictExpiredDefinitions(action, context, runsAt)),
-  ]
+  const deleted = await predictDeletions(dataIdsOf(items), action, context, runsAt)
   return deleted.length === 0
     ? consequence('ok', 'The next run will not delete any existing backups.')
     : consequence(
@@ -195,7 +191,7 @@ async function describeDestination(
   action: BackupAction,
   context: ActionContext<BackupTools>,
 ): Promise<Consequence[]> {
-  const { destination, keep } = action
+  const { destination } = action
   const { tools, signal } = context
   const dataIds = dataIdsOf(items)
   try {
@@ -203,10 +199,7 @@ async function describeDestination(
     const newest = new Map(backups.toReversed().map((backup) => [dataIdOfBackup(backup), backup.storedBytes]))
     const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
     const size = bytes === 0 ? '' : `The last backup of this data used ${formatPreciseBytes(bytes)}.`
-    const deleted = [
-      ...(await tools.copies.wouldDelete(destination, dataIds, keep, signal)),
-      ...(await predictExpiredDefinitions(action, context)),
-    ]
+    const deleted = await predictDeletions(dataIds, action, context)
     return [
       consequence('ok', `The backups will be saved to ${destination}.`, size),
       describeDeletions(deleted),
@@ -218,6 +211,21 @@ async function describeDestination(
 }
 
 type Deletion = Pick<StoredBackup, 'name' | 'createdAt'>
+
+async function predictDeletions(
+  dataIds: readonly string[],
+  action: BackupAction,
+  context: ActionContext<BackupTools>,
+  runsAt?: Date,
+): Promise<Deletion[]> {
+  const { destination, keep } = action
+  const definitions = await predictExpiredDefinitions(action, context, runsAt)
+  const paths = definitions.map(({ path }) => path)
+  return [
+    ...(await context.tools.copies.wouldDelete(destination, dataIds, keep, context.signal, paths)),
+    ...definitions,
+  ]
+}
 
 function listDeletions(deleted: readonly Deletion[]): string {
   const groups = [...Map.groupBy(deleted, ({ name }) => name)].map(([name, backups]) => {

@@ -56,6 +56,16 @@ export function findSizeDrops(series: Series): SizeDrop[] {
   return drops
 }
 
+/** Returns the backups that are still much smaller than the last backup before a drop. */
+export function findUndersizedBackups(series: Series): StoredBackup[] {
+  const drops = findSizeDrops(series)
+  return series.filter((backup) =>
+    drops.some(
+      ({ full, small }) => full !== null && backup.createdAt >= small.createdAt && isSizeDrop(full, backup),
+    ),
+  )
+}
+
 /**
  * Finds drops across nodes. If Swarm restarts a service on another node, the service gets an empty volume with
  * the same name, and the backups of that volume form a new series.

@@ -6,11 +6,13 @@ import { retentionPolicy, type RetentionPolicy } from '../../../shared/model/bac
 import type { Log } from '../../core/deps.ts'
 import type { BackupStore, ScopedBackups, BackupRef, StoredBackup } from './backupTypes.ts'
 import { belongsTo, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
+import type { DefinitionStore } from './clusterDefinitions/definitionStore.ts'
 import { toFailedTest, folderOf, isEmptySummary } from './manifests.ts'
 import { findExpiredBackups } from './retention.ts'
 
 interface Deps {
   readonly store: BackupStore
+  readonly definitions: Pick<DefinitionStore, 'listOfSwarm'>
   /** Read on each use, because the swarm ID is unknown until the cluster is connected. */
   readonly swarm: () => Swarm
   readonly log: Log
@@ -20,7 +22,7 @@ interface Deps {
 const RECORD_TIMEOUT_MS = 30_000
 
 export function createScopedBackups(
-  { store, swarm, log, now = () => new Date() }: Deps,
+  { store, definitions, swarm, log, now = () => new Date() }: Deps,
   { access, ruleId }: Caller,
 ): ScopedBackups {
   const isRestricted = (access?.clusters ?? null) !== null
@@ -48,6 +50,21 @@ export function createScopedBackups(
     )
   const getEffectiveRetention = (keep: RetentionPolicy | undefined): RetentionPolicy | undefined =>
     keep ?? (ruleId === undefined ? undefined : retentionPolicy.parse({}))
+  const withoutReferenced = async (
+    expired: readonly StoredBackup[],
+    signal: AbortSignal,
+    expiredDefinitions: readonly string[] = [],
+  ): Promise<StoredBackup[]> => {
+    const [first] = expired
+    if (first?.swarmId === undefined) return []
+    const referenced = new Set(
+      (await definitions.listOfSwarm(first.destination, first.swarmId, signal)).flatMap(
+        ({ path, fileProblem, backups }) =>
+          fileProblem !== undefined || expiredDefinitions.includes(path) ? [] : backups,
+      ),
+    )
+    return expired.filter(({ path }) => !referenced.has(path))
+  }
 
   return {
     isOwn,
@@ -71,11 +88,11 @@ export function createScopedBackups(
       for (const backup of backups) await checkAccess(backup, signal)
       await store.remove(backups, signal)
     },
-    wouldDelete: async (destination, dataIds, requested, signal) => {
+    wouldDelete: async (destination, dataIds, requested, signal, expiredDefinitions) => {
       const keep = getEffectiveRetention(requested)
       if (keep === undefined) return []
       const byData = Map.groupBy(await listOwn(destination, signal), dataIdOfBackup)
-      return [...new Set(dataIds)].flatMap((dataId) => {
+      const expired = [...new Set(dataIds)].flatMap((dataId) => {
         const series = byData.get(dataId) ?? []
         if (series[0] === undefined) return []
         // Assume that the next backup is healthy and as large as the newest backup. That is the worst case,
@@ -84,6 +101,7 @@ export function createScopedBackups(
         const next = { ...newest, dataId, ruleId, createdAt: now().toISOString() }
         return findExpiredBackups([next, ...series], ruleId, keep, now())
       })
+      return withoutReferenced(expired, signal, expiredDefinitions)
     },
     prune: async (added, requested, signal) => {
       const keep = getEffectiveRetention(requested)
@@ -93,8 +111,9 @@ export function createScopedBackups(
       const folders = [added, ...selectSeries(store.listCached(), added)].map(({ path }) => folderOf(path))
       const series = selectSeries(await store.listFolders(added.destination, folders, signal), added)
       // Never delete the backup that was just added, even if a concurrent run created a newer one.
-      const expired = findExpiredBackups(series, ruleId, keep, now()).filter(
-        ({ path }) => path !== added.path,
+      const expired = await withoutReferenced(
+        findExpiredBackups(series, ruleId, keep, now()).filter(({ path }) => path !== added.path),
+        signal,
       )
       await store.remove(expired, signal)
       return expired

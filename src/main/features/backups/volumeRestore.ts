@@ -217,7 +217,8 @@ export class VolumeRestore {
     if (!isInPlace) {
       if (staging !== null) {
         if (!staging.isShare) await this.#createNewVolume(host, signal)
-        if (hostPath !== undefined) await waitUntilUnused(host, hostPath.path, signal)
+        if (hostPath !== undefined && this.#hasPreviousData)
+          await waitUntilUnused(host, hostPath.path, signal)
         await this.#swap(host, staging)
       }
       this.#isPartial = false

@@ -26,7 +26,7 @@ async function readSource(
   const { tools, signal } = context
   const source = await (scope.kind === 'node'
     ? readLostNodeSource(scope.node, context)
-    : readDefinitionSource(scope, secrets, context))
+    : readDefinitionSource(scope, { secrets, backups }, context))
   const unknown = Object.keys(backups ?? {}).find((id) => !source.choices?.some(({ key }) => key === id))
   if (unknown !== undefined)
     throw new AppError('input.invalid', `This restore has no choice of backups for ${unknown}.`, {
@@ -82,7 +82,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
       confirm: 'Restore',
       destructive: false,
       typedName: null,
-      note: 'No existing data will be overwritten.',
+      note: 'No existing data will be deleted.',
     }
   },
   propose: async () => ({ managesData: true }),

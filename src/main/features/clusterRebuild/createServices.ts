@@ -8,6 +8,7 @@ import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { prepareStackFileChange, readLiveSwarm, saveChangedFile, type LiveSwarm } from '../stacks/index.ts'
 import { constraintsOf } from '../storage/index.ts'
+import { journalKey } from './rebuildJournal.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
 
@@ -55,9 +56,9 @@ export function createServiceSteps(
       created.add(spec.Name)
       // The journal lists this volume as an exact copy of the backup, which stops being true when services
       // write to it. Remove the entry once all services that use the volume are created.
-      for (const { node, volume, services } of restores)
-        if (services.includes(spec.Name) && services.every((name) => created.has(name)))
-          tools.rebuildJournal().forgetVolume(`${node.id}/${volume}`)
+      for (const restore of restores)
+        if (restore.services.includes(spec.Name) && restore.services.every((name) => created.has(name)))
+          tools.rebuildJournal().forgetVolume(journalKey(restore))
 
       const stack = definition.services.find(({ name }) => name === spec.Name)?.stack ?? null
       if (stack === null || constraintsOf(spec).join() === constraintsOf(unpinned).join())

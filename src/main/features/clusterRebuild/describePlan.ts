@@ -1,12 +1,13 @@
 // Builds the preview that the user confirms before a cluster or stack is restored.
 import { isApp } from '../../../shared/apps/appStateLabels.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'
 import { labelsOf } from '../apps/index.ts'
+import { isTemporary } from '../backups/index.ts'
 import type { DefinitionPlan } from './planClusterRestore.ts'
 import { describeList, describePlacement, formatTime, type RebuildPlan } from './rebuildPlan.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import { describeRestores } from './restoreVolumes.ts'
-import { isTemporary } from './filterClusterDefinition.ts'
 
 export function describePlan(
   plan: DefinitionPlan,
@@ -27,12 +28,16 @@ export function describePlan(
   const externalFiles = definition.stacks.filter(
     ({ revisions }) => revisions.length === 0 || revisions.at(-1)?.revision.git !== undefined,
   )
+  const pathCount = new Set(data.restores.map(({ volume }) => volume).filter(isHostPath)).size
+  const volumes = pluralize(data.restores.filter(({ volume }) => !isHostPath(volume)).length, 'volume')
+  const restored =
+    pathCount === 0 ? ` and ${volumes}` : `, ${volumes} and ${pluralize(pathCount, 'host path')}`
   const unchanged = existing.length === 0 ? '' : `; ${pluralize(existing.length, 'service')} already existed`
   return {
     title:
       definition.stack === null ? `Restore ${definition.cluster}?` : `Restore stack ${definition.stack}?`,
     intro: `Restores the backup of ${definition.cluster} (created ${formatTime(definition.createdAt)}) to ${tools.connection.name}.`,
-    result: `Restored ${pluralize(services.length, 'service')} and ${pluralize(data.restores.length, 'volume')}${unchanged}`,
+    result: `Restored ${pluralize(services.length, 'service')}${restored}${unchanged}`,
     consequences: [
       ...describeList(
         'ok',
@@ -57,6 +62,7 @@ export function describePlan(
         .map(({ message }) => consequence('warn', message)),
       ...describeRestores(data.restores, tools),
       ...data.notes,
+      ...plan.paths.notes,
       ...describeList(
         'busy',
         'Databases whose password will change to the one you enter',

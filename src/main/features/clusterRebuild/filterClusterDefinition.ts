@@ -1,19 +1,11 @@
 // Filters a backed-up cluster definition down to the objects that should be restored.
-import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
-import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterDefinition, SavedObject } from '../../../shared/model/clusterDefinition.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { usedObjects } from '../../core/compose/convert/secretsAndConfigs.ts'
-import { labelMap } from '../../core/docker/fieldSchemas.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { mountsOf } from '../services/index.ts'
-
-export function isTemporary({ spec }: SavedObject): boolean {
-  const labels = labelMap.parse(spec['Labels'])
-  return readCanaryRecord(labels) !== null || readPreviewMark(labels) !== null
-}
 
 /**
  * Returns a definition with only the stack's objects and the external objects that its services use. Throws

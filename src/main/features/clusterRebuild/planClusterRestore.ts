@@ -12,7 +12,7 @@ import { createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
 import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
 import { getServiceData } from '../../core/state/records/mountsRecord.ts'
 import { labelsOf } from '../apps/index.ts'
-import type { StoredBackup } from '../backups/index.ts'
+import { isTemporary, planDefinitionData, type DefinitionData } from '../backups/index.ts'
 import { mountsOf } from '../services/index.ts'
 import { readLiveSwarm, type LiveSwarm } from '../stacks/index.ts'
 import { checkServiceStep } from './verifyRestoredServices.ts'
@@ -21,18 +21,19 @@ import { describePlan } from './describePlan.ts'
 import { mapSpec, pinSpec, placementOf, type NodeMapping } from './nodeMapping.ts'
 import { planData } from './planVolumeRestores.ts'
 import { isolateFailures, type RebuildSource } from './rebuildPlan.ts'
+import { createFolderStep, planHostPaths } from './planHostPaths.ts'
 import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools.ts'
 import { restoreImageStep } from './restoreImages.ts'
 import { planObjects } from './restoreObjects.ts'
 import { planRules, restoreRevisions } from './restoreStacksAndRules.ts'
 import { listBackups, restoreVolumeStep } from './restoreVolumes.ts'
 import { resolveSecrets, type SecretValues } from './secretValues.ts'
-import { isTemporary, selectStack } from './filterClusterDefinition.ts'
+import { selectStack } from './filterClusterDefinition.ts'
 
 interface Inventory {
   readonly destination: string
   readonly definition: ClusterDefinition
-  readonly backups: readonly StoredBackup[]
+  readonly saved: DefinitionData
   readonly live: LiveSwarm
   /**
    * Service specs from the backup. `pending` lists the services to create. `existing` lists the services that
@@ -46,7 +47,7 @@ interface Inventory {
 
 export async function readDefinitionSource(
   scope: Exclude<RebuildScope, { kind: 'node' }>,
-  entered: RebuildAction['secrets'],
+  { secrets: entered, backups: chosen }: Pick<RebuildAction, 'secrets' | 'backups'>,
   context: RebuildContext,
 ): Promise<RebuildSource> {
   const { engine, tools, signal } = context
@@ -81,7 +82,8 @@ export async function readDefinitionSource(
       }
       return { app, values }
     })
-  const inventory = { destination, definition, backups, live, pending, existing, secrets, buildSecrets }
+  const saved = planDefinitionData({ definition, backups, pending: pending.map(({ Name }) => Name), chosen })
+  const inventory = { destination, definition, saved, live, pending, existing, secrets, buildSecrets }
   return {
     nodes: definition.nodes
       .map((node) => ({
@@ -92,10 +94,11 @@ export async function readDefinitionSource(
       // first entry, so put the entry that has more backed-up data first.
       .sort((a, b) => a.hostname.localeCompare(b.hostname) || b.data.length - a.data.length),
     missingSecrets,
+    choices: saved.items.flatMap(({ choice }) => choice ?? []),
     plan: async (mapping) => {
       const plan = await planDefinition(inventory, mapping, context)
       const hasOriginals = definition.services.every(
-        (saved) => isTemporary(saved) || live.services.some(({ id }) => id === saved.id),
+        (each) => isTemporary(each) || live.services.some(({ id }) => id === each.id),
       )
       const hasNoEffect =
         hasOriginals &&
@@ -104,7 +107,7 @@ export async function readDefinitionSource(
       return {
         ...describePlan(plan, tools),
         hasNoEffect,
-        risks: plan.data.risks,
+        risks: [...plan.data.risks, ...plan.paths.risks],
         outcomes,
         steps: createSteps(plan, outcomes, tools),
       }
@@ -171,6 +174,8 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
       revisions.length > 0 && (!live.services.some(({ stack }) => stack === name) || lacksFiles(name)),
   )
   const rules = planRules(definition, mapping, destination, tools)
+  const restores = [...data.restores, ...data.shareRestores]
+  const paths = await planHostPaths({ ...inventory, restores, services }, context)
   return {
     ...inventory,
     ...rules,
@@ -180,6 +185,7 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     data,
     services,
     stacks,
+    paths,
   }
 }
 
@@ -243,7 +249,7 @@ function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildToo
     ...services
       .filter(({ spec, archive }) => archive !== null || isApp(labelsOf(spec)))
       .map((service) => isolate([service.name], restoreImageStep(service, specs, tools))),
-    ...[...data.restores, ...data.shareRestores].map((restore) => {
+    ...[...data.restores, ...data.shareRestores, ...plan.paths.copies].map((restore) => {
       const database = specs.get(restore.backup.name)
       const passwords = database === undefined ? [] : secrets.findChangedLogins(database)
       const step = restoreVolumeStep({ ...restore, passwords }, specs, tools)
@@ -251,16 +257,16 @@ function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildToo
         ...step,
         async *run(steps, signal) {
           const outcome = yield* step.run(steps, signal)
-          if (restore.share !== undefined)
+          const address = restore.hostPath?.isShared === true ? restore.hostPath.path : restore.share?.address
+          if (address !== undefined)
             outcomes.push(
-              outcome.state === 'skipped'
-                ? outcome.detail
-                : `${restore.share.address} was restored from its backup`,
+              outcome.state === 'skipped' ? outcome.detail : `${address} was restored from its backup`,
             )
           return outcome
         },
       })
     }),
+    ...plan.paths.folders.map((folder) => isolate(folder.services, createFolderStep(folder, specs, tools))),
     // Databases start first, because many apps exit if their database does not respond.
     ...databases.map(({ name, mapped }) => isolate([name], createStep(mapped))),
     ...databases.map(({ spec }) => checkStep(spec, true)),

@@ -1,110 +1,110 @@
-// Decides which backup to restore into which volume when services are recreated from a cluster backup.
+// Assigns the data of a cluster backup to the new nodes, and checks what those nodes already have.
 import { AppError } from '../../../shared/errors.ts'
-import { isUsable } from '../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { isNetworkFileSystem } from '../../../shared/storage/classifyMount.ts'
+import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { consequence, formatList } from '../../core/actions/previewText.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { getServiceData } from '../../core/state/records/mountsRecord.ts'
-import { labelsOf } from '../apps/index.ts'
-import { backupLabel, type StoredBackup } from '../backups/index.ts'
-import { mountsOf } from '../services/index.ts'
+import { consequence } from '../../core/actions/previewText.ts'
+import { describeBackup, type DefinitionData, type PlannedData, type StoredBackup } from '../backups/index.ts'
+import { inspectOnNode, readHostPathState } from './hostPathState.ts'
 import type { NodeMapping } from './nodeMapping.ts'
+import { journalKey } from './rebuildJournal.ts'
 import { describeList, formatTime } from './rebuildPlan.ts'
-import type { RebuildContext } from './rebuildTools.ts'
+import type { PlanContext } from './rebuildTools.ts'
 import { readVolumeState, type VolumeRestore } from './restoreVolumes.ts'
+
+/** A larger read-only folder is not copied to every node. Its services are pinned to it instead. */
+const MAX_COPIED_BYTES = 100 * 1024 ** 2
 
 interface DataInput {
   readonly definition: ClusterDefinition
-  readonly backups: readonly StoredBackup[]
-  /** The services that do not exist yet. */
-  readonly pending: readonly RawSpec[]
+  readonly saved: DefinitionData
   readonly mapping: NodeMapping
 }
 
+/** Whether the data is small and read-only, so that every node on which its services may run gets a copy. */
+export const isCopiedEverywhere = ({ isReadOnly, isShare, backup }: PlannedData): boolean =>
+  isReadOnly && !isShare && backup !== undefined && backup.bytes <= MAX_COPIED_BYTES
+
+export function toRestore(
+  item: PlannedData,
+  volume: string,
+  backup: StoredBackup,
+  node: SwarmNode,
+): VolumeRestore {
+  const { services, savedVolume, hostPath, isShare } = item
+  const labels = savedVolume?.labels ?? backup.volume?.labels ?? {}
+  const restore = { backup, node, volume, services, labels }
+  if (hostPath !== null) return { ...restore, hostPath: { path: hostPath, isShared: isShare } }
+  if (!isShare || savedVolume === undefined) return restore
+  const { driver, options } = savedVolume
+  return { ...restore, share: { address: shareAddress(options) ?? volume, volume: { driver, options } } }
+}
+
+const toRisk = ({ service, volumes, text, detail }: DataRisk): DataRisk => ({
+  service,
+  volumes,
+  text,
+  detail,
+})
+
 /** Throws AppError `engine.conflict` if an interrupted restore left an incomplete volume. */
-export async function planData(
-  { definition, backups, pending, mapping }: DataInput,
-  context: RebuildContext,
-) {
+export async function planData({ definition, saved, mapping }: DataInput, context: PlanContext) {
   const { info, services: liveServices } = await context.tools.clusterState(context.signal)
-  const restores: VolumeRestore[] = []
-  const risks: DataRisk[] = []
-  const locations: Array<{
-    readonly services: readonly string[]
-    readonly oldNodeId: string
-    readonly node: SwarmNode
-  }> = []
-  const shares: string[] = []
-  const shareRestores: Array<Required<Omit<VolumeRestore, 'passwords'>>> = []
+  const liveNames = new Set([...liveServices.values()].map(({ name }) => name))
+  const restores = new Map<string, VolumeRestore>()
+  const risks = saved.problems.map(toRisk)
+  const locations: Array<{ readonly item: PlannedData; readonly node: SwarmNode }> = []
   const skippedShares: string[] = []
+  const setAside: string[] = []
   const outdated: string[] = []
-  const ranOn = (name: string, nodeId: string | null): boolean =>
-    definition.services.some((each) => each.name === name && each.nodeIds.includes(nodeId ?? ''))
-  for (const { dataId, name, volume, ...item } of definition.data) {
-    const services = pending
-      .filter(
-        (spec) => item.services.includes(spec.Name) || mountsOf(spec).some(({ Source }) => Source === volume),
-      )
-      .map(({ Name }) => Name)
-    if (services.length === 0 && item.services.length > 0) continue
+  for (const item of saved.items) {
+    const { name, volume, hostPath, backup, from, services, isShare } = item
+    const node = mapping.find((pair) => pair.from.id === from.id)?.to
+    if (node === undefined) throw new AppError('internal', `${from.hostname} has no replacement.`)
     const addRisk = (text: string, detail: string): void =>
-      void risks.push({
-        service: services[0] ?? name,
-        volumes: volume === null ? [] : [volume],
-        text,
-        detail,
+      void risks.push({ service: services[0] ?? name, volumes: [volume ?? name], text, detail })
+    const existingUser = item.owners.find((owner) => liveNames.has(owner))
+    if (isShare && (existingUser !== undefined || services.length === 0)) {
+      skippedShares.push(volume ?? name)
+      continue
+    }
+    const fileSystem =
+      isShare && hostPath !== null
+        ? (await inspectOnNode(node, [hostPath], context))?.get(hostPath)?.fileSystem
+        : null
+    // A shared folder that is not mounted on the new node is restored to that node's disk.
+    const isOnNode =
+      !isShare || (item.wasOnNetwork && Boolean(fileSystem) && !isNetworkFileSystem(fileSystem))
+    if (isOnNode && !isCopiedEverywhere(item)) locations.push({ item, node })
+    if (volume === null) {
+      risks.push(...item.problems.map(toRisk))
+      continue
+    }
+    const restore = backup && toRestore(item, volume, backup, node)
+    const other = restore && restores.get(journalKey(restore))
+    if (restore !== undefined && other !== undefined) {
+      const { backup: winner } = other
+      restores.set(journalKey(restore), {
+        ...other,
+        services: [...new Set([...other.services, ...services])],
       })
-    const series = backups.filter(
-      (each) => each.swarmId === definition.swarmId && each.dataId === dataId && isUsable(each),
-    )
-    const referencedBackup = backups.find((each) => each.path === item.backup && isUsable(each))
-    const backup =
-      referencedBackup ?? series.find(({ createdAt }) => createdAt <= definition.createdAt) ?? series.at(-1)
-    const nodePair =
-      mapping.find(({ from }) => from.id === item.nodeId) ??
-      mapping.find(({ from }) => from.hostname === backup?.node) ??
-      mapping[0]
-    if (nodePair === undefined) throw new AppError('backup.damaged', 'The cluster definition lists no nodes.')
-    const { from, to: node } = nodePair
-    const savedVolume = definition.volumes.find((each) => each.name === volume && each.nodeId === from.id)
-    const kind = savedVolume === undefined ? 'local' : volumeKind(savedVolume.driver, savedVolume.options)
-    const existingVolumeUser = [...liveServices.values()].find(
-      (each) => item.services.includes(each.name) && !services.includes(each.name),
-    )
-    if (savedVolume !== undefined && (kind === 'nfs' || kind === 'cifs')) {
-      const { driver, options, labels } = savedVolume
-      const share = { address: shareAddress(options) ?? savedVolume.name, volume: { driver, options } }
-      shares.push(savedVolume.name)
-      if (existingVolumeUser !== undefined || services.length === 0) skippedShares.push(savedVolume.name)
-      else if (backup === undefined)
+      if (!item.isReadOnly && !isShare && (winner.node !== restore.backup.node || hostPath === null))
         addRisk(
-          `${name} has no usable backup.`,
-          `Services will start with the current contents of ${share.address}.`,
+          `${volume} from ${from.hostname} will not be restored, because ${node.hostname} will receive other data with the same name.`,
+          `Restored: ${describeBackup(winner)}. Not restored: ${describeBackup(restore.backup)}. To restore both, choose a different replacement for each node.`,
         )
-      else {
-        shareRestores.push({ backup, node, volume: savedVolume.name, services, labels, share })
-        if (referencedBackup === undefined)
-          addRisk(
-            `The expected backup of ${name} is missing or damaged.`,
-            `If the share is empty, the backup from ${formatTime(backup.createdAt)} will be restored instead.`,
+      continue
+    }
+    const { state, users } =
+      hostPath !== null
+        ? await readHostPathState(
+            { node, volume, backup, hostPath: { path: hostPath, isShared: isShare } },
+            context,
           )
-        else if (series.some(({ createdAt }) => createdAt > backup.createdAt)) outdated.push(name)
-      }
-      continue
-    }
-    locations.push({ services, oldNodeId: from.id, node })
-    if (volume === null || kind !== 'local') {
-      addRisk(
-        `The data in ${name} will not be restored, because it was not in a plain local volume.`,
-        'Restore the volume’s backup into a new volume afterward.',
-      )
-      continue
-    }
-    const state = await readVolumeState({ node, volume, backup }, context)
+        : { state: isShare ? 'absent' : await readVolumeState({ node, volume, backup }, context), users: '' }
     if (state === 'incomplete')
       throw new AppError(
         'engine.conflict',
@@ -113,92 +113,72 @@ export async function planData(
           hint: `Run this on ${node.hostname}, then restore again: ${shellLine(['docker', 'volume', 'rm', volume])}`,
         },
       )
-    if (state === 'foreign')
+    if (state === 'foreign') {
       addRisk(
         `${node.hostname} already has a volume named ${volume}, so the backup will not be restored.`,
         'Services will start with the existing volume’s contents. To use the backup, remove the volume or choose another node.',
       )
-    else if (backup === undefined)
-      addRisk(
-        `${name} has no usable backup and will start empty.`,
-        'Choose another backup if the data is needed.',
-      )
-    else if (restores.some((each) => each.node.id === node.id && each.volume === volume))
-      addRisk(
-        `The volume ${volume} from ${from.hostname} will not be restored, because ${node.hostname} will receive another volume with the same name.`,
-        'This volume existed on several nodes. Choose a different replacement for each of those nodes.',
-      )
-    else {
-      if (existingVolumeUser !== undefined && state === 'absent')
-        addRisk(
-          `${existingVolumeUser.name} will keep its own copy of ${volume} and will not share the restored data.`,
-          `To share the data, replace ${from.hostname} with the node that runs ${existingVolumeUser.name}.`,
-        )
-      restores.push({
-        backup,
-        node,
-        volume,
-        services,
-        labels: savedVolume?.labels ?? backup.volume?.labels ?? {},
-      })
-      if (referencedBackup === undefined && state === 'absent')
-        addRisk(
-          `The expected backup of ${name} is missing or damaged.`,
-          `The backup from ${formatTime(backup.createdAt)} will be restored instead.`,
-        )
-      else if (series.some(({ createdAt }) => createdAt > backup.createdAt)) outdated.push(name)
+      continue
     }
+    if (state === 'inUse') {
+      addRisk(
+        `${hostPath} on ${node.hostname} is in use by ${users}, so its backup will not be restored.`,
+        'Services will start with the current contents. To use the backup, choose another node, or restore it on the Backups page afterward.',
+      )
+      continue
+    }
+    if (state !== 'restored') risks.push(...item.problems.map(toRisk))
+    if (restore === undefined) continue
+    restores.set(journalKey(restore), restore)
+    if (state === 'occupied') setAside.push(`${hostPath} on ${node.hostname}`)
+    if (existingUser !== undefined && state === 'absent' && !item.isReadOnly)
+      addRisk(
+        `${existingUser} will keep its own copy of ${volume} and will not share the restored data.`,
+        `To share the data, replace ${from.hostname} with the node that runs ${existingUser}.`,
+      )
+    if (item.hasNewerBackup) outdated.push(name)
   }
-  const excluded = new Set(
-    definition.gaps
-      .filter(({ kind, severity }) => kind === 'data' && severity === 'note')
-      .map(({ name }) => name),
-  )
-  const emptyVolumes = new Set<string>()
-  for (const spec of pending) {
-    const service = spec.Name
-    const { localVolumes, hostPaths, written, shares: declaredShares = [] } = getServiceData(mountsOf(spec))
-    const absent = localVolumes.filter((name) => !definition.data.some(({ volume }) => volume === name))
-    const isExcluded = (name: string): boolean =>
-      excluded.has(name) || excluded.has(service) || labelsOf(spec)[backupLabel] === 'false'
-    for (const name of absent.filter(isExcluded)) emptyVolumes.add(name)
-    const unsaved = [...absent, ...hostPaths].filter((name) => !isExcluded(name))
-    if (unsaved.length > 0)
+  for (const [service, mounts] of saved.mounts) {
+    const volumes = mounts.flatMap(({ source, isShare, readOnly }) => (isShare && !readOnly ? source : []))
+    if (volumes.length > 0 && info?.swarmId !== definition.swarmId)
       risks.push({
         service,
-        volumes: unsaved,
-        text: `The backup is missing data that ${service} uses: ${formatList(unsaved)}.`,
-        detail: 'The service will have that data only if a copy is already on the node.',
-      })
-    const writtenShares = written.filter((name) => shares.includes(name) || declaredShares.includes(name))
-    if (writtenShares.length > 0 && info?.swarmId !== definition.swarmId)
-      risks.push({
-        service,
-        volumes: writtenShares,
+        volumes,
         text: `${service} will write to the same network share as the original service in ${definition.cluster}.`,
         detail: 'If the original service is still running, stop it first.',
       })
   }
+  const addressOf = ({ share, hostPath }: VolumeRestore): string => share?.address ?? hostPath?.path ?? ''
+  // Restore a share or folder before its subfolders, which it would otherwise replace or find in its way.
+  const { local = [], shared = [] } = Object.groupBy(
+    [...restores.values()].sort((a, b) => addressOf(a).length - addressOf(b).length),
+    ({ share, hostPath }) => (share !== undefined || hostPath?.isShared === true ? 'shared' : 'local'),
+  )
   return {
-    restores,
-    // Restore a share before its subfolders, because only an empty share is restored.
-    shareRestores: shareRestores.toSorted((a, b) => a.share.address.length - b.share.address.length),
+    restores: local,
+    shareRestores: shared,
     risks,
     /**
      * Returns the new nodes that will hold the service's data. If several old nodes had a volume with the
-     * same name, prefers the copies from nodes that ran the service, because the other copies may be stale.
+     * same name, prefers the copies that the service was using, because the other copies may be stale.
      */
     findDataNodes: (service: string): SwarmNode[] => {
-      const all = locations.filter(({ services }) => services.includes(service))
-      const used = all.filter(({ oldNodeId }) => ranOn(service, oldNodeId))
+      const all = locations.filter(({ item }) => item.services.includes(service))
+      const used = all.filter(({ item }) => item.preferredBy.includes(service))
       return [...new Set((used.length > 0 ? used : all).map(({ node }) => node))]
     },
     notes: [
-      ...shareRestores.map(({ backup, share }) =>
+      ...describeList(
+        'warn',
+        'Existing content will be set aside',
+        setAside,
+        'It will be moved to a hidden folder whose name starts with “.swarmdeck-before-”. Nothing will be deleted.',
+      ),
+      ...shared.map((restore) =>
         consequence(
           'ok',
-          `${backup.name} will be restored into ${share.address} if that share is empty.`,
-          `Backed up at ${formatTime(backup.createdAt)}. If the share already contains files, it will not be changed.`,
+          `${restore.backup.name} will be restored into ${addressOf(restore)} if that share is empty.`,
+          `Backed up at ${formatTime(restore.backup.createdAt)}. If the share already contains files, it will not be changed.`,
         ),
       ),
       ...describeList(
@@ -210,7 +190,7 @@ export async function planData(
       ...describeList(
         'warn',
         'Volumes that are excluded from backups',
-        [...emptyVolumes],
+        saved.emptyVolumes,
         'Volumes that are missing from the node will be created empty.',
       ),
       ...describeList(

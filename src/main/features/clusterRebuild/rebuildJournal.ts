@@ -1,6 +1,7 @@
 // Stores the progress of a restore, so that the restore can resume after an interruption. The journal holds
 // only the information that cannot be read from the swarm.
 import { z } from 'zod'
+import { isWithin } from '../../../shared/storage/hostPaths.ts'
 import type { Core } from '../../core/core.ts'
 import { storedDocument } from '../../core/store/database.ts'
 import { owners } from '../../core/store/secrets.ts'
@@ -15,12 +16,22 @@ const progressSchema = z.object({
   /** Maps the ID of each old node to the ID of the node that replaces it. */
   nodes: stringMap,
   /**
-   * The volumes that the restore created, keyed by `NODE_ID/VOLUME`. `id` is a random ID that is also set as
-   * a label on the volume. `backup` is the checksum of the backup that is loaded into the volume.
+   * The volumes and host paths that the restore wrote, by `journalKey`. `id` is a random ID that is also set as
+   * a label on a volume. `backup` is the checksum of the backup that is loaded into the volume.
    */
   volumes: z.record(z.string(), z.object({ id: z.string(), backup: z.string(), isComplete: z.boolean() })),
 })
 type Progress = z.infer<typeof progressSchema>
+
+export const journalKey = ({
+  node,
+  volume,
+  hostPath,
+}: {
+  readonly node: { readonly id: string }
+  readonly volume: string
+  readonly hostPath?: { readonly path: string }
+}): string => `${node.id}/${hostPath?.path ?? volume}`
 
 export function createRebuildJournal({ database, secrets }: Core['store'], connectionId: string) {
   const document = storedDocument(database, `rebuild ${connectionId}`, progressSchema)
@@ -40,6 +51,11 @@ export function createRebuildJournal({ database, secrets }: Core['store'], conne
     forgetVolume: (key: string): void => {
       const { [key]: _, ...volumes } = read().volumes
       document.write({ ...read(), volumes })
+    },
+    /** Forgets a host path and the paths inside it. */
+    forgetHostPath: (key: string): void => {
+      const others = Object.entries(read().volumes).filter(([each]) => !isWithin(each, key))
+      document.write({ ...read(), volumes: Object.fromEntries(others) })
     },
     /**
      * Returns the database usernames and passwords that the restore stored in Docker secrets, by secret ID. A

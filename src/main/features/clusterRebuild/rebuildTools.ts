@@ -26,3 +26,5 @@ export interface RebuildContext extends ActionContext<RebuildTools> {
   /** Previews refresh every few seconds, so they use the cached list of backups instead of fetching it. */
   readonly isPreview?: boolean
 }
+
+export type PlanContext = Pick<RebuildContext, 'tools' | 'signal'>

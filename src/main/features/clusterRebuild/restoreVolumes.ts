@@ -1,4 +1,4 @@
-// Restores backups into new volumes. Also recognizes the volumes that an interrupted restore created.
+// Restores backups into new volumes and host paths. Also recognizes the volumes that an interrupted restore created.
 import { randomUUID } from 'node:crypto'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -19,6 +19,8 @@ import {
   type StoredBackup,
 } from '../backups/index.ts'
 import { createVolume, type DriverConfig } from '../storage/index.ts'
+import { readHostPathState, type RestoredHostPath } from './hostPathState.ts'
+import { journalKey } from './rebuildJournal.ts'
 import { formatTime } from './rebuildPlan.ts'
 import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
 
@@ -27,12 +29,17 @@ const REBUILD_LABEL = 'swarmdeck.rebuild'
 export interface VolumeRestore {
   readonly backup: StoredBackup
   readonly node: SwarmNode
+  /** A volume name or a host path. */
   readonly volume: string
   readonly labels: Readonly<Record<string, string>>
   /** The names of the services that must not start until this volume is restored. */
   readonly services: readonly string[]
   /** Set if the volume is a network share. The backup is restored only if the share is empty. */
   readonly share?: { readonly address: string; readonly volume: DriverConfig }
+  /** Set for a bind mount, and for a volume that binds a folder. The caller creates such a volume. */
+  readonly hostPath?: RestoredHostPath
+  /** Leaves a host path alone if it has content. */
+  readonly onlyIfEmpty?: boolean
   readonly passwords?: readonly DatabaseCredentials[]
 }
 
@@ -66,7 +73,7 @@ export async function readVolumeState(
       { path: `/volumes/${encodeURIComponent(volume)}`, about: `volume ${volume}` },
       signal,
     )
-    const entry = tools.rebuildJournal().read().volumes[`${node.id}/${volume}`]
+    const entry = tools.rebuildJournal().read().volumes[journalKey({ node, volume })]
     if (entry === undefined || getPath(found, 'Labels', REBUILD_LABEL) !== entry.id) return 'foreign'
     if (!entry.isComplete) return 'incomplete'
     return entry.backup === backup?.sha256 ? 'restored' : 'foreign'
@@ -85,11 +92,12 @@ export function restoreVolumeStep(
   specs: ReadonlyMap<string, RawSpec>,
   tools: RebuildTools,
 ): Step {
-  const { backup, node, volume, services, share = null, passwords = [] } = restore
+  const { backup, node, volume, services, hostPath, share = null, passwords = [] } = restore
   return {
     title: `Restore ${backup.name} on ${node.hostname}`,
     async *run(steps, signal) {
-      if (share === null && (await readVolumeState(restore, { tools, signal })) === 'restored')
+      const isNewVolume = share === null && hostPath === undefined
+      if (isNewVolume && (await readVolumeState(restore, { tools, signal })) === 'restored')
         return { state: 'done', detail: 'Restored by an earlier run' }
       const spec = specs.get(backup.kind === 'volume' ? (services[0] ?? '') : backup.name)
       if (backup.kind !== 'volume' && spec === undefined)
@@ -112,7 +120,7 @@ export function restoreVolumeStep(
       const record = (isComplete: boolean): void =>
         tools
           .rebuildJournal()
-          .record({ volumes: { [`${node.id}/${volume}`]: { id, backup: backup.sha256, isComplete } } })
+          .record({ volumes: { [journalKey(restore)]: { id, backup: backup.sha256, isComplete } } })
       const labels = { ...restore.labels, [REBUILD_LABEL]: id }
       const target = {
         backup: { ...backup, image, volume: { name: volume, driver: 'local', options: {}, labels } },
@@ -121,6 +129,30 @@ export function restoreVolumeStep(
         server,
         share,
         database: server === null ? null : databaseStorage(spec),
+      }
+      if (hostPath !== undefined) {
+        const { path } = hostPath
+        const { state, users } = await readHostPathState({ ...restore, hostPath }, { tools, signal })
+        const isFill = hostPath.isShared || restore.onlyIfEmpty === true || state === 'restored'
+        if (state === 'foreign' || (state === 'inUse' && !isFill))
+          throw new AppError(
+            'volume.inUse',
+            state === 'inUse'
+              ? `${path} on ${node.hostname} is in use by ${users}.`
+              : `${node.hostname} already has another volume named ${volume}.`,
+            { hint: 'Review the plan, then restore again.' },
+          )
+        // The paths inside this one are replaced too, so they no longer count as restored.
+        if (!isFill) tools.rebuildJournal().forgetHostPath(journalKey(restore))
+        const bind = { driver: 'local', options: { type: 'none', o: 'bind', device: path } }
+        const outcome = yield* restoreIntoNewVolume(
+          { ...target, hostPath: path, share: isFill ? { address: path, volume: bind } : null },
+          { tools, steps, onRestored: () => record(true) },
+          signal,
+        )
+        return state === 'restored' && outcome.state === 'skipped'
+          ? { state: 'done', detail: 'Restored by an earlier run' }
+          : outcome
       }
       if (share !== null) {
         const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
@@ -137,13 +169,15 @@ export function restoreVolumeStep(
 export function describeRestores(restores: readonly VolumeRestore[], tools: RebuildTools): Consequence[] {
   const byNode = Map.groupBy(restores, ({ node }) => node)
   return [
-    ...restores.map(({ backup, node, volume }) =>
-      consequence(
-        backup.empty === true ? 'warn' : 'ok',
-        `${backup.name} will be restored on ${node.hostname}${volume === backup.name ? '' : `, into ${volume}`}.`,
-        `Backed up on ${backup.node} at ${formatTime(backup.createdAt)}, ${backup.empty === true ? 'empty' : formatPreciseBytes(backup.bytes)}.`,
+    ...restores
+      .filter(({ onlyIfEmpty }) => onlyIfEmpty !== true)
+      .map(({ backup, node, volume, hostPath }) =>
+        consequence(
+          backup.empty === true ? 'warn' : 'ok',
+          `${backup.name} will be restored on ${node.hostname}${(hostPath?.path ?? volume) === backup.name ? '' : `, into ${hostPath?.path ?? volume}`}.`,
+          `Backed up on ${backup.node} at ${formatTime(backup.createdAt)}, ${backup.empty === true ? 'empty' : formatPreciseBytes(backup.bytes)}.`,
+        ),
       ),
-    ),
     ...[...byNode]
       .flatMap(([node, all]) =>
         checkDiskSpace(

@@ -52,7 +52,7 @@ export const checkServiceStep = (
         .filter(({ Source }) => Source === volume)
         .map(({ Target }) => ({ serviceId: id, volume, folder: Target }))
       const outcome = yield* verifyServicesStep(
-        { ...restore, share: null, users: [service], uses },
+        { ...restore, share: null, hostPath: undefined, users: [service], uses },
         tools,
       ).run(steps, signal)
       if (outcome.state === 'stopped') return outcome

@@ -52,7 +52,7 @@ export {
   type PathToKeep,
   type HostTarget,
 } from './replaceData/replaceHostPath.ts'
-export { findOverlapping, hostMounts, listBoundVolumes, readDataMounts } from './hostMounts.ts'
+export { findOverlapping, hostMounts, listBoundVolumes, readDataMounts, usesPath } from './hostMounts.ts'
 export { resolveVolumeOptions } from './resolveVolumeOptions.ts'
 export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './switchVolume.ts'
 export {

@@ -6,12 +6,12 @@ import type { DefinitionSummary } from '../../../shared/model/clusterDefinitionM
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { useNodeScan } from '../../api/useNodeScan.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { formatPlural } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { RebuildButton } from './clusterRebuild/RebuildButton.tsx'
+import { getDefinitionStatus } from './clusterRebuild/selectClusterDefinition.ts'
 import classes from './Backups.module.css'
 
 interface Row extends DefinitionSummary {
@@ -29,12 +29,9 @@ function DefinitionName({ cluster, stack, swarmId }: Row) {
   return `${stack === null ? '' : `${stack} in `}${cluster}${isCurrentSwarm ? '' : ' (other swarm)'}`
 }
 
-function renderStatus({ format, fileProblem, missingCount, lostCount, tested, secretValues }: Row) {
-  if (format !== 1) return <StatusLabel status="idle">Needs a newer Swarmdeck</StatusLabel>
-  if (fileProblem !== undefined) return <StatusLabel status="bad">Damaged</StatusLabel>
-  const count = Math.max(missingCount + lostCount, tested?.missingCount ?? 0)
-  if (count > 0) return <StatusLabel status="warn">{formatPlural(count, 'item')} missing</StatusLabel>
-  return <StatusLabel status="ok">{secretValues ? 'Complete' : 'Without secret values'}</StatusLabel>
+function renderStatus(row: Row) {
+  const { status, word } = getDefinitionStatus(row)
+  return <StatusLabel status={status}>{word}</StatusLabel>
 }
 
 const columns: readonly SimpleColumn<Row>[] = [

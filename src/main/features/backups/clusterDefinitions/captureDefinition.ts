@@ -16,6 +16,7 @@ import { findExpiredDefinitions } from './definitionRetention.ts'
 import type { StoredDefinition } from './definitionStore.ts'
 import { isMissing, missingGap, noteGap } from './missingDataWarnings.ts'
 import { findDataBackupsForDefinition } from './findDataBackupsForDefinition.ts'
+import { readHostPaths } from './readHostPaths.ts'
 import { readSecretValues } from './readSecretValues.ts'
 import { readSwarm, secretIdsOf, type SwarmSnapshot } from './readSwarm.ts'
 import { saveImages, type StoreImage } from './saveImages.ts'
@@ -91,7 +92,7 @@ export function createDefinitionSteps(capture: Capture, tools: BackupTools) {
       const outcome =
         gaps.length === 0 ? '' : `, but ${pluralize(gaps.length, 'item')} would be missing after a restore`
       summary = `the cluster definition was saved${outcome}`
-      const detail = `Saved${outcome}${await prune(added, action, context)}`
+      const detail = `Saved${outcome}${await prune(added, capture, context)}`
       yield { detail, log: definition.gaps.map(({ message, hint }) => `${message} ${hint}`) }
       // Fail if the backup lacks a secret or image that the user chose to include. If an automation rule
       // started the backup, the failure raises an alert.
@@ -131,6 +132,7 @@ async function buildDefinition(
     stack,
     createdAt: new Date().toISOString(),
     ...swarm,
+    hostPaths: await readHostPaths(swarm, context),
     ...data,
     ...settings,
     ...secrets,
@@ -187,12 +189,12 @@ async function captureSecrets(
 }
 
 /**
- * Deletes expired definitions and returns text to append to the step's detail. An error does not fail the
- * backup, because the next run tries again.
+ * Deletes expired definitions, and then the expired data backups that only they kept. Returns text to append to
+ * the step's detail. An error does not fail the backup, because the next run tries again.
  */
 async function prune(
   added: StoredDefinition,
-  action: BackupAction,
+  { action, written }: Capture,
   { tools, signal }: Context,
 ): Promise<string> {
   const keep = action.keep ?? (added.ruleId === undefined ? undefined : retentionPolicy.parse({}))
@@ -200,10 +202,15 @@ async function prune(
   try {
     const series = await tools.definitions.listSeries(added.destination, added, signal)
     const earlier = series.filter(({ path }) => path !== added.path)
-    const paths = findExpiredDefinitions(earlier, added, keep).map(({ path }) => path)
+    const backups = await tools.copies.listOwn(added.destination, signal)
+    const paths = findExpiredDefinitions(earlier, added, keep, backups).map(({ path }) => path)
+    if (paths.length === 0) return ''
     await tools.definitions.remove(added.destination, paths, signal)
-    return paths.length === 0 ? '' : `; deleted ${pluralize(paths.length, 'older definition')}`
+    let count = 0
+    for (const backup of backups.filter(({ path }) => written.has(path)))
+      count += (await tools.copies.prune(backup, keep, signal)).length
+    return `; deleted ${pluralize(paths.length, 'older definition')}${count === 0 ? '' : ` and ${pluralize(count, 'older backup')}`}`
   } catch (error) {
-    return `; older cluster definitions were not deleted: ${errorMessage(error)}`
+    return `; older backups were not deleted: ${errorMessage(error)}`
   }
 }

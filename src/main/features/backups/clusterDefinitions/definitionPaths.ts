@@ -20,8 +20,10 @@ export const isImagePath = (path: string): boolean => IMAGE_PATH.test(path)
 
 const toSegment = (name: string): string => name.replaceAll(/[^\w-]/g, '_').slice(0, 100)
 
+export const swarmFolder = (swarmId: string): string => `${DEFINITIONS_FOLDER}/${toSegment(swarmId)}`
+
 export const seriesFolder = ({ swarmId, stack, ruleId = 'manual' }: Series): string =>
-  `${DEFINITIONS_FOLDER}/${toSegment(swarmId)}/${toSegment(stack ?? '_all')}-${toSegment(ruleId)}`
+  `${swarmFolder(swarmId)}/${toSegment(stack ?? '_all')}-${toSegment(ruleId)}`
 
 export const contentPath = (manifestPath: string): string =>
   manifestPath.replace(/manifest\.json$/, 'definition.json.zst.age')

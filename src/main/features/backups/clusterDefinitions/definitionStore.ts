@@ -13,10 +13,11 @@ import type { Log } from '../../../core/deps.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { withPeriodicGc } from '../../../core/platform/garbageCollector.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { seriesIdOf } from '../backupIdentity.ts'
 import type { BackupRef, BackupStore } from '../backupTypes.ts'
 import { StreamMonitor } from '../compression.ts'
 import { folderOf, writeManifest } from '../manifests.ts'
-import { DAY_MS } from '../retention.ts'
+import { DAY_MS, findUndersizedBackups } from '../retention.ts'
 import { PARTIAL_FILE_SUFFIX } from '../storage/storage.ts'
 import {
   damagedError,
@@ -34,9 +35,10 @@ import {
   isDefinitionPath,
   isImagePath,
   seriesFolder,
+  swarmFolder,
   type Series,
 } from './definitionPaths.ts'
-import { countMissing } from './missingDataWarnings.ts'
+import { countMissing, needsSecrets } from './missingDataWarnings.ts'
 import { verifyImageArchive } from './verifyImageArchive.ts'
 import { chunksToStream } from '../chunksToStream.ts'
 
@@ -137,13 +139,25 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       const { definitions, sizes, isAllReadable } = await scan(destination, DEFINITIONS_FOLDER, signal)
       // If a manifest is unreadable, continue so that `backupStore.list` reports it to the user.
       if (definitions.length === 0 && isAllReadable) return []
-      const backups = (await backupStore.list(destination, signal)).filter(isUsable)
+      const stored = await backupStore.list(destination, signal)
+      const backups = stored.filter(isUsable)
+      const undersized = new Set(
+        [...Map.groupBy(stored, seriesIdOf).values()].flatMap(findUndersizedBackups).map(({ path }) => path),
+      )
       const existingPaths = new Set([...sizes.keys(), ...backups.map(({ path }) => path)])
       return definitions.map((each) => ({
         ...each,
         lostCount: [...each.backups, ...each.images].filter((path) => !existingPaths.has(path)).length,
+        hasSizeDrop: each.backups.some((path) => undersized.has(path)),
       }))
     },
+
+    /** Lists the definitions of all stacks and backup rules of one swarm. */
+    listOfSwarm: async (
+      destination: string,
+      swarmId: string,
+      signal: AbortSignal,
+    ): Promise<StoredDefinition[]> => (await scan(destination, swarmFolder(swarmId), signal)).definitions,
 
     /**
      * Lists the definitions for one swarm, stack and backup rule, newest first. The folder's contents must be
@@ -243,6 +257,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
       const manifest = {
         ...summarize(definition),
         ...origin,
+        needsSecrets: needsSecrets(definition),
         storedBytes: content.length,
         sha256: hash('sha256', content),
       }

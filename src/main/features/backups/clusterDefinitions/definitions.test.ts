@@ -1,11 +1,12 @@
 // Saves, lists, tests and prunes cluster definitions of the demo swarm, through the whole application.
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { afterAll, assert, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { getRequiredRole } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
+import type { DefinitionSummary } from '../../../../shared/model/clusterDefinitionManifest.ts'
 import { decodeDefinition } from '../../../../testing/decodeClusterDefinition.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
@@ -72,6 +73,7 @@ test(
         ({ value }) => value && atob(value),
       )
     const without = await backUp()
+    expect(without.needsSecrets).toBe(true)
     expect(await readValues(without.path)).toEqual([null])
     const { path, backups } = await backUp({ secretValues: true })
     expect(await readValues(path)).toEqual(['value of auth_db-password'])
@@ -165,6 +167,7 @@ test(
   async () => {
     const { folder, action, list, backUp, runTest } = await setUp('stateless', 'jobs')
     const newer = await backUp()
+    expect(newer.needsSecrets).toBe(false)
     writeFileSync(join(folder, newer.path), JSON.stringify({ ...newer, format: 2 }))
     await expect(runTest(newer.path)).rejects.toThrow('A newer version')
     await backUp()
@@ -188,6 +191,38 @@ test(
       copies: [{ destination: 'stateless', copy: kept.path, name: 'jobs' }],
     })
     expect(readdirSync(join(folder, kept.path, '..'))).toHaveLength(2)
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'retains definitions and their data together, and tests the full backup after a size drop',
+  async () => {
+    const { folder, action, list, backUp, runTest } = await setUp('together', 'auth')
+    const markEmpty = ({ backups: [path = ''] }: DefinitionSummary): void => {
+      const file = join(folder, path)
+      writeFileSync(file, readFileSync(file, 'utf8').replace('{', '{"empty":true,'))
+    }
+    const exists = ({ backups }: DefinitionSummary) => backups.every((path) => existsSync(join(folder, path)))
+    const keep = { copies: 1 }
+    const [oldest, full] = [await backUp(), await backUp()]
+    const sources = [{ kind: 'database', service: 'auth_db' } as const]
+    const dump = await demo.runToEnd({ kind: 'backup.create', destination: 'together', sources, keep })
+    expect([dump.state, exists(oldest), exists(full)]).toEqual(['converged', true, true])
+    expect((await demo.preview({ ...action, keep })).consequences.at(-1)?.text).toBe(
+      '5 older backups will be deleted afterward.',
+    )
+    const lastFull = await backUp({ keep })
+    expect([exists(oldest), exists(full)]).toEqual([false, false])
+
+    markEmpty(await backUp())
+    const newest = await backUp({ keep })
+    markEmpty(newest)
+    expect(await list()).toMatchObject([
+      { path: newest.path, hasSizeDrop: true },
+      { path: lastFull.path, hasSizeDrop: false, lostCount: 0 },
+    ])
+    expect((await runTest(newest.path)).detail).toContain('choose between the backups of auth_db')
   },
   TIMEOUT_MS,
 )
@@ -220,7 +255,7 @@ test.each([
   ['a replacement for a failed test', { tested: { at: '', missingCount: 1 } }, 0, 0, ['2']],
 ])('retention keeps %s', (_, previous, missingCount, days, expected) => {
   const earlier = [savedOn(9), savedOn(4, previous), savedOn(3), savedOn(2)]
-  const expired = findExpiredDefinitions(earlier, savedOn(5, { missingCount }), { copies: 2, days })
+  const expired = findExpiredDefinitions(earlier, savedOn(5, { missingCount }), { copies: 2, days }, [])
   expect(expired.map(({ path }) => path)).toEqual(expected)
 })
 

@@ -42,9 +42,12 @@ export function findDataBackupsForDefinition({
       noteGap(
         'data',
         name,
-        `A label excludes ${name} from backups.`,
+        `${name} is excluded from backups.`,
         'Its data cannot be restored from this backup.',
       ),
+    ),
+    ...plan.skippedPaths.map((path) =>
+      missingGap('mount', path, `${path} is not backed up.`, 'Include host folders in the backup.'),
     ),
     // An anonymous volume gets only a note and does not count as missing. Its data is lost whenever a task is
     // replaced, so a rebuilt cluster does not need it.

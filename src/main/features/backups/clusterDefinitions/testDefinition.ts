@@ -1,10 +1,9 @@
 // Tests whether a cluster could be rebuilt from a saved definition and its data backups. The test reads only
 // from the backup destination.
 import { AppError } from '../../../../shared/errors.ts'
-import { isUsable } from '../../../../shared/model/backup.ts'
 import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
 import type { DefinitionGap } from '../../../../shared/model/clusterDefinitionManifest.ts'
-import { consequence, pluralize } from '../../../core/actions/previewText.ts'
+import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
 import { runSteps, type Step } from '../../../core/actions/steps.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
@@ -12,7 +11,8 @@ import type { BackupTools } from '../backupTools.ts'
 import type { BackupRef } from '../backupTypes.ts'
 import { withTransferProgress } from '../transferProgress.ts'
 import { damagedError } from './definitionFiles.ts'
-import { countMissing, findGaps, isMissing, missingGap } from './missingDataWarnings.ts'
+import { countMissing, isMissing, missingGap, needsSecrets, noteGap } from './missingDataWarnings.ts'
+import { isTemporary, planDefinitionData, type DataProblem } from './planDefinitionData.ts'
 
 const MAX_GAPS_IN_MESSAGE = 5
 
@@ -26,13 +26,30 @@ async function planTest(ref: BackupRef, { tools, signal }: ActionContext<BackupT
     throw error
   })
   if (definition === null) return null
-  const stored = await tools.copies.list(ref.destination, signal)
-  const paths = new Set(definition.data.map(({ backup }) => backup))
-  const backups = stored.filter((each) => paths.has(each.path) && isUsable(each))
+  const { items, problems } = planDefinitionData({
+    definition,
+    backups: await tools.copies.list(ref.destination, signal),
+    pending: definition.services.flatMap((service) => (isTemporary(service) ? [] : service.name)),
+  })
+  const known = new Set(definition.gaps.filter(isMissing).map(({ name }) => name))
+  const isKnown = ({ name, volumes }: DataProblem): boolean =>
+    known.has(name) || (volumes.length > 0 && volumes.every((volume) => known.has(volume)))
+  const gaps = [
+    ...[...items.flatMap((item) => item.problems), ...problems]
+      .filter((problem) => !problem.isMissing || !isKnown(problem))
+      .map((problem) =>
+        (problem.isMissing ? missingGap : noteGap)('data', problem.name, problem.text, problem.detail),
+      ),
+    ...items.flatMap(({ name, backup }) =>
+      backup?.empty === true ? noteGap('data', name, `The backup of ${name} is empty.`, '') : [],
+    ),
+    ...definition.gaps,
+  ]
   return {
     definition,
-    backups,
-    gaps: findGaps(definition, stored),
+    backups: items.flatMap(({ backup }) => backup ?? []),
+    gaps: gaps.sort((a, b) => Number(isMissing(b)) - Number(isMissing(a))),
+    undersized: items.flatMap(({ name, choice }) => (choice?.risk ? name : [])),
     name: definition.stack ?? definition.cluster,
   }
 }
@@ -130,7 +147,7 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
       await definitions.recordTest(action, null, context.signal)
       throw damagedError()
     }
-    const { name, definition, backups, gaps } = plan
+    const { name, definition, backups, gaps, undersized } = plan
     const dataSteps = backups.map((backup) =>
       verifyStep(
         `backup of ${backup.name}`,
@@ -159,12 +176,15 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
         return { state: 'done', detail: describeContents(definition) }
       },
     }
-    const needsInput =
-      definition.secrets.some(({ value, spec }) => value === null && !spec['Driver']) ||
-      gaps.some(({ kind }) => kind === 'credentials')
+    const tasks = [
+      ...(undersized.length === 0
+        ? []
+        : [`choose between the backups of ${formatList(undersized)}, which dropped in size`]),
+      ...(needsSecrets(definition) ? ['enter the missing secrets'] : []),
+    ]
     const summary = {
       done: () =>
-        `${name} can be rebuilt from this backup${needsInput ? ', but you will need to enter the missing secrets' : ''}`,
+        `${name} can be rebuilt from this backup${tasks.length === 0 ? '' : `, but you will need to ${tasks.join(', and ')}`}`,
       describeState: () => 'Services and their data were not touched',
     }
     return {

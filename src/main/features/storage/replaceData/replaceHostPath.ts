@@ -5,7 +5,7 @@ import { posix } from 'node:path'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { KeptPath } from '../../../../shared/model/backup.ts'
-import { isSystemPath, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
+import { isLogFolder, isSystemPath, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { getPath, textOf } from '../../../../shared/util/json.ts'
 import { requestJson } from '../../../core/docker/readRequests.ts'
@@ -160,6 +160,7 @@ export async function resolveHostTarget(
   job: ScriptJob,
   path: string,
   signal: AbortSignal,
+  isRefused = isSystemPath,
 ): Promise<HostTarget & { readonly kind: 'folder' | 'empty' | 'file' | 'missing' }> {
   const result =
     job.host.simulated === undefined
@@ -175,8 +176,8 @@ export async function resolveHostTarget(
   const kind = z.enum(['folder', 'empty', 'file', 'missing']).safeParse(found).data
   if (
     kind === undefined ||
-    isSystemPath(path) ||
-    isSystemPath(real) ||
+    isRefused(path) ||
+    isRefused(real) ||
     isWithin(real, dockerRoot) ||
     isWithin(dockerRoot, real)
   )
@@ -217,14 +218,19 @@ export function runHostScript(
   return runScript(job, command, [rootMount(false), ...mounts], signal)
 }
 
-/** Creates an empty folder if the path does not exist. Throws the same errors as `resolveHostTarget`. */
+/** Creates an empty folder if the path does not exist. Refuses system paths, except for log folders. */
 export async function createHostFolder(
   job: ScriptJob,
   path: string,
   { owner, mode }: NonNullable<HostPathInfo['attributes']>,
   signal: AbortSignal,
 ): Promise<void> {
-  const target = await resolveHostTarget(job, path, signal)
+  const target = await resolveHostTarget(
+    job,
+    path,
+    signal,
+    (each) => isSystemPath(each) && !isLogFolder(each),
+  )
   if (target.kind !== 'missing') return
   const script = `${ENTER}; mkdir -p "$1" && enter "$1" && chown "$2" . && chmod "$3" .`
   const result = await runScript(

@@ -1,6 +1,6 @@
 // Decides which configuration backups ("definitions") the restore dialog lists, and which one it preselects.
 import type { DefinitionSummary } from '../../../../shared/model/clusterDefinitionManifest.ts'
-import { formatExact } from '../../../ui/format.ts'
+import { formatExact, formatPlural } from '../../../ui/format.ts'
 
 export const containsStack = (definition: DefinitionSummary, stack: string | undefined): boolean =>
   stack === undefined || definition.stacks.includes(stack)
@@ -24,9 +24,23 @@ export function proposeDefinition(
   return definitions.toSorted((a, b) => rank(b) - rank(a) || b.createdAt.localeCompare(a.createdAt))[0]
 }
 
-export function formatDefinition({ createdAt, cluster, stack, fileProblem }: DefinitionSummary): string {
+export function getDefinitionStatus(definition: DefinitionSummary) {
+  const { format, fileProblem, missingCount, lostCount, tested, secretValues, needsSecrets } = definition
+  if (format !== 1) return { status: 'idle', word: 'Needs a newer Swarmdeck' } as const
+  if (fileProblem !== undefined) return { status: 'bad', word: 'Damaged' } as const
+  const count = Math.max(missingCount + lostCount, tested?.missingCount ?? 0)
+  if (count > 0) return { status: 'warn', word: `${formatPlural(count, 'item')} missing` } as const
+  if (definition.hasSizeDrop === true) return { status: 'warn', word: 'Size dropped' } as const
+  return {
+    status: 'ok',
+    word: secretValues || needsSecrets === false ? 'Complete' : 'Without secret values',
+  } as const
+}
+
+export function formatDefinition(definition: DefinitionSummary): string {
+  const { createdAt, cluster, stack } = definition
   const subject = stack === null ? cluster : `stack ${stack} of ${cluster}`
-  return `${formatExact(createdAt)} · ${subject}${fileProblem === undefined ? '' : ' (damaged)'}`
+  return `${formatExact(createdAt)} · ${subject} · ${getDefinitionStatus(definition).word}`
 }
 
 /**

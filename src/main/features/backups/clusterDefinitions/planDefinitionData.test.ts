@@ -1,0 +1,119 @@
+import { expect, test } from 'vitest'
+import { backupAt } from '../../../../testing/backups/backupFixture.ts'
+import {
+  bind,
+  definitionWith,
+  savedData,
+  savedService,
+} from '../../../../testing/backups/definitionFixture.ts'
+import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
+import type { StoredBackup } from '../backupTypes.ts'
+import { noteGap } from './missingDataWarnings.ts'
+import { planDefinitionData } from './planDefinitionData.ts'
+
+const uploads = { Type: 'volume', Source: 'uploads', Target: '/data' }
+const backupOf = (name: string, node: string, day: number, bytes = 1_000_000): StoredBackup =>
+  backupAt(`2026-01-0${day}T03:00:00.000Z`, {
+    name,
+    node,
+    bytes,
+    dataId: `volume:${name}@${node}`,
+    path: `${name}@${node}/${day}`,
+  })
+const [full, small] = [backupOf('uploads', 'a', 1), backupOf('uploads', 'b', 2, 2560)]
+
+function plan(changes: Partial<ClusterDefinition>, backups: StoredBackup[], chosen = {}) {
+  const definition = definitionWith(changes)
+  const pending = definition.services.map(({ name }) => name)
+  return planDefinitionData({ definition, backups, pending, chosen })
+}
+
+test.each([
+  ['is down', [savedData(small), savedData(full)]],
+  ['was removed', [savedData(small)]],
+])('gives a service the full volume of a node that %s, and asks', (_, data) => {
+  const definition = { services: [savedService('web', ['b'], [uploads])], data }
+  expect(plan(definition, [small, full]).items).toMatchObject([
+    { from: { id: 'b' }, backup: full, problems: [{ isMissing: false, service: 'web' }] },
+  ])
+  expect(plan(definition, [small, full], { 'volume:uploads@b': small.path }).items).toMatchObject([
+    { backup: small },
+  ])
+})
+
+test.each([
+  ['two replicas', ['a', 'b'], [['web'], ['web']]],
+  ['a stopped service', [], [['web'], []]],
+])('puts the larger of the volumes of %s first', (_, nodeIds, preferredBy) => {
+  const services = [savedService('web', nodeIds, [uploads])]
+  const { items } = plan({ services, data: [savedData(small), savedData(full)] }, [small, full])
+  expect(items.map((item) => [item.backup, item.problems])).toEqual([
+    [full, []],
+    [small, []],
+  ])
+  expect(items.map((item) => item.preferredBy)).toEqual(preferredBy)
+})
+
+test('uses the last backup before the definition if the expected backup is gone', () => {
+  const [later, gone, last, oldest] = [9, 4, 3, 2].map((day) => backupOf('uploads', 'a', day))
+  const definition = { services: [savedService('web', ['a'], [uploads])], data: [savedData(gone ?? full)] }
+  expect(
+    plan(
+      definition,
+      [later, last, oldest].flatMap((each) => each ?? []),
+    ).items,
+  ).toMatchObject([{ backup: last, problems: [{ isMissing: true }] }])
+})
+
+test('takes host paths from the definition, also for a dump that an earlier release saved', () => {
+  const media = { ...full, hostPath: { path: '/etc/cron.d', isFile: false, excluded: [] } }
+  const dump = backupAt(full.createdAt, { kind: 'postgres', name: 'db', node: 'a', dataId: 'database:db' })
+  const { items, problems } = plan(
+    {
+      services: [
+        savedService('web', ['a'], [uploads]),
+        savedService(
+          'db',
+          ['a'],
+          [{ ...bind('/srv/db/'), Target: '/var/lib/postgresql/data' }],
+          'postgres:15',
+        ),
+      ],
+      volumes: [
+        {
+          name: 'uploads',
+          nodeId: 'a',
+          driver: 'local',
+          options: { type: 'none', o: 'bind', device: '/srv/media' },
+          labels: {},
+        },
+      ],
+      data: [savedData(media), { ...savedData(dump, ['db']), volume: null }],
+    },
+    [media, dump],
+  )
+  expect(items.map(({ volume, hostPath }) => [volume, hostPath])).toEqual([
+    ['uploads', '/srv/media'],
+    ['/srv/db', '/srv/db'],
+  ])
+  expect([...problems, ...items.flatMap((item) => item.problems)]).toEqual([])
+})
+
+test('groups overlapping mounts of one node, and reports only data that is missing by accident', () => {
+  const app = backupOf('/srv/app', 'a', 1)
+  const { items, problems } = plan(
+    {
+      services: [
+        savedService('web', ['a'], [bind('/srv/app'), bind('/srv/media/films'), bind('/var/log/web')]),
+        savedService('inner', ['a'], [bind('/srv/app/uploads')]),
+        savedService('agent', ['a'], [bind('/')]),
+        savedService('elsewhere', ['b'], [bind('/srv', true), bind('/opt/notes')]),
+      ],
+      data: [savedData(app)],
+      gaps: [noteGap('data', '/srv/media', '', '')],
+    },
+    [app],
+  )
+  expect(items).toMatchObject([{ services: ['web', 'inner'], isReadOnly: false }])
+  expect(problems).toMatchObject([{ service: 'elsewhere', volumes: ['/opt/notes'] }])
+})

@@ -1,0 +1,102 @@
+import { afterEach, expect, test, vi } from 'vitest'
+import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
+import { backupAt } from '../../../testing/backups/backupFixture.ts'
+import { bind, definitionWith, savedData, savedService } from '../../../testing/backups/definitionFixture.ts'
+import { sampleNode } from '../../../testing/shared/samples.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { planDefinitionData, type StoredBackup } from '../backups/index.ts'
+import * as hostPathState from './hostPathState.ts'
+import { planHostPaths } from './planHostPaths.ts'
+import { planData } from './planVolumeRestores.ts'
+
+afterEach(() => void vi.restoreAllMocks())
+
+const first = sampleNode({ id: 'new1', hostname: 'new1' })
+const second = sampleNode({ id: 'new2', hostname: 'new2' })
+const backupOf = (name: string, node: string, changes: Partial<StoredBackup> = {}): StoredBackup =>
+  backupAt('2026-01-01T03:00:00.000Z', {
+    name,
+    node,
+    dataId: `volume:${name}@${node}`,
+    path: `${name}@${node}`,
+    ...changes,
+  })
+const folder = (path: string, fileSystem = 'ext4') =>
+  ({ path, realPath: path, kind: 'folder', fileSystem, attributes: { owner: '33:34', mode: '750' } }) as const
+
+/** Both old nodes map to new1. Both new nodes lack every path, and services may run on either. */
+async function plan(changes: Partial<ClusterDefinition>, backups: StoredBackup[], fileSystem = 'ext4') {
+  const definition = definitionWith({ data: backups.map((backup) => savedData(backup)), ...changes })
+  const pending = definition.services.map(({ name }) => name)
+  const saved = planDefinitionData({ definition, backups, pending })
+  vi.spyOn(hostPathState, 'readHostPathState').mockResolvedValue({ state: 'absent', users: '' })
+  vi.spyOn(hostPathState, 'inspectOnNode').mockImplementation(
+    async (_, paths) =>
+      new Map(
+        paths.map((path): [string, HostPathInfo] => [path, { kind: 'missing', realPath: path, fileSystem }]),
+      ),
+  )
+  const context = {
+    tools: toolsWith({ clusterState: async () => emptyClusterState({ state: 'idle' }) }),
+    signal: new AbortController().signal,
+  }
+  const mapping = definition.nodes.map((from) => ({ from, to: first }))
+  const data = await planData({ definition, saved, mapping }, context)
+  const services = pending.map((name) => {
+    const nodes = data.findDataNodes(name)
+    return { name, nodes: nodes.length > 0 ? nodes : [first, second] }
+  })
+  const paths = await planHostPaths(
+    { saved, restores: [...data.restores, ...data.shareRestores], services },
+    context,
+  )
+  return { data, paths, risks: [...data.risks, ...paths.risks].map(({ text }) => text) }
+}
+
+test('copies a read-only file to every node without a risk, but pins a service to a large folder', async () => {
+  const services = [savedService('web', ['a', 'b'], [bind('/etc/web', true)])]
+  const small = await plan({ services }, [backupOf('/etc/web', 'a'), backupOf('/etc/web', 'b')])
+  expect([small.risks, small.data.findDataNodes('web')]).toEqual([[], []])
+  expect([...small.data.restores, ...small.paths.copies].map(({ node }) => node)).toEqual([first, second])
+  const large = await plan({ services }, [backupOf('/etc/web', 'a', { bytes: 1024 ** 3 })])
+  expect([large.data.findDataNodes('web'), large.paths.copies]).toEqual([[first], []])
+})
+
+test('restores outer paths first, and the larger of two folders that meet on one node', async () => {
+  const services = [savedService('web', ['a', 'b'], [bind('/srv/web/files'), bind('/srv/web')])]
+  const backups = [
+    backupOf('/srv/web/files', 'a', { bytes: 1 }),
+    backupOf('/srv/web/files', 'b'),
+    backupOf('/srv/web', 'a'),
+  ]
+  const { data, risks } = await plan({ services }, backups)
+  expect(data.restores.map(({ backup }) => backup.path)).toEqual(['/srv/web@a', '/srv/web/files@b'])
+  expect(risks).toEqual([expect.stringMatching(/^\/srv\/web\/files from a will not be restored/)])
+})
+
+test('pins a service to a shared folder only if the new nodes have not mounted the share', async () => {
+  const definition = {
+    services: [savedService('web', ['a'], [bind('/mnt/nas')])],
+    hostPaths: [folder('/mnt/nas', 'nfs4')],
+  }
+  const backups = [backupOf('/mnt/nas', 'a', { dataId: 'share:/mnt/nas' })]
+  const mounted = await plan(definition, backups, 'nfs4')
+  expect(mounted.data.shareRestores).toMatchObject([{ hostPath: { isShared: true } }])
+  expect([mounted.data.findDataNodes('web'), mounted.paths.risks, mounted.paths.notes]).toEqual([[], [], []])
+  const unmounted = await plan(definition, backups)
+  expect(unmounted.data.findDataNodes('web')).toEqual([first])
+  expect(unmounted.risks).toContain('/mnt/nas was on a network file system, but is not on new1.')
+})
+
+test('creates a log folder, and lists the other paths that the nodes lack', async () => {
+  const mounts = [bind('/var/log/web'), bind('/etc/timezone'), bind('/srv/my files')]
+  const hostPaths = [folder('/var/log/web'), folder('/srv/my files')]
+  const { paths } = await plan({ services: [savedService('web', ['a'], mounts)], hostPaths }, [])
+  expect(paths.folders).toMatchObject([first, second].map((node) => ({ node, path: '/var/log/web' })))
+  expect(paths.notes.slice(0, 2)).toMatchObject([
+    { text: 'web cannot start on new1 and new2, because /etc/timezone is missing there.' },
+    { detail: expect.stringContaining("sudo install -d -o 33 -g 34 -m 750 '/srv/my files'") },
+  ])
+})
