@@ -35,6 +35,8 @@ export interface FakeBucket {
   readonly completed: number[][]
   /** Error responses to return for the next PUT requests, one response per request. */
   readonly failures: Reply[]
+  /** Responses to return for the next requests to complete a multipart upload. */
+  readonly completionFailures: Reply[]
   readonly close: () => void
 }
 
@@ -56,6 +58,7 @@ export async function startFakeBucket({ versioned = false, locked = false } = {}
   const uploads: FakeBucket['uploads'] = new Map()
   const completed: number[][] = []
   const failures: Reply[] = []
+  const completionFailures: Reply[] = []
   let lastId = 0
   const nextId = (): string => `id${(lastId += 1)}`
   const store = (key: string, data: Buffer | null): void =>
@@ -135,7 +138,8 @@ export async function startFakeBucket({ versioned = false, locked = false } = {}
         return { headers: { etag: '"put"' } }
       }
       case 'POST': {
-        if (upload !== undefined) return complete(uploadId, upload, body.toString())
+        if (upload !== undefined)
+          return completionFailures.shift() ?? complete(uploadId, upload, body.toString())
         const UploadId = nextId()
         uploads.set(UploadId, { key, initiated: new Date(), parts: new Map() })
         return { body: xml('InitiateMultipartUploadResult', { UploadId }) }
@@ -171,6 +175,7 @@ export async function startFakeBucket({ versioned = false, locked = false } = {}
     uploads,
     completed,
     failures,
+    completionFailures,
     close: () => void server.close(),
   }
 }

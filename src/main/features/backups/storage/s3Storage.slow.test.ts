@@ -31,6 +31,20 @@ describe.skipIf(!hasS3Server)('a versioned bucket on SeaweedFS', () => {
     expect(await versions()).toEqual([])
   })
 
+  test.each(['prod (eu)', "team's", '"a!b*c"', 'ü & +'])(
+    'writes, lists and removes files in the folder %s',
+    async (folder) => {
+      const storage = createS3Storage({ ...server.place, folder }, server.secretKey, {
+        send: fetch,
+        maxAttempts: 4,
+      })
+      await storage.write('web/a.zst', Readable.from([Buffer.from('data')]), signal)
+      expect(await storage.list('web', signal)).toMatchObject([{ path: 'web/a.zst', bytes: 4 }])
+      await storage.remove(['web/a.zst'], signal)
+      expect(await storage.list('', signal)).toEqual([])
+    },
+  )
+
   /** Downloads over a connection that closes after `limit` bytes of each response. */
   function readWithInterruptions(
     path: string,

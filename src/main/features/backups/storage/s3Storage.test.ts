@@ -32,6 +32,20 @@ test('uploads equally sized parts with checksums, and retries a throttled part',
   expect((await buffer(place.read('a/large', signal))).equals(data)).toBe(true)
 })
 
+test('retries a completion that fails with status 200, and aborts the upload if it keeps failing', async () => {
+  const { bucket, place } = await open()
+  const write = (path: string) => place.write(path, Readable.from([Buffer.alloc(33 * MIB)]), signal)
+  const failure = s3Error(200, 'InternalError')
+  bucket.completionFailures.push(failure)
+  await write('a/first')
+  bucket.completionFailures.push(failure, failure)
+  await expect(write('a/second')).rejects.toMatchObject({
+    code: 'backup.destinationRefused',
+    message: expect.stringContaining('InternalError'),
+  })
+  expect([...bucket.versions.keys(), ...bucket.uploads.keys()]).toEqual(['deep/down/a/first'])
+})
+
 test('aborts the upload if the source fails', async () => {
   const { bucket, place } = await open()
   async function* failing(): AsyncIterable<Uint8Array> {

@@ -59,12 +59,15 @@ export function createS3Storage(
 ): BackupStorage {
   const keyOf = (path: string): string => (bucket.folder === '' ? path : `${bucket.folder}/${path}`)
   const client = (signal: AbortSignal): S3mini =>
-    new S3mini({
+    createClient({
       accessKeyId: bucket.accessKey,
       secretAccessKey: secretKey,
       endpoint: `${bucket.url.replace(/\/+$/, '')}/${bucket.bucket}`,
       region: bucket.region,
-      fetch: (input, init) => send(input, { ...init, signal }),
+      fetch: async (input, init) => {
+        const response = await send(input, { ...init, signal })
+        return typeof input === 'string' && /[?&]prefix=/.test(input) ? withNamedEntities(response) : response
+      },
     })
   const withRetries = async <T>(signal: AbortSignal, work: (s3: S3mini) => Promise<T>): Promise<T> => {
     for (let attempt = 1; ; attempt += 1) {
@@ -146,13 +149,14 @@ export function createS3Storage(
         }
         if (uploadId === null) return
         const id = uploadId
-        const completed = await withRetries(signal, (s3) =>
-          s3.completeMultipartUpload(key, id, uploadedParts),
-        )
-        // A success status is not enough, because some servers send it before the upload is complete. Only an
-        // ETag confirms that the upload succeeded.
-        if (typeof completed.etag !== 'string')
-          throw destinationError(`${bucket.bucket} did not complete the multipart upload of ${path}.`)
+        await withRetries(signal, async (s3) => {
+          const completed = await s3.completeMultipartUpload(key, id, uploadedParts)
+          // Amazon S3 sends status 200 before the upload is complete, and reports a later failure in the body.
+          // Only an ETag confirms that the upload succeeded.
+          if (typeof completed.etag === 'string') return
+          const code = embeddedError.safeParse(completed).data?.Error.Code
+          throw new S3ServiceError('The multipart upload was not completed.', 200, code)
+        })
       } catch (error) {
         if (uploadId !== null)
           await client(AbortSignal.timeout(15_000))
@@ -221,6 +225,33 @@ export function createS3Storage(
   }
 }
 
+/**
+ * s3mini does not escape `!'()*` in a query string, so the server computes a different signature for a folder
+ * such as `prod (eu)`. The library has no option for this, so its private method is replaced.
+ */
+const createClient = (config: ConstructorParameters<typeof S3mini>[0]): S3mini =>
+  Object.defineProperty(new S3mini(config), '_buildCanonicalQueryString', {
+    value: (query: Readonly<Record<string, unknown>>): string =>
+      Object.keys(query)
+        .sort()
+        .map((name) => `${name}=${escapeQueryValue(String(query[name]))}`)
+        .join('&'),
+  })
+
+const escapeQueryValue = (value: string): string =>
+  encodeURIComponent(value).replaceAll(
+    /[!'()*]/g,
+    (each) => `%${each.charCodeAt(0).toString(16).toUpperCase()}`,
+  )
+
+/** Servers such as SeaweedFS write quotes in a listing as numeric XML entities, which s3mini does not decode. */
+async function withNamedEntities(listing: Response): Promise<Response> {
+  if (!listing.ok) return listing
+  const xml = await listing.text()
+  return new Response(xml.replaceAll('&#39;', '&apos;').replaceAll('&#34;', '&quot;'), listing)
+}
+
+const embeddedError = z.object({ Error: z.object({ Code: z.string() }) })
 const pendingUpload = z.object({ Key: z.string(), UploadId: z.string(), Initiated: z.string().optional() })
 const uploadList = z.object({
   ListMultipartUploadsResult: z.object({
@@ -272,12 +303,12 @@ const readXmlField = (error: S3ServiceError, name: string): string | undefined =
 
 /**
  * `RequestTimeout` (a stalled upload) and `BadDigest` (a corrupted upload) are transient, even though Amazon
- * S3 returns them with status 400.
+ * S3 returns them with status 400. An error with status 200 is a multipart upload that could not be completed.
  */
 const isTransient = (error: unknown): boolean =>
   error instanceof S3ServiceError
     ? (error.status >= 500 && error.status !== 507) ||
-      [408, 429].includes(error.status) ||
+      [200, 408, 429].includes(error.status) ||
       ['RequestTimeout', 'BadDigest'].includes(readXmlField(error, 'Code') ?? '')
     : error instanceof S3NetworkError || error instanceof TypeError
 
