@@ -124,7 +124,7 @@ test('encrypts if the destination has a passphrase, and decrypts only with that 
   const backup = await backups.add('safe', volume, chunksToStream('secret data'), signal)
   expect(backup.file).toMatch(/^2026-12-23T030000Z-\w+\.tar\.zst\.age$/)
   const stored = readFileSync(join(folder, 'prod_eu/shop_uploads', backup.file))
-  expect(stored.toString('latin1')).toMatch(/^age-encryption\.org\/v1\n-> scrypt /)
+  expect(stored.toString('latin1')).toMatch(/^age-encryption\.org\/v1\n-> scrypt \S{22} 18\n/)
   expect((await buffer(backups.read(backup, signal))).toString()).toBe('secret data')
 
   // Encrypt with a low scrypt work factor to keep the remaining decryption attempts fast.

@@ -3,11 +3,12 @@
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { ReadableStream } from 'node:stream/web'
-import { Worker } from 'node:worker_threads'
+import { MessageChannel, Worker } from 'node:worker_threads'
 import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 import { resolveWorkerFile } from '../../core/platform/resolveWorkerFile.ts'
 import { StreamMonitor } from './compression.ts'
 import { cryptDemoData, DEMO_PASSPHRASE } from './demoEncryption.ts'
+import { deriveKey, type KeyRequest } from './scryptKeys.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
 
@@ -34,6 +35,17 @@ export async function* cryptStream(
   const whileRunning = raceAgainst(exited)
   const stop = (): void => void thread.terminate()
   signal.addEventListener('abort', stop, { once: true })
+  const { port1: keys, port2: workerKeys } = new MessageChannel()
+  const keyFailures: unknown[] = []
+  keys.once('message', (request: KeyRequest) => {
+    deriveKey(passphrase, request).then(
+      (key) => keys.postMessage(key, []),
+      (error: unknown) => {
+        keyFailures.push(error)
+        stop()
+      },
+    )
+  })
   const monitor = new StreamMonitor()
   const chunks = monitor.tap(data)
   const copyChunks = async function* (): AsyncGenerator<Uint8Array> {
@@ -45,7 +57,7 @@ export async function* cryptStream(
   const copied = copyChunks()
   try {
     const input = ReadableStream.from(copied)
-    thread.postMessage({ way: direction, passphrase, data: input }, [input])
+    thread.postMessage({ way: direction, data: input, keys: workerKeys }, [input, workerKeys])
     const response = new Promise<ReadableStream<Uint8Array> | string>((resolve) =>
       thread.once('message', resolve),
     )
@@ -59,9 +71,12 @@ export async function* cryptStream(
     }
   } catch (error) {
     signal.throwIfAborted()
+    // A lack of memory for scrypt does not mean that the backup is damaged.
+    if (keyFailures.length > 0) throw keyFailures[0]
     throw monitor.thrown === null ? toError(error) : monitor.thrown.error
   } finally {
     signal.removeEventListener('abort', stop)
+    keys.close()
     await thread.terminate()
     // Close the input stream here, because the terminated worker can no longer cancel it.
     copied.return(undefined).catch(() => {})

@@ -1,0 +1,38 @@
+// Derives the key that protects the header of an `age` file. This is slow by design, and each file has its own salt.
+import { hash, scrypt } from 'node:crypto'
+
+export interface KeyRequest {
+  readonly salt: Uint8Array
+  /** The base-2 logarithm of scrypt's cost. */
+  readonly workFactor: number
+}
+
+const SALT_PREFIX = 'age-encryption.org/v1/scrypt'
+const KEY_BYTES = 32
+const BLOCK_SIZE = 8
+/** A file is often read again soon: by its restore test, or by each preview of a rebuild. */
+const KEY_TTL_MS = 10 * 60_000
+
+/** Holds promises, so that concurrent reads share a derivation, and a canceled read does not waste it. */
+const recentKeys = new Map<string, Promise<Uint8Array>>()
+
+export function deriveKey(passphrase: string, { salt, workFactor }: KeyRequest): Promise<Uint8Array> {
+  const id = hash('sha256', JSON.stringify([passphrase, [...salt], workFactor]))
+  const cached = recentKeys.get(id)
+  if (cached !== undefined) return cached
+  const cost = 2 ** workFactor
+  const options = { cost, blockSize: BLOCK_SIZE, maxmem: 128 * BLOCK_SIZE * cost + 2 ** 20 }
+  const key = new Promise<Uint8Array>((resolve, reject) =>
+    scrypt(
+      passphrase,
+      Buffer.concat([Buffer.from(SALT_PREFIX), salt]),
+      KEY_BYTES,
+      options,
+      (error, derived) => (error === null ? resolve(derived) : reject(error)),
+    ),
+  )
+  const forget = (): void => void recentKeys.delete(id)
+  recentKeys.set(id, key)
+  key.then(() => setTimeout(forget, KEY_TTL_MS).unref(), forget)
+  return key
+}
