@@ -563,6 +563,7 @@ const bodies: Readonly<Record<string, unknown>> = {
   },
   'PATCH /api/automation/:id': { on: false },
   'POST /api/backups/destinations': { name: 'nas', place: { kind: 'folder', path: '/none' } },
+  'PUT /api/backups/destinations/:name': { place: { kind: 'folder', path: '/none' } },
   'POST /api/connections': { name: 'mine', endpoint: { kind: 'local', socket: '/none.sock' } },
   'POST /api/people': { name: 'me', role: 'admin' },
   'POST /api/swarm/init': swarmBody,

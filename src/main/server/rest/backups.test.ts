@@ -2,9 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
+import { startFakeBucket } from '../../../testing/backups/bucketFixture.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../webServer.ts'
 
@@ -40,4 +41,18 @@ it('validates, adds and removes a destination, and never returns its passphrase'
   expect(JSON.stringify([added, listed])).not.toContain('horse')
   expect((await sendRequest(host, 'DELETE', `${path}/nas`)).status).toBe(200)
   expect((await sendRequest(host, 'GET', path)).json).toMatchObject({ data: [] })
+})
+
+it('updates a destination, and needs the secret key again for another access key', async () => {
+  const bucket = await startFakeBucket()
+  onTestFinished(bucket.close)
+  const update = (name: string, body: object) => sendRequest(host, 'PUT', `${path}/${name}`, body)
+  await sendRequest(host, 'POST', path, { name: 's3', place: bucket.place, secretKey: 'first secret' })
+  const place = { ...bucket.place, accessKey: 'OTHER' }
+  expect(await update('s3', { place })).toMatchObject({ status: 400, json: { field: 'secretKey' } })
+  const updated = await update('s3', { place, secretKey: 'second secret' })
+  expect(updated).toMatchObject({ status: 200, json: { data: { name: 's3', place } } })
+  expect(JSON.stringify(updated.json)).not.toContain('second secret')
+  expect((await update('s3', { place })).status).toBe(200)
+  expect((await update('unknown', { place, secretKey: 'second secret' })).status).toBe(404)
 })

@@ -155,6 +155,8 @@ export const routes: readonly Route[] = [
   route('GET', '/api/backups/destinations', 'List backup destinations', call('backups', 'destinations')),
   route('POST', '/api/backups/destinations', 'Add a backup destination',
     call('backups', 'saveDestination', { body: destinationDraft, fixed: { isNew: true }, status: 201 })),
+  route('PUT', '/api/backups/destinations/:name', 'Update a backup destination',
+    call('backups', 'saveDestination', { body: destinationDraft.omit({ name: true }), fixed: { isNew: false } })),
   route('DELETE', '/api/backups/destinations/:name', 'Remove a backup destination', call('backups', 'removeDestination')),
   route('POST', '/api/swarm/rebuild/proposal', 'Propose replacement nodes for a restore',
     call('rebuild', 'propose', { body: z.object({ scope: rebuildScope }) })),
