@@ -72,6 +72,8 @@ export function evaluateRules(
       const [ruleId = '', subject = '', topic] = key.split(' ')
       const when = kinds.get(ruleId)
       if (when?.kind === 'away') return state.link.state === 'connecting'
+      // A drop in backup size is reported only while a service uses the data.
+      if (when?.kind === 'failed' && subject === 'backup' && topic === 'undersized') return !state.synced
       if (when?.kind === 'failed' || when?.kind === 'self') return false
       if (!isConnected) return true
       // An outage replaces the finding about a paused update, but does not resolve it.

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterData } from '../../../shared/model/backup.ts'
-import { getBackupStatuses, type BackupRule } from './backupStatus.ts'
+import { getBackupStatuses, isInUse, type BackupRule } from './backupStatus.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { backupAt, LEGACY } from '../../../testing/backups/backupFixture.ts'
+import { service } from '../../../testing/backups/servicesAndVolumesFixture.ts'
 import { shareOf } from './backupIdentity.ts'
 
 const data: ClusterData = {
@@ -91,6 +92,23 @@ test('does not report data as backed up if its newest backup is damaged or much 
   expect(getBackupStatuses(prod, [], { data: [data], nodes: [] }, shrunk, [])).toMatchObject([
     { state: 'undersized', copies: [{ undersized: true }, { protected: true }] },
   ])
+})
+
+test('does not report data that has always been empty', () =>
+  expect(states([backupAt(NOW, { empty: true }), backupAt(BEFORE, { empty: true })])).toEqual([
+    ['backedUp', null],
+  ]))
+
+test.each([
+  [{ name: 'uploads' }, true],
+  [{ name: '/srv/media' }, true],
+  [{ name: 'removed' }, false],
+  [{ name: 'removed', service: null }, true],
+  [{ kind: 'postgres', name: 'web' }, true],
+  [{ kind: 'postgres', name: 'uploads' }, false],
+] as const)('the data of the backup %j is in use: %s', (backup, expected) => {
+  const { model } = service('web', ['uploads:/data', '/srv/media:/media'])
+  expect(isInUse([backupAt(NOW, backup)], { services: new Map([[model.id, model]]) })).toBe(expected)
 })
 
 test('groups the backups of a network share, regardless of the node that read it or the form of its address', () => {

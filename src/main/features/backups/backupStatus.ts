@@ -2,7 +2,9 @@
 // it is recent, and whether it is known to be restorable.
 import type { ClusterData, DataSource } from '../../../shared/model/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
+import { volumeNames } from '../../../shared/model/service.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import type { DataSnapshot } from './findClusterData.ts'
 import {
@@ -218,13 +220,28 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
   const [drop] = groupByDestination(backups).flatMap(findSizeDrops)
   if (drop !== undefined) {
     const { full, small } = drop
-    const why =
-      full === null
-        ? 'The newest backup is empty. If there is no data yet, click “Size is OK”.'
-        : `One backup ${describeSmallSize(small)}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or click “Size is OK”.`
+    const why = `One backup ${describeSmallSize(small)}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or click “Size is OK”.`
     problems.push({ state: 'undersized', why })
   }
   return problems
+}
+
+/**
+ * Whether a service uses the data of these backups. False until the cluster state has synced. The state has no
+ * standalone containers, so a volume that only they used always counts as in use.
+ */
+export function isInUse(
+  [newest]: readonly StoredBackup[],
+  state: Pick<ClusterState, 'services'> | null,
+): boolean {
+  if (newest === undefined) return false
+  const { kind, name, service, mounts = [] } = newest
+  if (service === null && mounts.length === 0) return true
+  return [...(state?.services.values() ?? [])].some(({ name: serviceName, data }) =>
+    kind === 'volume'
+      ? [...data.written, ...volumeNames(data), ...(data.readOnlyPaths ?? [])].includes(name)
+      : serviceName === name,
+  )
 }
 
 function computeStatus(
@@ -282,7 +299,7 @@ function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
     const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = backup
     const { tested, earlierTest, empty, fileProblem } = backup
     const undersized = drops.some(
-      ({ full, small }) => createdAt >= small.createdAt && (full === null || isSizeDrop(full, backup)),
+      ({ full, small }) => createdAt >= small.createdAt && isSizeDrop(full, backup),
     )
     return {
       createdAt,

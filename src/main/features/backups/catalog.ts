@@ -10,7 +10,7 @@ import type { Core } from '../../core/core.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Failure } from '../alerts/index.ts'
-import { findBackupProblems, type BackupProblem } from './backupStatus.ts'
+import { findBackupProblems, isInUse, type BackupProblem } from './backupStatus.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { publishCoverage } from './coverage.ts'
 import { cleanUpInterrupted } from './cleanUpInterrupted.ts'
@@ -147,14 +147,18 @@ export function openCatalog(
     const stored = backupStore.listCached().filter((backup) => belongsTo(backup, swarm))
     const problems = [...Map.groupBy(stored, dataIdOfBackup)].flatMap(([dataId, series]) => {
       const name = series[0]?.name ?? ''
-      return findBackupProblems(series).map(({ state, why }): Failure => ({
-        about: `backup ${state} ${dataId}`,
-        what: 'automation',
-        target: name,
-        text: PROBLEM_TITLES[state](name),
-        because: why,
-        isBackup: true,
-      }))
+      const isReported = ({ state }: BackupProblem): boolean =>
+        state !== 'undersized' || isInUse(series, clusters.snapshot(connectionId))
+      return findBackupProblems(series)
+        .filter(isReported)
+        .map(({ state, why }): Failure => ({
+          about: `backup ${state} ${dataId}`,
+          what: 'automation',
+          target: name,
+          text: PROBLEM_TITLES[state](name),
+          because: why,
+          isBackup: true,
+        }))
     })
     return [...destinationFailures(connectionId, stored), ...problems]
   }

@@ -49,7 +49,7 @@ export function chooseBackup(
   )
   const fuller = [...findSizeDrops(series), ...findDropsFromOtherNodes(series, others, isInUse)]
     .flatMap(({ full, small }) => {
-      if (full === null || small.createdAt > expected.createdAt) return []
+      if (small.createdAt > expected.createdAt) return []
       return isUsable(full) ? full : (series.slice(series.indexOf(full)).find(isUsable) ?? [])
     })
     .filter((full) => full.empty !== true && (full.bytes > expected.bytes || expected.empty === true))

@@ -111,8 +111,7 @@ describe('size drops', () => {
       1,
     ])
     const alwaysEmpty = new History().run(3, 'a', 1, { empty: true })
-    expect(findSizeDrops(alwaysEmpty.series)).toMatchObject([{ full: null }])
-    expect(findSizeDrops(alwaysEmpty.accept().run(2, 'a', 1, { empty: true }).series)).toEqual([])
+    expect(findSizeDrops(alwaysEmpty.series)).toEqual([])
   })
 })
 

@@ -21,8 +21,8 @@ type Series = readonly StoredBackup[]
 
 /** A backup that is empty or much smaller than the one before it. */
 export interface SizeDrop {
-  /** The last backup before the size dropped. Null if the data has been empty since its first backup. */
-  readonly full: StoredBackup | null
+  /** The last backup before the size dropped. */
+  readonly full: StoredBackup
   readonly small: StoredBackup
 }
 
@@ -46,14 +46,10 @@ export function findSizeDrops(series: Series): SizeDrop[] {
   const compared = series.filter(
     ({ createdAt, fileProblem }) => fileProblem === undefined && createdAt >= (since ?? ''),
   )
-  const drops = compared.flatMap((small, index): SizeDrop[] => {
+  return compared.flatMap((small, index): SizeDrop[] => {
     const full = compared[index + 1]
     return full !== undefined && isSizeDrop(full, small) ? [{ full, small }] : []
   })
-  const [newest] = compared
-  if (drops.length === 0 && since === undefined && newest?.empty === true)
-    return [{ full: null, small: newest }]
-  return drops
 }
 
 /** Returns the backups that are still much smaller than the last backup before a drop. */
@@ -102,9 +98,10 @@ export function findDropsFromOtherNodes(
  */
 export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
   new Set(
-    findSizeDrops(series).flatMap(({ full }) =>
-      full === null ? [] : [full, ...series.slice(series.indexOf(full)).filter(isUsable).slice(0, 1)],
-    ),
+    findSizeDrops(series).flatMap(({ full }) => [
+      full,
+      ...series.slice(series.indexOf(full)).filter(isUsable).slice(0, 1),
+    ]),
   )
 
 /**

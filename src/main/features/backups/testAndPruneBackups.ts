@@ -49,8 +49,9 @@ export async function* testAndPruneBackups(
       throw new AppError(error.code, message, { hint: error.hint, cause: error })
     }
   }
-  if (findSizeDrops(tools.copies.seriesOf(backup)).some(({ small }) => small.path === path))
-    notes.push(backup.empty === true ? 'the backup is empty' : 'much smaller than the previous backup')
+  if (backup.empty === true) notes.push('the backup is empty')
+  else if (findSizeDrops(tools.copies.seriesOf(backup)).some(({ small }) => small.path === path))
+    notes.push('much smaller than the previous backup')
   try {
     const deleted = await tools.copies.prune(backup, keep, signal)
     if (deleted.length > 0) notes.push(`deleted ${pluralize(deleted.length, 'older backup')}`)

@@ -207,8 +207,7 @@ async function planReplacement(
       ...restores
         .filter(({ backup }) =>
           findSizeDrops(tools.copies.seriesOf(backup)).some(
-            ({ full, small }) =>
-              full !== null && small.createdAt <= backup.createdAt && backup.bytes < full.bytes,
+            ({ full, small }) => small.createdAt <= backup.createdAt && backup.bytes < full.bytes,
           ),
         )
         .map(({ backup, from, services }) => ({
