@@ -41,6 +41,7 @@ const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
   'standalone.compose': 'host.noShell',
   'alerts.testChannel': 'alert.undelivered',
   'backups.acceptSize': 'backup.notFound',
+  'backups.measureHostPath': 'input.invalid',
   'volumes.exports': 'host.commandFailed',
   'preview of app.beside': 'input.invalid',
   'preview of database.switch': 'input.invalid',

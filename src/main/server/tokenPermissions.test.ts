@@ -101,6 +101,7 @@ describe('a viewer', () => {
         "apps.refs",
         "apps.plan",
         "webhooks.secret",
+        "backups.measureHostPath",
         "rebuild.propose",
         "swarm.joinToken",
         "swarm.unlockKey",

@@ -13,6 +13,8 @@ const onService = labelsFor('service')
 const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
 const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
 
+export const MAX_EXCLUDED_PATHS = 200
+
 /** Backs up the sources one at a time. A failure does not stop the remaining sources. */
 export const backUpData = describeAction(
   z.object({
@@ -32,7 +34,7 @@ export const backUpData = describeAction(
      */
     hostFolders: z.boolean().optional(),
     /** Volume names and host paths to leave out. A path can be a whole mount, or a folder inside one. */
-    exclude: z.array(z.string().trim().min(1).max(1024)).max(200).optional(),
+    exclude: z.array(z.string().trim().min(1).max(1024)).max(MAX_EXCLUDED_PATHS).optional(),
     destination: reference,
     /**
      * The retention policy. An automation rule prunes only the backups that it created, and keeps 7 by default.

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { backUpData } from '../actions/backups.ts'
 import { reference } from '../actions/describeAction.ts'
 import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
-import { backupOverview, destinationState, newestBackup } from '../model/backupOverview.ts'
+import { backupOverview, destinationState, hostPathSize, newestBackup } from '../model/backupOverview.ts'
 import { definitionSummary } from '../model/clusterDefinitionManifest.ts'
 import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
@@ -34,6 +34,21 @@ export const backupsContract = {
   definitions: query(
     onConnection.extend({ destination: destinationName.optional() }),
     z.array(definitionSummary),
+  ),
+  /**
+   * Measures a host path that a service mounts, or a folder inside it. Throws AppError `input.invalid` for any other
+   * path. The names of subfolders are user data, so viewers may not call this.
+   */
+  measureHostPath: query(
+    onConnection.extend({
+      node: reference,
+      path: z
+        .string()
+        .max(4096)
+        .regex(/^\/\P{Cc}*$/u, 'Enter an absolute path.'),
+    }),
+    hostPathSize,
+    { role: 'operator' },
   ),
   /** Lists the backups that the rule's next run would delete. `nextAt` is null if the rule has no schedule. */
   previewRetention: query(

@@ -1,6 +1,7 @@
 // Backups of volumes and databases, stored off the node.
 import { z } from 'zod'
 import { reference } from '../actions/describeAction.ts'
+import { isWithin } from '../storage/hostPaths.ts'
 
 /** Databases are dumped with their own tools, and volumes are copied as files. `mysql` includes MariaDB. */
 export const dataKind = z.enum(['volume', 'postgres', 'mysql', 'mongodb', 'redis'])
@@ -46,8 +47,25 @@ export const clusterData = z.object({
    * it is also the value of `share`.
    */
   hostPath: z.string().optional(),
+  /** True if `hostPath` is a single file. */
+  isFile: z.boolean().optional(),
 })
 export type ClusterData = z.infer<typeof clusterData>
+
+/** Ignores the node when matching a network share, because any node can read it. */
+export const matchesSource = (source: DataSource, { source: dataSource, share }: ClusterData): boolean =>
+  source.kind === 'volume'
+    ? dataSource.kind === 'volume' &&
+      source.volume === dataSource.volume &&
+      (typeof share === 'string' || source.node === dataSource.node)
+    : dataSource.kind === 'database' && source.service === dataSource.service
+
+/** @param exclude clean volume names and host paths. They never apply to a database dump. */
+export const isLeftOut = (
+  { excluded, kind, name, hostPath }: ClusterData,
+  exclude: readonly string[],
+): boolean =>
+  excluded || (kind === 'volume' && exclude.some((each) => each === name || isWithin(hostPath ?? name, each)))
 
 /** A service mount whose data Swarmdeck cannot back up. */
 export const unsupportedMount = z.object({

@@ -96,6 +96,14 @@ export type DestinationState = z.infer<typeof destinationState>
 export const isAvailable = (problem: DestinationState['problem']): boolean =>
   problem === null || problem.code === 'backup.damaged'
 
+/** A size is the space on disk, or null if it could not be measured. */
+export const hostPathSize = z.object({
+  bytes: z.number().nullable(),
+  /** The largest subfolders, after those that could not be measured. */
+  subfolders: z.array(z.object({ name: z.string(), bytes: z.number().nullable() })),
+})
+export type HostPathSize = z.infer<typeof hostPathSize>
+
 export const backupOverview = z.object({
   nodes: z.array(nodeReadStatus),
   data: z.array(dataWithBackups),

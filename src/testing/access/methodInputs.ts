@@ -337,6 +337,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
           action: { kind: 'backup.create', sources: [], destination: 'disk' },
         },
       ],
+      measureHostPath: [{ connectionId, node: 'demo-node1', path: hostFolder }],
       acceptSize: [{ connectionId, dataId: 'none' }],
       destinations: [target, {}],
       saveDestination: 'adminOnly',

@@ -654,6 +654,25 @@ it('reports task usage relative to its limit, and ignores the metrics of a down 
   expect(seen('ready')).toEqual(['w1 uses 96% of its CPU', 'web uses 95% of the memory available to it'])
 })
 
+it('keeps an alert about the size of a backup until the cluster state shows that the data is unused', () => {
+  const drop = {
+    about: 'backup undersized database:db',
+    what: 'automation',
+    target: 'db',
+    text: 'Smaller',
+    because: null,
+  } as const
+  const check = (after: number, synced: boolean, failures: readonly (typeof drop)[]) => {
+    const prod = cluster('a', 'prod', { nodes: nodes([]) })
+    clusters = [{ ...prod, state: { ...prod.state, synced }, failures: () => failures }]
+    for (const minute of [after, after + 1]) alerts.evaluate(startTime + minute * MINUTE_MS)
+    return alertStates()
+  }
+  check(0, true, [drop])
+  expect(check(5, false, [])).toEqual([['Smaller', false]])
+  expect(check(10, true, [])).toEqual([['Smaller', true]])
+})
+
 it('alerts on a failed deploy until a later one succeeds', () => {
   const entry = { connectionId: 'a', connectionName: 'prod', who: 'ana', via: 'browser' } as const
   const deploy = (outcome: 'failed' | 'converged' | 'running', target = 'shop') =>

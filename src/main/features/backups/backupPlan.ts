@@ -1,7 +1,12 @@
 // Plans a backup without side effects. Lists the data to read, the unreadable data and the excluded data.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
-import type { ClusterData, DataSource, UnsupportedMount } from '../../../shared/model/backup.ts'
+import {
+  isLeftOut,
+  type ClusterData,
+  type DataSource,
+  type UnsupportedMount,
+} from '../../../shared/model/backup.ts'
 import { type Service, localData } from '../../../shared/model/service.ts'
 import type { NodeReadStatus, Volume } from '../../../shared/model/volume.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -20,7 +25,7 @@ import {
 } from './findClusterData.ts'
 import { dataIdOf, dataIdOfBackup } from './backupIdentity.ts'
 import { findOmittedFolders, type DataInstance, type DataVolume } from './hostPathData.ts'
-import { cleanSource, isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
+import { cleanSource, isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 export type BackupAction = ActionOf<'backup.create'>
 
@@ -159,13 +164,6 @@ export function planBackup(
     skippedNodes,
   }
 }
-
-/** @param exclude clean volume names and host paths. They never apply to a database dump. */
-export const isLeftOut = (
-  { excluded, kind, name, hostPath }: ClusterData,
-  exclude: readonly string[],
-): boolean =>
-  excluded || (kind === 'volume' && exclude.some((each) => each === name || isWithin(hostPath ?? name, each)))
 
 export const nameOf = (item: BackupItem | undefined): string =>
   item === undefined ? '' : item.kind === 'missing' ? item.name : item.data.name

@@ -1,6 +1,6 @@
 // Computes the backup status of each volume and database. The status shows whether a backup exists, whether
 // it is recent, and whether it is known to be restorable.
-import type { ClusterData, DataSource } from '../../../shared/model/backup.ts'
+import { isLeftOut, matchesSource, type ClusterData, type DataSource } from '../../../shared/model/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
@@ -18,7 +18,6 @@ import {
 } from './backupIdentity.ts'
 import { isSizeDrop, findDropsFromOtherNodes, findProtectedBackups, findSizeDrops } from './retention.ts'
 import { cleanSource, isHostPath } from '../../../shared/storage/hostPaths.ts'
-import { isLeftOut } from './backupPlan.ts'
 
 export interface BackupRule {
   readonly name: string
@@ -89,7 +88,9 @@ export function getBackupStatuses(
       ownStatus.state === 'backedUp'
         ? (getLeftDataStatus(series, backupsByName.get(each.name) ?? [], usedIds) ?? ownStatus)
         : ownStatus
-    return { ...each, ...status, dataId, cluster: null, copies: toSummaries(series) }
+    // The node cannot report the type of a path that was deleted.
+    const wasFile = series[0]?.hostPath?.isFile === true && { isFile: true }
+    return { ...each, ...wasFile, ...status, dataId, cluster: null, copies: toSummaries(series) }
   })
   for (const { dataId } of present) backupsByDataId.delete(dataId)
   const absent = [...backupsByDataId.values(), ...unknownSwarmBackups.values()].flatMap(
@@ -121,7 +122,7 @@ export function getBackupStatuses(
           version: null,
           sizeBytes: bytes,
           excluded: false,
-          ...(newest.hostPath && { hostPath: newest.hostPath.path }),
+          ...(newest.hostPath && { hostPath: newest.hostPath.path, isFile: newest.hostPath.isFile }),
           cluster: isOwn ? null : newest.cluster,
           ...(isOwn || swarmId === undefined ? {} : { otherSwarmId: swarmId }),
           copies: toSummaries(series),
@@ -131,14 +132,6 @@ export function getBackupStatuses(
   )
   return [...present, ...absent]
 }
-
-/** Ignores the node when matching a network share, because any node can read it. */
-const matchesSource = (source: DataSource, { source: dataSource, share }: ClusterData): boolean =>
-  source.kind === 'volume'
-    ? dataSource.kind === 'volume' &&
-      source.volume === dataSource.volume &&
-      (typeof share === 'string' || source.node === dataSource.node)
-    : dataSource.kind === 'database' && source.service === dataSource.service
 
 /**
  * Returns a warning if the database runs on a lost node (unreachable or removed), or was last backed up on

@@ -132,6 +132,7 @@ export function describeVolume(volume: Volume, on: DataInstance, state: SwarmObj
     excluded: isExcluded(on) || on.class === 'disposable' || (users.length > 0 && users.every(isExcluded)),
     share: shareAt(on),
     ...(on.hostPath !== undefined && { hostPath: on.hostPath }),
+    ...(on.isFile === true && { isFile: true }),
   }
 }
 

@@ -6,6 +6,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
+import { resolveNodes } from '../storage/index.ts'
 import { getBackupStatuses, type BackupRule } from './backupStatus.ts'
 import type { BackupStore } from './backupTypes.ts'
 import { findNewestBackups } from './coverage.ts'
@@ -14,6 +15,7 @@ import { visibleDestination } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
 import type { DataSnapshot } from './findClusterData.ts'
 import { belongsTo, dataIdOfBackup } from './backupIdentity.ts'
+import { measureHostPath } from './measureHostPath.ts'
 import { previewRetention } from './previewBackup.ts'
 import { readData } from './readDataInventory.ts'
 import { findDropsFromOtherNodes, findSizeDrops } from './retention.ts'
@@ -124,6 +126,18 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
         .flat()
         .filter((each) => (caller.access?.clusters ?? null) === null || belongsTo(each, swarm))
         .sort((a, b) => b.createdAt.localeCompare(a.createdAt))
+    },
+    measureHostPath: async ({ connectionId, node: reference, path }, { signal }) => {
+      const tools = deps.tools(clusters.connection(connectionId))
+      const state = await clusters.get(connectionId).feed.synced(signal)
+      const [node] = resolveNodes(state, [reference])
+      if (node === undefined) throw new AppError('engine.notFound', 'No node is ready.')
+      return measureHostPath(
+        await tools.nodeHost(node.id, signal),
+        path,
+        [...state.services.values()],
+        signal,
+      )
     },
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)

@@ -13,6 +13,7 @@ export interface DataInstance extends NodeVolume {
   readonly class?: MountClass
   /** Set for a bind mount, and for a volume that binds a folder. */
   readonly hostPath?: string
+  readonly isFile?: boolean
   /** True if this path needs no backup of its own, because it is inside another mount of the same stack. */
   readonly isCovered?: boolean
 }
@@ -102,6 +103,7 @@ export function classifyVolumes(
         ...instance,
         class: classify(volume, instance, state, info),
         ...(hostPath !== null && { hostPath }),
+        ...(info?.kind === 'file' && { isFile: true }),
       }
       if (!isHostPath(volume.name)) return [result]
       // Without a running task, only the path itself shows whether this node has the data.

@@ -120,7 +120,9 @@ export function SuggestedRules() {
               add.mutate({
                 name: 'Back up all data',
                 when: { kind: 'schedule', ...schedule },
-                actions: [{ kind: 'backup.create', sources: [], destination: destination.name }],
+                actions: [
+                  { kind: 'backup.create', sources: [], hostFolders: true, destination: destination.name },
+                ],
               })
             },
           )}

@@ -133,7 +133,13 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
     {
       group: 'Stacks and data',
       label: 'Back up data',
-      create: () => ({ kind: 'backup.create', sources: [], destination: '', meanwhile: 'run' }),
+      create: () => ({
+        kind: 'backup.create',
+        sources: [],
+        hostFolders: true,
+        destination: '',
+        meanwhile: 'run',
+      }),
     },
     { group: 'Nodes', label: 'Free space', create: freeSpaceOnAllNodes },
     {

@@ -59,7 +59,7 @@ const answers = {
     next: [],
   }),
 }
-const base = { kind: 'backup.create', sources: [], destination: 'disk', meanwhile: 'run' }
+const base = { kind: 'backup.create', sources: [], destination: 'disk', meanwhile: 'run', hostFolders: true }
 
 function open(when: 'now' | 'schedule', more: Partial<BackUpDialogProps> = {}) {
   const control = { close: () => {}, setTitle: () => {}, setLocked: () => {} }

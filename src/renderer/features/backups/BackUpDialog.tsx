@@ -4,8 +4,9 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState, type ReactNode } from 'react'
 import type { ActionInput, ActionOf } from '../../../shared/actions/index.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
-import type { DataSource } from '../../../shared/model/backup.ts'
+import { isLeftOut, matchesSource, type DataSource } from '../../../shared/model/backup.ts'
 import { isAvailable, type DataWithBackups } from '../../../shared/model/backupOverview.ts'
+import { cleanSource } from '../../../shared/storage/hostPaths.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
@@ -19,12 +20,15 @@ import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { sourceName } from './backupLabels.ts'
 import { DestinationForm } from './DestinationForm.tsx'
+import { HostFolderList } from './HostFolderList.tsx'
+import { addFolders, findIncludedFolders, findSkippedFolders } from './hostFolders.ts'
+import { HostFolderOffer } from './SkippedHostFolders.tsx'
 import { useBackups, useDemoDisabledReason } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 export type BackupSelection =
   /**
-   * An empty `sources` list selects all volumes and databases, except those that a label excludes from
+   * An empty `sources` list selects all volumes, host folders and databases, except those that a label excludes from
    * backups.
    */
   | { readonly kind: 'sources'; readonly sources: readonly DataSource[] }
@@ -86,6 +90,9 @@ interface BackupValues {
   readonly chosen: string | null
   readonly sources: readonly DataSource[]
   readonly stack: string | undefined
+  /** Undefined for a rule from an earlier release, until the user adds the folders. */
+  readonly hostFolders: boolean | undefined
+  readonly exclude: readonly string[]
   readonly meanwhile: ServiceMode
   readonly secretValues: boolean
   readonly images: boolean
@@ -109,6 +116,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       chosen: initial?.destination || null,
       sources: initial?.sources ?? [],
       stack: initial?.stack,
+      hostFolders: initial === undefined || initial.hostFolders,
+      exclude: initial?.exclude?.map(cleanSource) ?? [],
       meanwhile: initial?.meanwhile ?? 'run',
       secretValues: initial?.secretValues ?? false,
       // Include images by default, but not when editing a saved rule (which already has a destination).
@@ -120,8 +129,18 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       testEveryDays: initial?.testEveryDays || DEFAULT_TEST_EVERY_DAYS,
     },
   })
-  const { chosen, sources, stack, meanwhile, deletesOlder, copies, days, testsRestore, testEveryDays } =
-    form.values
+  const {
+    chosen,
+    sources,
+    stack,
+    exclude,
+    meanwhile,
+    deletesOlder,
+    copies,
+    days,
+    testsRestore,
+    testEveryDays,
+  } = form.values
   const [isRule, setRule] = useState(editing !== undefined)
   const destinations = reading?.destinations ?? []
   const selectedSources = useMemo(() => {
@@ -129,6 +148,19 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     if (selection.kind === 'sources') return selection.sources
     return (reading?.data ?? []).filter((each) => isSelected(selection, each)).map(({ source }) => source)
   }, [initial, sources, selection, reading])
+  const includedSources = useMemo(() => {
+    const leftOut =
+      reading?.data.filter(
+        (each) => each.hostPath !== undefined && isLeftOut({ ...each, excluded: false }, exclude),
+      ) ?? []
+    return selectedSources.filter((source) => !leftOut.some((each) => matchesSource(source, each)))
+  }, [selectedSources, reading, exclude])
+  // An empty list of sources would select all data.
+  const isAllLeftOut =
+    selection.kind !== 'stack' && selectedSources.length > 0 && includedSources.length === 0
+  // A rule that the user changes from selected data to all data includes host folders, like a new rule.
+  const isWidened = initial !== undefined && initial.sources.length > 0 && sources.length === 0
+  const hostFolders = form.values.hostFolders ?? (isWidened || undefined)
   // The selected services that have no volume or database. The action names them so that its preview and
   // result can report that they have nothing to back up.
   const reportedServices = useMemo(() => {
@@ -163,7 +195,10 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   const hasRetention = isRule || deletesOlder
   const testInterval = !testsRestore ? 0 : isIntegerInRange(testEveryDays, 1, 365) ? testEveryDays : undefined
   const isValid =
-    destination !== '' && (keep !== undefined || !hasRetention) && (testInterval !== undefined || !isRule)
+    destination !== '' &&
+    !isAllLeftOut &&
+    (keep !== undefined || !hasRetention) &&
+    (testInterval !== undefined || !isRule)
   const backup = useMemo(
     (): BackupAction => ({
       kind: 'backup.create',
@@ -171,14 +206,28 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       // that are added later.
       ...(selection.kind === 'stack'
         ? { sources: [], stack: selection.name }
-        : { sources: [...selectedSources] }),
+        : { sources: [...(isAllLeftOut ? selectedSources : includedSources)] }),
+      hostFolders,
+      exclude: exclude.length === 0 ? undefined : [...exclude],
       ...(reportedServices.length === 0 ? {} : { reportedServices }),
       destination,
       meanwhile,
       secretValues,
       images,
     }),
-    [selection, selectedSources, reportedServices, destination, meanwhile, secretValues, images],
+    [
+      selection,
+      selectedSources,
+      includedSources,
+      isAllLeftOut,
+      hostFolders,
+      exclude,
+      reportedServices,
+      destination,
+      meanwhile,
+      secretValues,
+      images,
+    ],
   )
   // Omit the retention policy (`keep`) when previewing a new rule, which has no old backups to delete yet.
   const actions = useMemo<readonly [ActionInput]>(
@@ -219,7 +268,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     return (
       <div className={classes.form}>
         <p className={classes.intro}>
-          No named volume or database was found for {describeSelection(selection)}.
+          No volume, host folder or database was found for {describeSelection(selection)}.
           {unreadableNodes.length > 0 &&
             ` The volumes on ${unreadableNodes.join(', ')} could not be read, so data stored there is not listed.`}
           {unsupported.length > 0 &&
@@ -245,6 +294,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       ...(reading?.data ?? []).flatMap(({ state, source }) => (state === 'unused' ? [] : source)),
     ].map((source) => [sourceLabel(source), source]),
   )
+  const scope = { ...ruleAction, sources: selection.kind === 'stack' ? [] : [...selectedSources] }
+  const skippedFolders = findSkippedFolders(scope, reading?.data ?? [])
   const fields = (
     <div className={classes.form}>
       {initial !== undefined && (
@@ -277,6 +328,23 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
           </Button>
         </DisabledReason>
       </div>
+      <HostFolderList
+        connectionId={connectionId}
+        folders={findIncludedFolders(scope, reading?.data ?? [])}
+        exclude={exclude}
+        onChange={(next) => form.set({ exclude: next })}
+        error={isAllLeftOut ? 'Select at least one folder.' : null}
+      />
+      {skippedFolders.length > 0 && (
+        <div className={classes.offer}>
+          <HostFolderOffer
+            connectionId={connectionId}
+            subject="This rule"
+            skipped={skippedFolders}
+            onAdd={() => form.set(addFolders(scope, skippedFolders))}
+          />
+        </div>
+      )}
       {hasSource('volume') && (
         <Select label="During the backup" data={[...SERVICE_MODE_OPTIONS]} {...form.select('meanwhile')} />
       )}

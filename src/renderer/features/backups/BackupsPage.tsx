@@ -1,5 +1,4 @@
-// Lists the cluster's volumes and databases. Each row shows the backup status, age, destination and test
-// result.
+// Lists the cluster's volumes, host folders and databases with their backup status.
 import { Button, Menu } from '@mantine/core'
 import { IconArchive, IconMapPin } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
@@ -8,6 +7,7 @@ import {
   type DataWithBackups,
   type BackupOverview,
 } from '../../../shared/model/backupOverview.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -27,6 +27,7 @@ import { openDestinations } from './DestinationsDialog.tsx'
 import { RebuildButton } from './clusterRebuild/RebuildButton.tsx'
 import { openRemoveBackups } from './RemoveBackupsDialog.tsx'
 import { openRestore } from './RestoreDialog.tsx'
+import { SkippedHostFolders } from './SkippedHostFolders.tsx'
 import { UnsupportedMounts } from './UnsupportedMounts.tsx'
 import { useBackUpDialog } from './useBackUpDialog.tsx'
 import { useBackups } from './useBackups.ts'
@@ -158,8 +159,8 @@ export function BackupsPage() {
             )
           }
         >
-          No service in this cluster stores data in a volume. Volumes and databases appear here automatically
-          once they are in use.
+          No service in this cluster stores data. Volumes, host folders and databases appear here once they
+          are in use.
         </EmptyState>
       }
     >
@@ -173,6 +174,9 @@ export function BackupsPage() {
       )}
       {hasDestination && (
         <ClusterDefinitionList key={reading?.destinations.length} connectionId={connectionId} />
+      )}
+      {blocked === null && reading?.data.some(({ name }) => isHostPath(name)) === true && (
+        <SkippedHostFolders connectionId={connectionId} data={reading.data} onChanged={refresh} />
       )}
       {reading !== null && <UnsupportedMounts mounts={reading.unsupported} />}
       {reading !== null && reading.data.length > 0 && (

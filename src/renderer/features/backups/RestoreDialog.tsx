@@ -1,9 +1,11 @@
 // Dialog for restoring a backup. The default target is a new volume, which avoids stopping any service.
+// Data in a host folder is restored in place by default.
 import { Button, Checkbox, Select, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import { useLiveCluster } from '../../api/clusterHooks.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -50,6 +52,18 @@ const formatDaySuffix = (iso: string): string =>
     .replaceAll(' ', '')
     .toLowerCase()
 
+/** Turns a host path into a valid volume name, such as `shop-uploads` for `/srv/shop/uploads`. */
+const toVolumeName = (name: string): string =>
+  isHostPath(name)
+    ? (name
+        .split('/')
+        .slice(-2)
+        .join('/')
+        .match(/[A-Za-z0-9]+/g)
+        ?.join('-')
+        .slice(0, 200) ?? 'restored')
+    : name
+
 function BackupStatus({ backup }: { readonly backup: BackupSummary }) {
   const backupStatus = getBackupStatus(backup)
   if (backupStatus === null) return null
@@ -60,7 +74,7 @@ function BackupStatus({ backup }: { readonly backup: BackupSummary }) {
   )
 }
 
-function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
+export function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const { name, copies, state } = data
   const act = useActionDialog(connectionId)
   const cluster = useLiveCluster(connectionId)?.get()
@@ -76,7 +90,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const defaultBackup = defaults.backup
   const readyHostnames = nodes.filter((each) => each.state === 'ready').map(({ hostname }) => hostname)
   const form = useFormState<RestoreValues>({
-    initial: { chosen: '', isInPlace: false, volume: null, node: '', move: defaults.move },
+    initial: { chosen: '', isInPlace: defaults.isInPlace, volume: null, node: '', move: defaults.move },
     suggested: {
       chosen: defaultBackup === undefined ? '' : keyOf(defaultBackup),
       node: defaults.node ?? readyHostnames[0] ?? '',
@@ -85,7 +99,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const { chosen, isInPlace, node, move } = form.values
   const backup = copies.find((each) => keyOf(each) === chosen) ?? defaultBackup
   if (backup === undefined) return null
-  const volume = form.values.volume ?? `${name}-${formatDaySuffix(backup.createdAt)}`
+  const volume = form.values.volume ?? `${toVolumeName(name)}-${formatDaySuffix(backup.createdAt)}`
   const action: ActionInput = {
     kind: 'backup.restore',
     destination: backup.destination,
@@ -96,6 +110,14 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const { errors } = validateAction(action)
   const isUsed = serviceNames !== ''
   const isShare = typeof data.share === 'string'
+  const isUnreached = state === 'unreached'
+  const { isBindMount } = defaults
+  const keptIn =
+    isBindMount || data.hostPath !== undefined
+      ? 'a hidden folder on the node'
+      : isShare
+        ? 'a hidden folder on the share'
+        : 'another volume'
   const lastFullBackup =
     backup.undersized === true ? copies.find((each) => each.protected === true) : undefined
   const newest = copies.find(isUsable)
@@ -105,9 +127,15 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
       action={action}
       onTitle={control.setTitle}
       onClose={control.close}
-      confirm={isInPlace ? `Stop ${serviceNames} and restore` : 'Restore into new volume'}
+      confirm={
+        !isInPlace
+          ? 'Restore into new volume'
+          : isUsed
+            ? `Stop ${serviceNames} and restore`
+            : 'Restore in place'
+      }
       provisional={`Restore ${name}`}
-      isReady={errors?.['into'] === undefined}
+      isReady={errors?.['into'] === undefined && (!isInPlace || (isUsed && !isUnreached))}
     >
       <div className={classes.columns}>
         <fieldset className={classes.column}>
@@ -165,23 +193,27 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
         </fieldset>
         <fieldset className={classes.column}>
           <legend>Restore into</legend>
-          <label className={classes.targetOption} data-chosen={!isInPlace || undefined}>
-            <input
-              type="radio"
-              name="into"
-              checked={!isInPlace}
-              onChange={() => form.set({ isInPlace: false })}
-            />
-            <div>
-              <b>A new volume</b>
-              <small>
-                The current data will not be changed.{' '}
-                {isShare
-                  ? 'The new volume will be on one node’s disk, not on the network share.'
-                  : 'You can switch services to the new volume.'}
-              </small>
-            </div>
-          </label>
+          {data.isFile !== true && (
+            <label className={classes.targetOption} data-chosen={!isInPlace || undefined}>
+              <input
+                type="radio"
+                name="into"
+                checked={!isInPlace}
+                onChange={() => form.set({ isInPlace: false })}
+              />
+              <div>
+                <b>A new volume</b>
+                <small>
+                  The current data will not be changed.{' '}
+                  {isShare
+                    ? 'The new volume will be on one node’s disk, not on the network share.'
+                    : isBindMount
+                      ? 'Services will keep using the host folder.'
+                      : 'You can switch services to the new volume.'}
+                </small>
+              </div>
+            </label>
+          )}
           {!isInPlace && (
             <>
               <div className={classes.pair}>
@@ -199,7 +231,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   {...searchableSelectProps}
                 />
               </div>
-              {isUsed && (
+              {isUsed && !isBindMount && (
                 <Checkbox
                   label={`Then switch ${serviceNames} to the new volume`}
                   {...form.checkbox('move')}
@@ -212,16 +244,16 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
               type="radio"
               name="into"
               checked={isInPlace}
-              disabled={!isUsed || state === 'unreached'}
+              disabled={!isUsed || isUnreached}
               onChange={() => form.set({ isInPlace: true })}
             />
             <div>
               <b>In place</b>
               <small>
-                {state === 'unreached'
-                  ? `${data.node ?? backup.node} cannot be reached.`
+                {isUnreached
+                  ? `${data.node ?? backup.node} cannot be reached.${isBindMount ? ' To restore this data on another node, open the page of the lost node.' : ''}`
                   : isUsed
-                    ? `Replaces the current data of ${serviceNames}. The previous data will be kept in ${isShare ? 'a hidden folder on the share' : 'another volume'}.`
+                    ? `Replaces the current data of ${serviceNames}. The previous data will be kept in ${keptIn}.`
                     : 'No service in this cluster currently uses this data.'}
               </small>
             </div>

@@ -8,7 +8,7 @@ import notice from '../nodes/UnreachableNodesNotice.module.css'
 import classes from './Backups.module.css'
 
 const KINDS: Readonly<Record<UnsupportedMount['kind'], string>> = {
-  bind: 'bind mount',
+  bind: 'templated host path',
   anonymous: 'anonymous volume',
   cluster: 'cluster volume',
 }
@@ -22,8 +22,8 @@ export function UnsupportedMounts({ mounts }: { readonly mounts: readonly Unsupp
     <section className={notice.missing} aria-label="Mounts that cannot be backed up">
       <StatusGlyph status={mounts.every(({ excluded }) => excluded) ? 'idle' : 'warn'} size={14} />
       <div className={notice.missingWords}>
-        <b>{formatPlural(mounts.length, 'mount')} cannot be backed up.</b> Use a named volume for data that
-        you need.
+        <b>{formatPlural(mounts.length, 'mount')} cannot be backed up.</b> Use a named volume or a fixed host
+        folder for data that you need.
         {(isOpen || !isCollapsible) && (
           <ul className={classes.mounts} tabIndex={isCollapsible ? 0 : undefined}>
             {mounts.map(({ service, kind, source, target, excluded }) => (

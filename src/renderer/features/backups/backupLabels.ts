@@ -6,6 +6,7 @@ import type {
   DestinationState,
 } from '../../../shared/model/backupOverview.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 
 const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
@@ -53,7 +54,14 @@ const kinds: Readonly<Record<DataKind, string>> = {
   redis: 'Redis',
 }
 /** Describes the type of the backed-up data, such as `Volume on node4` or `PostgreSQL 17`. */
-export function formatDataKind({ kind, node, image, version, share }: DataWithBackups): string {
+export function formatDataKind(data: DataWithBackups): string {
+  const { kind, node, image, version, share } = data
+  if (isHostPath(data.name)) {
+    const type = data.isFile === true ? 'file' : 'folder'
+    return typeof share === 'string'
+      ? `Shared host ${type}`
+      : `Host ${type}${node === null ? '' : ` on ${node}`}`
+  }
   if (typeof share === 'string') return `Share ${share}`
   if (kind === 'volume') return node === null ? kinds.volume : `Volume on ${node}`
   const name = kind === 'mysql' && image?.includes('mariadb') === true ? 'MariaDB' : kinds[kind]

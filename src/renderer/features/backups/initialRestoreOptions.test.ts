@@ -14,7 +14,14 @@ const backup = (path: string, more: Partial<BackupSummary> = {}): BackupSummary 
   encrypted: false,
   ...more,
 })
-const data = { copies: [backup('only')], node: 'node2', state: 'backedUp' as const, cluster: null }
+const data = {
+  name: 'uploads',
+  kind: 'volume' as const,
+  copies: [backup('only')],
+  node: 'node2',
+  state: 'backedUp' as const,
+  cluster: null,
+}
 const node = (hostname: string, more: Parameters<typeof sampleNode>[0] = {}) =>
   sampleNode({ id: hostname, hostname, role: 'worker', ...more })
 const running = sampleService({ desired: 1, running: 1 })

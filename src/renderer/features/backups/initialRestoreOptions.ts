@@ -1,5 +1,6 @@
 // Default values for the restore dialog.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -10,10 +11,16 @@ interface RestoreDefaults {
   /** The hostname of the node to restore to. */
   readonly node: string | undefined
   readonly move: boolean
+  readonly isInPlace: boolean
+  /** True if the services bind-mount the data, so they cannot be switched to a volume. */
+  readonly isBindMount: boolean
 }
 
 export function initialRestoreOptions(
-  data: Pick<DataWithBackups, 'copies' | 'node' | 'state' | 'share' | 'cluster'>,
+  data: Pick<
+    DataWithBackups,
+    'name' | 'kind' | 'hostPath' | 'isFile' | 'copies' | 'node' | 'state' | 'share' | 'cluster'
+  >,
   dependentServices: readonly Service[],
   nodes: readonly SwarmNode[],
 ): RestoreDefaults {
@@ -43,6 +50,13 @@ export function initialRestoreOptions(
   )
   // Do not switch the services to the restored volume by default if their data is on a network share or the
   // backup comes from another swarm.
-  const mayMove = dependentServices.length > 0 && (data.share ?? null) === null && data.cluster === null
-  return { backup, node: best?.node.hostname, move: mayMove && isDown }
+  const isUsedHere = dependentServices.length > 0 && data.cluster === null
+  const isBindMount =
+    isHostPath(data.name) ||
+    (data.kind !== 'volume' &&
+      dependentServices.some(({ database }) => isHostPath(database?.dumpedVolume ?? '')))
+  const isOnHost = isBindMount || data.hostPath !== undefined
+  const isInPlace = data.isFile === true || (isOnHost && isUsedHere && state !== 'unreached')
+  const move = isUsedHere && (data.share ?? null) === null && !isBindMount && isDown
+  return { backup, node: best?.node.hostname, move, isInPlace, isBindMount }
 }

@@ -43,7 +43,7 @@ function DataChoice({ connectionId, service, found: restorableData, onClose }: D
       <p className={classes.intro}>
         {restorableData.length === 0
           ? `${service} has no backup at any destination. Bring the service’s node back online, or add the destination that holds the service’s backups.`
-          : `${service} has backups of several volumes. Restore each volume that the service needs.`}
+          : `${service} has backups of several mounts. Restore each mount that the service needs.`}
       </p>
       {restorableData.length > 0 && (
         <ul className={classes.destinations}>
