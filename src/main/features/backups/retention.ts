@@ -56,9 +56,7 @@ export function findSizeDrops(series: Series): SizeDrop[] {
 export function findUndersizedBackups(series: Series): StoredBackup[] {
   const drops = findSizeDrops(series)
   return series.filter((backup) =>
-    drops.some(
-      ({ full, small }) => full !== null && backup.createdAt >= small.createdAt && isSizeDrop(full, backup),
-    ),
+    drops.some(({ full, small }) => backup.createdAt >= small.createdAt && isSizeDrop(full, backup)),
   )
 }
 
