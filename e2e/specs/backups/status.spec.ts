@@ -15,7 +15,7 @@ test('the page shows backups that need attention, and what to do about them', as
   mkdirSync(folder)
   const mounts = [
     'type=volume,source=shop_db-data,target=/var/lib/postgresql/data',
-    'type=bind,source=/srv/docs,target=/docs',
+    'type=bind,source=/srv/docs/{{.Task.Slot}},target=/docs',
   ]
   await docker.run(
     'shop_db',
