@@ -33,6 +33,14 @@ export const statsRoutes: readonly Route[] = [
     },
   },
   {
+    // The node's /proc/self/mountinfo. Every node has a local disk, and an NFS share at /mnt/nfs.
+    method: 'GET',
+    path: '/demo/mounts',
+    handle: () => ({
+      json: ['22 1 8:1 / / rw - ext4 /dev/sda1 rw', '40 22 0:45 / /mnt/nfs rw - nfs4 nas:/export rw'],
+    }),
+  },
+  {
     method: 'GET',
     path: '/demo/past',
     handle: ({ simulation: { cluster } }) => ({ json: generateMetricsHistory(cluster) }),

@@ -60,9 +60,8 @@ function isKnownImage(kind: DatabaseKind, image: string): boolean {
   return second === undefined || /[.:]|^localhost$/.test(first) || HUB_ACCOUNT.test(first)
 }
 
-/** Whether the data folder of a service's image is known without inspecting the image. */
-export function hasKnownLayout(spec: unknown): boolean {
-  const image = specRecord.safeParse(spec).data?.TaskTemplate.ContainerSpec.Image ?? ''
+/** Whether the data folder of a database image is known without inspecting the image. */
+export function hasKnownLayout(image: string): boolean {
   const kind = databaseKindOf(image, {})
   return kind !== null && (isKnownImage(kind, image) || /(?:^|\/)(?:bitnami\w*|timescale)\//.test(image))
 }

@@ -64,6 +64,9 @@ export const localData = ({ localVolumes, hostPaths }: ServiceData): string[] =>
   ...hostPaths,
 ]
 
+export const writtenLocalData = (data: ServiceData): string[] =>
+  localData(data).filter((source) => data.written.includes(source))
+
 /** The names of all volumes that use Docker's `local` driver, including NFS and CIFS shares. */
 export const volumeNames = ({ localVolumes, shares }: ServiceData): readonly string[] =>
   shares === undefined ? localVolumes : [...localVolumes, ...shares]
@@ -87,11 +90,11 @@ export const updateState = z.enum([
 export type UpdateState = z.infer<typeof updateState>
 
 /**
- * A task that restarted on a new node because its old node went down. Its local volumes stayed on the old
- * node.
+ * A task that runs without its current data. Either it restarted on a new node because its old node went down,
+ * or it mounts a copy that a move left behind.
  */
 export const withoutData = z.object({
-  /** `task` is the ID of the rescheduled task. `node` is the ID of the old node, which has the data. */
+  /** `task` is the ID of the task. `node` is the ID of the node that has the current data. */
   task: z.string(),
   node: z.string(),
   /**
@@ -99,6 +102,10 @@ export const withoutData = z.object({
    * on that node.
    */
   empty: z.boolean(),
+  /** The affected volumes and host paths. */
+  sources: z.array(z.string()).optional(),
+  /** Set if a move left the task's copy behind. Lists where each of `sources` is on `node`. */
+  movedTo: z.array(z.string()).optional(),
 })
 export type WithoutData = z.infer<typeof withoutData>
 
@@ -197,6 +204,8 @@ export const service = z.object({
   /** The per-task limit in nanoCPUs (one core is 10^9). 0 means no limit. */
   cpuLimit: z.number(),
   data: serviceData,
+  /** `data` according to the spec alone. Set only if a node reports that one of its host paths is not local. */
+  declaredData: serviceData.optional(),
   /** Set only if the service runs a database. */
   database: databaseStorage.optional(),
   /**

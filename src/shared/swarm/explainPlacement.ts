@@ -5,7 +5,7 @@ import { labelKeyOf, meetsConstraints } from './constraintMatch.ts'
 import { findPinnedNodeReference } from './lostNode.ts'
 import type { ActionInput } from '../actions/index.ts'
 import type { SwarmNode } from '../model/node.ts'
-import type { Service } from '../model/service.ts'
+import { writtenLocalData, type Service } from '../model/service.ts'
 import type { ServiceChange } from '../model/serviceChange.ts'
 import type { Task } from '../model/task.ts'
 import {
@@ -149,7 +149,7 @@ function suggestRemedies(
   })
   const remedies: PlacementRemedy[] = []
 
-  const volumes = service.data.localVolumes.filter((volume) => service.data.written.includes(volume))
+  const volumes = writtenLocalData(service.data)
   const hasData = mode.kind === 'replicated' && volumes.length > 0
   const startsEmpty = hasData
     ? ` On another node, the service will start without the data in ${volumes.join(', ')}.`

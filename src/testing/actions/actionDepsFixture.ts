@@ -126,6 +126,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       remove: unexpected('a backup'),
     },
     backupKeys: { get: () => null, save: async () => {}, forget: () => {} },
+    recordRestore: () => {},
     readSettings: unexpected('the settings for a cluster definition'),
     definitions: {
       isEncrypted: () => false,

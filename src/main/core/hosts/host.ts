@@ -104,13 +104,14 @@ export interface Host {
   /**
    * Simulates operations that need a shell on a real host. Only demo hosts have this function.
    * - `counters` returns the data from /proc and cgroups.
+   * - `mounts` returns the lines of /proc/self/mountinfo.
    * - `past` returns the swarm's recorded metrics.
    * - `network` returns the connections between nodes that a firewall blocks.
    * - `openPort` unblocks the connections to this host.
    * - `firewall` reads or changes the addresses that may reach the swarm ports.
    */
   readonly simulated?: (
-    what: 'counters' | 'past' | 'network' | 'openPort' | 'firewall' | `firewall?command=${string}`,
+    what: 'counters' | 'mounts' | 'past' | 'network' | 'openPort' | 'firewall' | `firewall?command=${string}`,
     signal: AbortSignal,
   ) => Promise<unknown>
   /**

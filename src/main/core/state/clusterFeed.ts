@@ -25,7 +25,7 @@ import { streamClusterChanges } from './feed/streamClusterChanges.ts'
 import { diffStates, toResetChange } from './feed/clusterChanges.ts'
 import { syncClusterState, type SyncClusterStateDeps } from './feed/syncClusterState.ts'
 import type { ClusterPoller } from './feed/clusterPoller.ts'
-import type { FeedSnapshot } from './feed/feedSnapshot.ts'
+import { withDataFacts, type FeedSnapshot } from './feed/feedSnapshot.ts'
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'
 import { TaskPollScheduler } from './feed/taskPollScheduler.ts'
 import {
@@ -33,6 +33,7 @@ import {
   INSPECT_TIMEOUT_MS,
   type InspectorDeps,
 } from './health/healthCheckInspector.ts'
+import { noDataFacts, type DataFacts } from './health/dataFacts.ts'
 import { noExits, type Exits } from './health/restarts.ts'
 import type { ResourcePressure } from './health/resourcePressure.ts'
 import { toSwarmError } from '../docker/swarmError.ts'
@@ -96,6 +97,7 @@ export class ClusterFeed {
   #pressures: readonly ResourcePressure[] = []
   #brokenRoutes: readonly BrokenRoute[] = []
   #shares: readonly MountedShare[] = []
+  #dataFacts = noDataFacts
   #sites: ClusterState['sites']
   #backups: ServiceBackups | null = null
   #poller: ClusterPoller | null = null
@@ -337,6 +339,13 @@ export class ClusterFeed {
     this.#publish({ ...this.#snapshot, state: { ...this.state, shares } })
   }
 
+  setDataFacts(changes: Partial<DataFacts>): void {
+    const dataFacts = { ...this.#dataFacts, ...changes }
+    if (isDeepStrictEqual(this.#dataFacts, dataFacts)) return
+    this.#dataFacts = dataFacts
+    this.#publish(this.#snapshot)
+  }
+
   setSites(sites: readonly MonitoredSite[]): void {
     if (isDeepStrictEqual(this.#sites, sites)) return
     this.#sites = sites
@@ -550,7 +559,8 @@ export class ClusterFeed {
     } else this.#publish({ ...this.#snapshot, state: { ...state, problem: problem.toData() } })
   }
 
-  #publish(next: FeedSnapshot, reset = false): void {
+  #publish(snapshot: FeedSnapshot, reset = false): void {
+    const next = withDataFacts(snapshot, this.#dataFacts, Date.now())
     const before = this.#snapshot.state
     const tasksBefore = this.#snapshot.tasksOf
     this.#snapshot = next

@@ -10,6 +10,7 @@ import type { MountedShare } from '../../../shared/model/networkShare.ts'
 import type { MonitoredSite } from '../../../shared/model/site.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Task, TaskState } from '../../../shared/model/task.ts'
+import type { DataFacts } from './health/dataFacts.ts'
 import { findUnresolvedFailures } from './health/explainServiceState.ts'
 import type { ResourcePressure } from './health/resourcePressure.ts'
 import { getSlotKey } from './taskOrder.ts'
@@ -44,6 +45,8 @@ export interface ClusterState {
   readonly brokenRoutes?: readonly BrokenRoute[]
   /** Network shares that services mount. Empty until the background check has found a share. */
   readonly shares?: readonly MountedShare[]
+  /** The file systems of host paths, and the recorded moves. `Service.data` and `withoutData` reflect them. */
+  readonly dataFacts?: DataFacts
   /** The websites that Swarmdeck monitors. Missing until monitoring has started. */
   readonly sites?: readonly MonitoredSite[] | undefined
   /** Null or missing if no service stores data on a node's local disk. */

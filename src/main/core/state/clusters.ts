@@ -28,6 +28,7 @@ import type { Store } from '../store/store.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
 import type { ClusterState, ServiceBackups } from './clusterState.ts'
 import type { LiveSummary } from './health/clusterSummary.ts'
+import type { DataFacts } from './health/dataFacts.ts'
 import type { ResourcePressure } from './health/resourcePressure.ts'
 
 export interface Cluster {
@@ -184,6 +185,10 @@ export class Clusters {
 
   setShares(id: string, shares: readonly MountedShare[]): void {
     this.#open.get(id)?.feed.setShares(shares)
+  }
+
+  setDataFacts(id: string, changes: Partial<DataFacts>): void {
+    this.#open.get(id)?.feed.setDataFacts(changes)
   }
 
   setSites(id: string, sites: readonly MonitoredSite[]): void {

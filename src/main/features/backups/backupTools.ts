@@ -2,6 +2,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ScopedBackups } from './backupTypes.ts'
 import type { DefinitionStore } from './clusterDefinitions/definitionStore.ts'
 import type { Settings, SettingsRequest } from './clusterDefinitions/readSettings.ts'
+import type { RestorePlan } from './restorePlan.ts'
 
 export interface BackupTools extends ActionTools {
   readonly copies: ScopedBackups
@@ -10,5 +11,7 @@ export interface BackupTools extends ActionTools {
    * set `isShared`, which requires the caller to have access to all clusters.
    */
   readonly definitions: DefinitionStore
+  /** Tells health that the plan's services now have their data on the plan's node. */
+  readonly recordRestore: (plan: RestorePlan) => void
   readonly readSettings: (request: SettingsRequest) => Settings
 }

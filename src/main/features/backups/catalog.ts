@@ -12,6 +12,7 @@ import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Failure } from '../alerts/index.ts'
 import { findBackupProblems, isInUse, type BackupProblem } from './backupStatus.ts'
 import type { StoredBackup } from './backupTypes.ts'
+import { createMoveHistory } from './moveHistory.ts'
 import { publishCoverage } from './coverage.ts'
 import { cleanUpInterrupted } from './cleanUpInterrupted.ts'
 import { createDefinitionStore } from './clusterDefinitions/definitionStore.ts'
@@ -72,9 +73,11 @@ export function openCatalog(
       destinationStore.list().some(({ name, encrypted }) => name === destination && encrypted),
     log: deps.log,
   })
+  const history = createMoveHistory(clusters, destinationStore, usesStore)
   const extendTools = (common: ActionTools): BackupTools => ({
     ...common,
     definitions,
+    recordRestore: (plan) => history.recordRestore(common.connection.id, plan),
     readSettings: (request) => readSettings(request, { ...common, stacks, allRules, secrets: store.secrets }),
     copies: createScopedBackups(
       {
@@ -190,6 +193,7 @@ export function openCatalog(
       },
     })
   const disposers = [
+    history.stop,
     clusters.onChange(claimLegacy),
     destinationStore.onChange(claimLegacy),
     publishCoverage({ clusters, destinationStore, store: backupStore, usesStore, rules }),
@@ -198,6 +202,7 @@ export function openCatalog(
     extendTools,
     handlers,
     store: destinationStore,
+    recordMove: history.recordMove,
     listCached: () => backupStore.listCached(),
     failures,
     background,

@@ -1,5 +1,6 @@
 // Stores backup destinations and a cache of their manifests in SQLite.
 import type { DatabaseSync } from 'node:sqlite'
+import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import {
   backupManifest,
@@ -74,7 +75,16 @@ export function createDestinationStore(database: DatabaseSync): DestinationStore
   return {
     listMoves: () => moves.read() ?? [],
     addMove: (move) => {
-      moves.write([...(moves.read() ?? []), move])
+      // A rule may restore the same volume every night, and only the last restore matters.
+      const keyOf = ({ swarmId, services, source, target }: RecordedMove) => [
+        swarmId,
+        services,
+        source,
+        target,
+      ]
+      const repeats = (each: RecordedMove): boolean =>
+        isDeepStrictEqual(move.source, move.target) && isDeepStrictEqual(keyOf(each), keyOf(move))
+      moves.write([...(moves.read() ?? []).filter((each) => !repeats(each)), move])
       for (const listener of listeners) listener()
     },
     onChange: (listener) => {

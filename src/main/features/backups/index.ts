@@ -95,11 +95,8 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     handlers: { backups: handlers },
     failures: (connectionId: string) =>
       (isDemo(connectionId) ? demo : realCatalog)?.failures(connectionId) ?? [],
-    moveHistory: (connectionId: string, relocation: VolumeRelocation): void => {
-      const { swarmId } = clusters.connection(connectionId)
-      if (swarmId !== undefined)
-        catalogOf(connectionId).store.addMove({ ...relocation, swarmId, at: new Date().toISOString() })
-    },
+    moveHistory: (connectionId: string, relocation: VolumeRelocation): void =>
+      catalogOf(connectionId).recordMove(connectionId, relocation),
     catalogOf,
     background: realCatalog.background,
     cutOff: realCatalog.cutOff,

@@ -11,6 +11,8 @@ export const recordedMove = z.object({
   services: z.array(z.string()),
   source: location,
   target: location,
+  /** The IDs of the nodes that were down. Their copies of the data are out of date from then on. */
+  downNodes: z.array(z.string()).optional(),
 })
 export type RecordedMove = z.infer<typeof recordedMove>
 

@@ -57,6 +57,7 @@ export async function restoreBackup(
     warnings: [],
     undo: null,
     action,
+    verify: async () => tools.recordRestore(plan),
     leftovers: () => restore.leftovers(),
   }
 }

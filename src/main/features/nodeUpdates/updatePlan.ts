@@ -2,6 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { availability, type Availability, type SwarmNode } from '../../../shared/model/node.ts'
+import { localData } from '../../../shared/model/service.ts'
 import type { PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { byName } from '../../../shared/text/naturalSort.ts'
@@ -100,7 +101,7 @@ export function assertSameRelease({ hostname }: SwarmNode, { newRelease }: Pendi
 }
 
 export const hasLocalData = ({ fate, service: { data } }: ServiceMove): boolean =>
-  fate === 'moves' && data.localVolumes.length + data.hostPaths.length > 0
+  fate === 'moves' && localData(data).length > 0
 
 export const isNeverReplaced = ({ fate, service }: ServiceMove): boolean =>
   fate === 'ends' && service.mode.kind === 'replicated'

@@ -231,7 +231,7 @@ test('does not predict an empty volume for a task that no other node can run', (
   expect(text).not.toMatch(/empty volume|briefly/)
 })
 
-test('warns about local volumes and host paths, but not about shares or system paths', () => {
+test('names local volumes and host paths, but not shares or system paths', () => {
   const share = (type: string) => ({
     Type: 'volume',
     Source: `on-${type}`,
@@ -249,7 +249,6 @@ test('warns about local volumes and host paths, but not about shares or system p
   const context = webWithTemplate({ ContainerSpec: { Mounts: mounts } })
   expect(previewLines(context).filter((line) => line.includes('node3.'))).toEqual([
     'Local volumes will stay on node3. on-ext4 of web: the task will start with an empty volume on the new node.',
-    'Data in host paths will stay on node3. /srv/pg of web: the new node must have this path too.',
   ])
   expect(drain(context).places?.[0]?.note).toBe('on-ext4 and /srv/pg will stay on this node.')
 })

@@ -5,7 +5,7 @@ import { consequence, pluralize, formatList } from '../../core/actions/previewTe
 import type { DrainPlan, ServiceMove } from './drainPlan.ts'
 
 /**
- * Describes what a drain does to the node's tasks.
+ * Describes what a drain does to the node's tasks. The preflight reports data in host paths.
  * @param scaleUpFirst whether services are scaled up before the drain. Pass null when previewing a node
  * removal, which has no scale-up option. The result then omits local volumes, because the removal preview
  * lists them separately.
@@ -19,7 +19,6 @@ export function describeDrain(
   if (moves.length === 0) return [consequence('idle', `No tasks are running on ${hostname}.`)]
   const relocated = moves.filter(({ placed }) => placed > 0)
   const volumes = listPerService(relocated, ({ localVolumes }) => localVolumes)
-  const paths = listPerService(relocated, ({ hostPaths }) => hostPaths)
   return [
     ...describeMoves(relocated),
     ...moves.filter(({ fate, placed, tasks }) => fate === 'moves' && placed < tasks).map(describeUnplaced),
@@ -32,15 +31,6 @@ export function describeDrain(
             'warn',
             `Local volumes will stay on ${hostname}.`,
             `${formatList(volumes)}: the task will start with an empty volume on the new node.`,
-          ),
-        ]
-      : []),
-    ...(paths.length > 0
-      ? [
-          consequence(
-            'warn',
-            `Data in host paths will stay on ${hostname}.`,
-            `${formatList(paths)}: the new node must have ${paths.length === 1 ? 'this path' : 'these paths'} too.`,
           ),
         ]
       : []),

@@ -3,6 +3,7 @@ import type { Action } from '../../../shared/actions/index.ts'
 import { isImageConstraint } from '../../../shared/apps/appStateLabels.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { FailureCause } from '../../../shared/model/nodeFailure.ts'
+import { localData } from '../../../shared/model/service.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import {
   hostPortsOf,
@@ -144,7 +145,7 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
   const { service, fate, tasks } = move
   const { node } = context
   const host = nameOf(node)
-  const { localVolumes, hostPaths, written } = service.data
+  const { written } = service.data
   const causes: FailureCause[] = []
   const addCause = (
     kind: FailureCause['kind'],
@@ -152,11 +153,11 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
     remedy: string,
     action: FailureCause['action'] = null,
   ) => causes.push({ kind, text, remedy, action })
-  const localData = [...localVolumes, ...hostPaths.filter((path) => !localVolumes.includes(path))]
-  if (localData.length > 0) {
+  const sources = localData(service.data)
+  if (sources.length > 0) {
     addCause(
       'volume',
-      `The data in ${formatList(localData)} exists only on ${host}.`,
+      `The data in ${formatList(sources)} exists only on ${host}.`,
       'Store this data on a network share that other nodes can access, or have the application replicate it.',
     )
   }
@@ -182,7 +183,7 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
         : `Publish the ${ports.length === 1 ? 'port' : 'ports'} in ingress mode so that every node accepts requests.`,
     )
   }
-  if (service.mode.kind !== 'replicated' || localData.length > 0 || outcome === 'fewer') return causes
+  if (service.mode.kind !== 'replicated' || sources.length > 0 || outcome === 'fewer') return causes
   const { replicas } = service.mode
   if (replicas === 1 && (isDatabase(service) || publishesDatabasePort(service))) {
     addCause(

@@ -1,5 +1,6 @@
 // Predicts what would happen if a node failed now. Reads only the cached cluster state and sends no requests.
 import type { FailureFinding, NodeFailure } from '../../../shared/model/nodeFailure.ts'
+import { localData } from '../../../shared/model/service.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
@@ -40,7 +41,7 @@ export function* predictNodeFailure(
     impacts.filter((each) => each.outcome === outcome)
   const [down, interrupted, reduced] = [withOutcome('down'), withOutcome('interrupted'), withOutcome('fewer')]
   const data = moves.flatMap(({ service, runsOnlyHere }) =>
-    [...new Set([...service.data.localVolumes, ...service.data.hostPaths])].map((source) => ({
+    [...new Set(localData(service.data))].map((source) => ({
       service: service.name,
       source,
       only: runsOnlyHere,

@@ -73,11 +73,10 @@ test('warns about downtime and data that stays behind', () => {
     { ContainerSpec: { Image: 'x', Mounts: mounts } },
     { UpdateConfig: { Parallelism: 0 } },
   )
-  expect(previewLines([serviceOf('db')], tasksOnNode1('db', 2), { db: risky })).toEqual([
+  expect(previewLines([serviceOf('db', { data: risky })], tasksOnNode1('db', 2), { db: risky })).toEqual([
     expect.stringMatching(/^2 tasks of db will restart, all at once/),
     'db will be unavailable during the restart. All of the service’s old tasks will stop before the first new task is running.',
     'Local volumes used by db will not move. Tasks that move to another node will start with no data in pg.',
-    'Data that db stores in host paths will not move. /srv/wal must exist on every node that can run the service.',
   ])
 })
 

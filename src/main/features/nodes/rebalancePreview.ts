@@ -80,8 +80,7 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
     6,
   )
   const count = `${pluralize(activeTasks.length, 'task')} of ${name} will restart`
-  const volumes = spec?.localVolumes ?? []
-  const paths = spec?.hostPaths ?? []
+  const volumes = service.data.localVolumes
   return [
     consequence(
       'busy',
@@ -105,15 +104,6 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
             'warn',
             `Local volumes used by ${name} will not move.`,
             `Tasks that move to another node will start with no data in ${formatList(volumes)}.`,
-          ),
-        ]
-      : []),
-    ...(moves > 0 && paths.length > 0
-      ? [
-          consequence(
-            'warn',
-            `Data that ${name} stores in host paths will not move.`,
-            `${formatList(paths)} must exist on every node that can run the service.`,
           ),
         ]
       : []),

@@ -76,9 +76,9 @@ describe.skipIf(!hasLab)('a service with a local volume', () => {
    * Creates a service on node2 with data in its volume and no constraint, so Swarm could reschedule it
    * elsewhere.
    */
-  async function createUnpinned(name: string): Promise<void> {
+  async function createUnpinned(name: string, mount = `type=volume,source=${name}`): Promise<void> {
     services.push(name)
-    create(name, '--mount', `type=volume,source=${name},target=/data`)
+    create(name, '--mount', `${mount},target=/data`)
     await expectOn(name, /node2/)
     inContainer(name, 'echo kept > /data/row')
     dockerOn(1, 'service', 'update', '-d', '--constraint-rm', 'node.hostname==node2', name)
@@ -194,6 +194,23 @@ volumes: { ${volume}: {} }
     expectWithData(service)
     await converge({ ...drain, acceptDataLoss: true })
     await expectOn(service, /node[13]/)
+  })
+
+  it('stays with its host folder through an update, and is not drained away from it', DATA, async () => {
+    const service = 'guard-folder'
+    for (const node of [1, 2, 3]) tryOn(node, 'mkdir', '-p', '/srv/guard')
+    await createUnpinned(service, 'type=bind,source=/srv/guard')
+    const update = { kind: 'service.image', service, image: 'registry.lab:5000/web:2.0' } as const
+    expect((await lab.preview(update)).consequences).toContainEqual(
+      expect.objectContaining({ text: `${service} will start on node2, where its data is stored.` }),
+    )
+    await converge(update)
+    expectWithData(service)
+    await expect(lab.run({ kind: 'node.drain', node: 'node2' })).rejects.toMatchObject({
+      ...atRisk,
+      message: expect.stringContaining('/srv/guard on node2'),
+    })
+    expectWithData(service)
   })
 
   it('switches to a different volume in a deploy or rollback only after confirmation', DATA, async () => {

@@ -1,5 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
+import type { DataMove } from '../../core/state/health/dataFacts.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { assessData, getStorageFingerprint, mayAffectData, type LastLocation } from './assessDataLocation.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
@@ -38,6 +40,10 @@ interface Case extends Partial<SpecChange> {
   readonly last?: LastLocation
   /** The options of the volume `db`, by node. */
   readonly volumes?: Readonly<Record<string, Record<string, string>>>
+  /** What each node reports about a host path. The default is a folder on ext4, and null is no response. */
+  readonly paths?: Readonly<Record<string, Partial<HostPathInfo> | null>>
+  readonly moves?: readonly DataMove[]
+  readonly onRead?: () => void
 }
 
 let fake: FakeEngine
@@ -63,6 +69,12 @@ async function assess(given: Case) {
       nodes: byId(nodes),
       lastLocation: () => given.last ?? null,
       readVolumes: async () => new Map(seen),
+      readHostPath: async (nodeId, realPath) => {
+        given.onRead?.()
+        const info = given.paths?.[nodeId.slice(3)]
+        return info === null ? undefined : { kind: 'folder', fileSystem: 'ext4', realPath, ...info }
+      },
+      moves: given.moves ?? [],
     },
     new AbortController().signal,
   )
@@ -70,7 +82,7 @@ async function assess(given: Case) {
 }
 const verdict = async (given: Case): Promise<string> => {
   const [risk] = (await assess(given))?.risks ?? []
-  return risk === undefined ? 'safe' : 'refused'
+  return risk === undefined ? 'safe' : risk.isUncertain ? 'warned' : 'refused'
 }
 
 const onNode = (name: string) => specOf({ constraints: [`node.hostname==${name}`] })
@@ -208,15 +220,104 @@ describe('a change to a service with data', () => {
     expect(found).toMatchObject({ location: { nodes: ['id-node1'] }, risks: [] })
   })
 
-  it('is not assessed for a service without a writable volume', () => {
+  it('is not assessed for a service without writable data', () => {
     const change = (mount: object): SpecChange => {
       const spec = specOf({ mount: { ...local('db'), ...mount } })
       return { id: 's1', name: 'db', before: spec, after: spec, restarts: true }
     }
-    expect([{}, { ReadOnly: true }, { Type: 'bind' }].map(change).map(mayAffectData)).toEqual([
-      true,
-      false,
-      false,
-    ])
+    const mounts = [{}, folder, { ReadOnly: true }, { ...folder, Source: '/var/run/docker.sock' }]
+    expect(mounts.map(change).map(mayAffectData)).toEqual([true, true, false, false])
+  })
+})
+
+const folder = { Type: 'bind', Source: '/srv/up', Target: '/data' }
+const bindOptions = { type: 'none', o: 'bind', device: '/srv/up' }
+const bound = local('db', { VolumeOptions: { DriverConfig: { Name: 'local', Options: bindOptions } } })
+
+describe.each([
+  ['a bind mount', folder, {}],
+  ['a volume that binds a folder', bound, { node2: bindOptions }],
+  ['an external volume that binds a folder', local('db'), { node2: bindOptions }],
+])('a service with %s', (_, mount, volumes) => {
+  const service: Case = { before: specOf({ mount }), tasks: [taskOn('node2', { mount })], volumes }
+  const pinnedTo = (name: string) => specOf({ mount, constraints: [`node.hostname==${name}`] })
+
+  it.each<[string, Case]>([
+    ['a drain', { node2: drained }],
+    ['a constraint for another node', { after: pinnedTo('node3') }],
+    ['a rebalance', { restarts: true, mayMove: true }],
+  ])('judges %s by the file system', async (_name, change) => {
+    const verdicts = []
+    for (const node2 of [{}, { fileSystem: 'nfs4' }, { fileSystem: null }, null])
+      verdicts.push(await verdict({ ...service, ...change, paths: { node2 } }))
+    expect(verdicts).toEqual(['refused', 'safe', 'warned', 'warned'])
+    expect((await assess({ ...service, ...change }))?.risks[0]?.text).toContain('/srv/up on node2')
+  })
+
+  it('is pinned for a restart, unless the folder is shared', async () => {
+    const restart = (node2: Partial<HostPathInfo> | null) =>
+      assess({ ...service, restarts: true, paths: { node2 } })
+    expect(await restart({})).toMatchObject({ needsPin: true, risks: [] })
+    expect(await restart(null)).toMatchObject({ needsPin: true, risks: [] })
+    expect(await restart({ fileSystem: 'ceph' })).toMatchObject({ needsPin: false, risks: [] })
+  })
+
+  it('does not ask the node if the service cannot move', async () => {
+    const onRead = () => expect.fail('the node was asked')
+    expect(await verdict({ ...service, before: pinnedTo('node2'), restarts: true, onRead })).toBe('safe')
+  })
+})
+
+describe('a change to a service with a host path', () => {
+  const service: Case = { before: specOf({ mount: folder }), tasks: [taskOn('node2', { mount: folder })] }
+  const other = specOf({ mount: { ...folder, Source: '/srv/new' } })
+  const stopped = {
+    before: specOf({ mount: folder, replicas: 0 }),
+    after: specOf({ mount: folder }),
+    tasks: [],
+  }
+  const missing = { kind: 'missing' } as const
+  const unpinned = {
+    before: specOf({ mount: folder, constraints: ['node.hostname==node2'] }),
+    after: specOf({ mount: folder }),
+  }
+  const copyOn = (reference: string) => ({ volume: '/srv/up', reference })
+  const moves = [{ at: '', services: ['db'], source: copyOn('node1'), target: copyOn('node2') }]
+  const everywhere = {
+    before: specOf({ mount: folder, replicas: 3 }),
+    tasks: [1, 2, 3].map((Slot) => ({ ...taskOn(`node${Slot}`, { mount: folder }), Slot })),
+  }
+
+  it.each<[string, string, Case]>([
+    ['another folder at the same path', 'refused', { after: other }],
+    ['a volume at the same path', 'refused', { after: specOf() }],
+    ['a volume that binds the same folder', 'safe', { after: specOf({ mount: bound }) }],
+    ['the new name of a renamed folder', 'safe', { after: other, paths: { node2: missing } }],
+    ['another file at the same path', 'safe', { after: other, paths: { node2: { kind: 'file' } } }],
+    [
+      'a correction of a mistyped path',
+      'safe',
+      { after: other, tasks: [taskOn('node2', { mount: folder, state: 'rejected' })] },
+    ],
+    ['a drain with a single file', 'warned', { node2: drained, paths: { node2: { kind: 'file' } } }],
+    ['a drain with a socket', 'safe', { node2: drained, paths: { node2: { kind: 'special' } } }],
+    ['a drain with a replica on every node', 'warned', { ...everywhere, node2: drained }],
+    [
+      'a drain with replicas on some nodes',
+      'refused',
+      { ...everywhere, others: ['node1', 'node3', 'node4'], node2: drained },
+    ],
+    ['a rebalance with a replica on every node', 'safe', { ...everywhere, restarts: true, mayMove: true }],
+    [
+      'a drain with a global service',
+      'safe',
+      { before: specOf({ mount: folder, more: { Mode: { Global: {} } } }), node2: drained },
+    ],
+    ['no constraint while it keeps running', 'safe', unpinned],
+    ['no constraint after a move left a copy behind', 'refused', { ...unpinned, moves }],
+    ['a start if every node has the folder', 'warned', stopped],
+    ['a start if one node has the folder', 'safe', { ...stopped, paths: { node1: missing, node3: missing } }],
+  ])('%s is %s', async (_, expected, given) => {
+    expect(await verdict({ ...service, ...given })).toBe(expected)
   })
 })

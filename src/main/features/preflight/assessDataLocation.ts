@@ -1,12 +1,13 @@
-// Locates each service's volumes and checks whether a spec change would separate the service from its data.
+// Locates each service's data and checks whether a spec change would separate the service from its data.
 import { compileConstraint, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { stableStringify, type Json } from '../../../shared/util/json.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { classifyMount } from '../../../shared/storage/classifyMount.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { VolumesByNode } from '../../core/actions/actionTools.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
+import { findCurrentCopy, type DataMove } from '../../core/state/health/dataFacts.ts'
+import type { Mounts } from '../../core/state/records/mountsRecord.ts'
 import {
   locateData,
   maxTasksPerNode,
@@ -15,18 +16,29 @@ import {
   readMountedTasks,
   replicaCount,
   summarizeSpec,
-  writableVolumes,
   type DataLocation,
   type MountedTask,
 } from '../services/index.ts'
+import type { PreflightContext } from './check.ts'
 import {
   changesConstraints,
   changesMounts,
   findNodeMoveRisk,
-  findVolumeSwapRisks,
-  findLocalVolumes,
+  findLocalMounts,
+  findSwappedMounts,
   startsTasks,
+  toSwapRisk,
+  type LocationRisk,
 } from './dataRisk.ts'
+import {
+  createHostPathReader,
+  dataMounts,
+  inspectLocalData,
+  MAX_INSPECTED_NODES,
+  toLocalData,
+  type LocalData,
+  type NodeReader,
+} from './inspectLocalData.ts'
 
 /**
  * The nodes that a service was running on when Swarmdeck last changed it. Docker records this only in the
@@ -46,38 +58,45 @@ export interface LastLocation {
  * data was restored or migrated.
  */
 export const getStorageFingerprint = (spec: Json): string =>
-  stableStringify([
-    writableVolumes(mountsOf(spec)).map(({ Source }) => Source),
-    summarizeSpec(spec).constraints,
-  ])
+  stableStringify([writableVolumeNames(mountsOf(spec)), summarizeSpec(spec).constraints])
 
-export interface AssessmentDeps {
+const writableVolumeNames = (mounts: Mounts): string[] =>
+  mounts.flatMap(({ Type, Source, ReadOnly }) => (Type === 'volume' && !ReadOnly ? Source : []))
+
+export interface AssessmentDeps extends NodeReader {
   readonly engine: Engine
   /** The state of the nodes after the change. */
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly lastLocation: (serviceId: string) => LastLocation | null
-  /**
-   * Looks up volumes by name on each node. Nodes that do not respond are missing from the result.
-   * @param nodeIds the nodes to query. Defaults to all nodes.
-   */
-  readonly readVolumes: (names: readonly string[], nodeIds?: readonly string[]) => Promise<VolumesByNode>
+  readonly moves: readonly DataMove[]
 }
 
 export interface Assessment {
   readonly change: SpecChange
   readonly location: DataLocation
-  /** The service's local volumes. Their data exists only on the nodes in `location`. */
-  readonly volumes: readonly string[]
-  readonly risks: readonly DataRisk[]
+  /** This data exists only on the nodes in `location`. */
+  readonly data: readonly LocalData[]
+  readonly risks: readonly LocationRisk[]
   /** True if only a temporary placement constraint keeps the new tasks on those nodes. */
   readonly needsPin: boolean
 }
 
 export function mayAffectData(change: SpecChange): boolean {
-  if (writableVolumes(mountsOf(change.before)).length === 0) return false
+  if (dataMounts(mountsOf(change.before)).length === 0) return false
   const isStopping = replicaCount(change.after) === 0 && replicaCount(change.before) !== 0
   return isStopping || startsTasks(change) || changesMounts(change) || changesConstraints(change)
 }
+
+export const createAssessmentDeps = (
+  changes: readonly SpecChange[],
+  nodes: AssessmentDeps['nodes'],
+  context: PreflightContext,
+): AssessmentDeps => ({
+  ...context,
+  nodes,
+  moves: context.state.dataFacts?.moves ?? [],
+  readHostPath: createHostPathReader(dataMounts(changes.flatMap(({ before }) => mountsOf(before))), context),
+})
 
 /** Checks each change for a risk of data loss. Services that have no data yet are left out of the result. */
 export async function assessData(
@@ -109,64 +128,79 @@ async function assess(
   const location =
     found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
   if (location === null) return null
-  let volumes = replicaCount(change.before) === null ? [] : findLocalVolumes(change, location)
+  const mounts = replicaCount(change.before) === null ? [] : findLocalMounts(change, location)
+  let data = mounts.map(toLocalData)
   const mayMove = (): boolean =>
-    findNodeMoveRisk({ ...change, mayMove: true }, location, volumes, deps.nodes) !== null
-  if (mayMove()) {
-    // Inspect the volumes, because the spec does not show whether an external volume is a network share.
-    const foundVolumes = [...(await deps.readVolumes(volumes, location.nodes)).values()].flat()
-    volumes = volumes.filter((name) => {
-      const found = foundVolumes.filter((volume) => volume.name === name)
-      return found.length === 0 || found.some(({ options }) => isLocalVolume(options))
-    })
-  }
+    findNodeMoveRisk({ ...change, mayMove: true }, location, data, deps.nodes) !== null
+  if (mayMove()) data = await inspectLocalData(mounts, change.after, location.nodes, deps)
   // A constraint cannot help if the nodes with the data cannot hold all replicas. The rest would stay pending.
   const fits = (replicaCount(change.after) ?? 0) <= maxTasksPerNode(change.after) * location.nodes.length
   const move =
-    findNodeMoveRisk(fits ? change : { ...change, mayMove: true }, location, volumes, deps.nodes) ??
-    (await findStaleCopyRisk(change, location, volumes, deps))
+    findNodeMoveRisk(fits ? change : { ...change, mayMove: true }, location, data, deps.nodes) ??
+    (await findStaleCopyRisk(change, location, data, deps))
   return {
     change,
     location,
-    volumes,
-    risks: [...findVolumeSwapRisks(change, location), ...(move ? [move] : [])],
+    data,
+    risks: [...(await findSwapRisks(change, location, deps)), ...(move ? [move] : [])],
     needsPin: move === null && mayMove(),
   }
 }
 
+/** A host path counts only if it is certain to hold local data. `checkUnmountedData` warns about the others. */
+async function findSwapRisks(
+  change: SpecChange,
+  location: DataLocation,
+  deps: AssessmentDeps,
+): Promise<DataRisk[]> {
+  const risks = findSwappedMounts(change, location).map(async ({ used, next }) => {
+    const isCertain =
+      used.Type !== 'bind' ||
+      (await inspectLocalData([used], change.after, location.nodes, deps)).some(({ doubt }) => !doubt)
+    return isCertain ? [toSwapRisk(change.name, used, next)] : []
+  })
+  return (await Promise.all(risks)).flat()
+}
+
 /**
  * Detects a constraint change that lets the service run on a node with an outdated copy of its data. This can
- * happen if a volume was moved and an older stack file is then deployed. The change itself restarts no tasks,
+ * happen if the data was moved and an older stack file is then deployed. The change itself restarts no tasks,
  * but the next task could start with the outdated data.
  */
 async function findStaleCopyRisk(
   { name, before, after }: SpecChange,
   location: DataLocation,
-  volumes: readonly string[],
-  { nodes, readVolumes }: AssessmentDeps,
+  data: readonly LocalData[],
+  { nodes, moves, readVolumes }: AssessmentDeps,
 ): Promise<DataRisk | null> {
-  if (volumes.length === 0 || location.nodes.length === 0) return null
+  if (data.length === 0 || location.nodes.length === 0) return null
   const [currentConstraints, nextConstraints] = [
     summarizeSpec(before).constraints,
     summarizeSpec(after).constraints,
   ]
-  const newlyEligibleIds = [...nodes.values()]
-    .filter(
-      (node) =>
-        !location.nodes.includes(node.id) &&
-        meetsConstraints(node, nextConstraints) &&
-        !meetsConstraints(node, currentConstraints),
-    )
-    .map(({ id }) => id)
-  if (newlyEligibleIds.length === 0) return null
-  const found = await readVolumes(volumes, newlyEligibleIds)
-  const stale = newlyEligibleIds.filter((id) =>
-    found.get(id)?.some((each) => volumes.includes(each.name) && isLocalVolume(each.options)),
+  const newlyEligible = [...nodes.values()].filter(
+    (node) =>
+      !location.nodes.includes(node.id) &&
+      meetsConstraints(node, nextConstraints) &&
+      !meetsConstraints(node, currentConstraints),
   )
+  if (newlyEligible.length === 0) return null
+  const volumes = data.flatMap(({ source, path }) => (path === null ? source : []))
+  const ids = newlyEligible.map(({ id }) => id)
+  const found = volumes.length === 0 ? null : await readVolumes(volumes, ids)
+  const hasVolume = ({ id }: SwarmNode) =>
+    found?.get(id)?.some(({ name: source, options }) => {
+      const facts = { type: 'volume', source, target: '', driver: options['driver'], options }
+      return volumes.includes(source) && classifyMount(facts) === 'local'
+    })
+  // A host folder often exists on every node, so only a recorded move shows that it holds old data.
+  const wasLeft = (node: SwarmNode) =>
+    data.some((each) => each.path !== null && findCurrentCopy(moves, name, node, each) !== null)
+  const stale = newlyEligible.filter((node) => hasVolume(node) || wasLeft(node)).map(({ id }) => id)
   if (stale.length === 0) return null
   return {
     service: name,
-    volumes: [...volumes],
+    volumes: data.map(({ source }) => source),
     text: `${name} could later move to ${nodeNames(stale, nodes)} and use the old data there.`,
     detail: `The service’s current data is on ${nodeNames(location.nodes, nodes)}. Keep the constraint ${currentConstraints.join(', ')}.`,
   }
@@ -183,33 +217,46 @@ function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps):
   return missing === undefined ? null : { nodes: [missing], mounts: [] }
 }
 
-function isLocalVolume(options: Readonly<Record<string, string>>): boolean {
-  const driver = options['driver'] ?? 'local'
-  return driver === 'local' && !['nfs', 'cifs', 'tmpfs'].includes(volumeKind(driver, options))
-}
-
 async function locateStoppedServiceData(
   { before, after }: SpecChange,
   savedLocation: LastLocation | null,
-  { nodes, readVolumes }: AssessmentDeps,
+  deps: AssessmentDeps,
 ): Promise<DataLocation | null> {
   const mounts = mountsOf(before)
   if (savedLocation?.stoppedWith === getStorageFingerprint(before))
     return { nodes: savedLocation.nodes, mounts }
-  const names = writableVolumes(mounts).map(({ Source }) => Source)
-  const foundVolumes = await readVolumes(names)
-  const nodesWithVolume = [...nodes.values()].filter(({ id }) =>
-    foundVolumes.get(id)?.some(({ name }) => names.includes(name)),
-  )
-  if (nodesWithVolume.length === 0)
-    return foundVolumes.size < nodes.size ? { nodes: savedLocation?.nodes ?? [], mounts } : null
+  const { found, isComplete } = await findNodesWithData(before, deps)
+  if (found.length === 0) return isComplete ? null : { nodes: savedLocation?.nodes ?? [], mounts }
   const narrow = (candidateNodes: readonly SwarmNode[], spec: Json): readonly SwarmNode[] => {
     const eligible = candidateNodes.filter((node) => meetsConstraints(node, summarizeSpec(spec).constraints))
     return eligible.length > 0 ? eligible : candidateNodes
   }
-  // Several nodes may have the volume, because a move leaves an outdated copy on the previous node. Prefer
+  // Several nodes may have the data, because a move leaves an outdated copy on the previous node. Prefer
   // the nodes that match the service's current constraints. Among those, prefer the nodes that also match the
   // new constraints.
-  const candidates = narrow(narrow(nodesWithVolume, before), after).map(({ id }) => id)
+  const candidates = narrow(narrow(found, before), after).map(({ id }) => id)
   return { nodes: candidates, mounts, isAmbiguous: candidates.length > (replicaCount(after) ?? 0) }
+}
+
+/** Searches for the service's volumes. If it has none, searches for its host paths. */
+async function findNodesWithData(spec: Json, { nodes, readVolumes, readHostPath }: AssessmentDeps) {
+  const all = [...nodes.values()]
+  const names = writableVolumeNames(mountsOf(spec))
+  if (names.length > 0) {
+    const volumes = await readVolumes(names)
+    const found = all.filter(({ id }) => volumes.get(id)?.some(({ name }) => names.includes(name)))
+    return { found, isComplete: volumes.size >= nodes.size }
+  }
+  const { constraints, hostPaths } = summarizeSpec(spec)
+  const allowed = all.filter((node) => meetsConstraints(node, constraints))
+  if (hostPaths.length === 0 || allowed.length > MAX_INSPECTED_NODES) return { found: [], isComplete: false }
+  // A node that does not respond may have the data.
+  const lacksPath = await Promise.all(
+    allowed.map(async ({ id }) =>
+      (await Promise.all(hostPaths.map((path) => readHostPath(id, path)))).some(
+        (info) => info?.kind === 'missing',
+      ),
+    ),
+  )
+  return { found: allowed.filter((_, index) => !lacksPath[index]), isComplete: allowed.length > 0 }
 }

@@ -1,10 +1,10 @@
 // Finds the services that a change to a node affects, and checks whether they would leave their data behind.
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import { writtenLocalData, type Service } from '../../../shared/model/service.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { Proposal } from '../../core/actions/proposal.ts'
 import { readMountedTasks, readServices, toSpecChange } from '../services/index.ts'
-import { assessData } from './assessDataLocation.ts'
+import { assessData, createAssessmentDeps } from './assessDataLocation.ts'
 import type { PreflightContext } from './check.ts'
 import { findNodeMoveRisk } from './dataRisk.ts'
 
@@ -26,7 +26,7 @@ export async function assessNodeChange(
   const nodes = new Map(others).set(after.id, after)
   // Only a rule's checks apply to services without data, so do not read every spec on a large node.
   const candidates = [...state.services.values()].filter(
-    (service) => isUnattended || service.database !== undefined || hasLocalVolume(service),
+    (service) => isUnattended || service.database !== undefined || hasLocalData(service),
   )
   if (candidates.length === 0) return { services: [], nodes, assessments: [] }
   const tasks = await readMountedTasks(engine, { node: [after.id], 'desired-state': ['running'] }, signal)
@@ -44,17 +44,17 @@ export async function assessNodeChange(
     context,
   )
   const services = specs.map((each) => ({ ...toSpecChange(each), mayMove: true }))
-  const withData = new Set(managesData ? [] : affected.filter(hasLocalVolume).map(({ id }) => id))
+  const withData = new Set(managesData ? [] : affected.filter(hasLocalData).map(({ id }) => id))
   const changes = services.filter(({ id }) => withData.has(id))
-  const assessments = (await assessData(changes, { ...context, nodes }, signal)).map((each) => {
-    // Ignore risks that exist even without this change.
-    const existingRisk = findNodeMoveRisk(each.change, each.location, each.volumes, others)
-    return { ...each, risks: each.risks.filter(({ text }) => text !== existingRisk?.text) }
-  })
+  const assessments = (await assessData(changes, createAssessmentDeps(changes, nodes, context), signal)).map(
+    (each) => {
+      // Ignore risks that exist even without this change.
+      const existingRisk = findNodeMoveRisk(each.change, each.location, each.data, others)
+      return { ...each, risks: each.risks.filter(({ text }) => text !== existingRisk?.text) }
+    },
+  )
   return { services, nodes, assessments }
 }
 
-const hasLocalVolume = ({ mode, data }: Service): boolean =>
-  mode.kind === 'replicated' &&
-  mode.replicas > 0 &&
-  data.localVolumes.some((volume) => data.written.includes(volume))
+const hasLocalData = ({ mode, data }: Service): boolean =>
+  mode.kind === 'replicated' && mode.replicas > 0 && writtenLocalData(data).length > 0

@@ -3,7 +3,7 @@ import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { mountsOf, summarizeSpec } from '../services/index.ts'
 import { asDataLoss, forEachService, warning, type Check } from './check.ts'
-import { isDisposable } from './dataRisk.ts'
+import { findSwappedMounts, isDisposable, mountAt } from './dataRisk.ts'
 
 /** Plans list these problems only under `dataRisks`. */
 export const DATA_LOCATION_CODE = 'plan.dataLocation'
@@ -11,7 +11,11 @@ export const DATA_LOCATION_CODE = 'plan.dataLocation'
 export const checkDataLocation: Check = (_, { assessments }) =>
   assessments
     .flatMap(({ risks }) => risks)
-    .map((risk) => asDataLoss(warning(DATA_LOCATION_CODE, risk.service, risk.text, risk.detail), risk))
+    .map(({ isUncertain = false, ...risk }) =>
+      isUncertain
+        ? warning('plan.hostData', risk.service, risk.text, risk.detail)
+        : asDataLoss(warning(DATA_LOCATION_CODE, risk.service, risk.text, risk.detail), risk),
+    )
 
 /**
  * Unmounting deletes nothing, and may be intended. It is refused only for a database, which would start
@@ -21,13 +25,19 @@ export const checkUnmountedData = forEachService(({ name, before, after, replace
   if (before === null || before === after || facts.managesData) return null
   const remaining = mountsOf(after)
   const { written } = summarizeSpec(before)
+  const assessment = facts.assessments.find(({ change }) => change.name === name)
+  const swapped = assessment ? findSwappedMounts(assessment.change, assessment.location) : []
+  // If another source takes its place, the old source matters only if a task has used it.
+  const warnsAboutSwap = (type: string, source: string): boolean =>
+    (swapped.some(({ used }) => used.Source === source) || (facts.isUnattended && type === 'bind')) &&
+    !assessment?.risks.some(({ volumes }) => volumes.includes(source))
   const unmounted = mountsOf(before).filter(
     ({ Type, Source, Target }) =>
       written.includes(Source) &&
       !isDisposable(after, Target) &&
       !replacedVolumes.includes(Source) &&
-      // `checkDataLocation` covers a volume that is replaced by another mount.
-      !remaining.some((each) => each.Source === Source || (Type === 'volume' && each.Target === Target)),
+      !remaining.some((each) => each.Source === Source) &&
+      (mountAt(remaining, Target) === undefined || warnsAboutSwap(Type, Source)),
   )
   if (unmounted.length === 0) return null
   const sources = unmounted.map(({ Source }) => Source)

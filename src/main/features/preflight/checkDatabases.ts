@@ -3,6 +3,7 @@ import { runsServer } from '../../../shared/databases/databaseCommand.ts'
 import { databaseStorage, hasKnownLayout } from '../../../shared/databases/databaseStorage.ts'
 import type { AppError } from '../../../shared/errors.ts'
 import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
+import { localData } from '../../../shared/model/service.ts'
 import { readMounts } from '../../../shared/services/serviceSettings.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { getPath, listOf, textOf, type Json } from '../../../shared/util/json.ts'
@@ -18,7 +19,7 @@ import {
   summarizeSpec,
 } from '../services/index.ts'
 import { asDataLoss, forEachService, warning, type Facts, type Problem } from './check.ts'
-import { isDisposable, isShared } from './dataRisk.ts'
+import { isDisposable } from './dataRisk.ts'
 
 /** Returns null for a client such as pg_dump, and for a server whose data is not meant to last. */
 function findServerStorage(spec: Json, labeled = spec): DatabaseStorage | null {
@@ -62,7 +63,8 @@ export const checkDatabaseMount = forEachService(async (service, facts) => {
   const current = findUnsaved(before)
   // Another vendor's image may keep its data in one of the mounts.
   const isCertain = (spec: Json | null): boolean =>
-    spec !== null && (hasKnownLayout(spec) || readMounts(spec).every(({ readOnly }) => readOnly))
+    spec !== null &&
+    (hasKnownLayout(summarizeSpec(spec).image) || readMounts(spec).every(({ readOnly }) => readOnly))
   if (current !== null && isCertain(before) && (await stopsTasks(service, facts)))
     return asDataLoss(
       warning(
@@ -90,15 +92,15 @@ export const checkDatabaseFolder = forEachService(async (service, facts) => {
   const { name, before, after } = service
   const storage = findServerStorage(after)
   if (!storage?.mount) return null
-  const { source, target } = storage.mount
+  const { source } = storage.mount
   const isPostgres = storage.kind === 'postgres'
   const effect = isPostgres
     ? 'That corrupts the database.'
     : storage.kind === 'redis'
       ? 'They overwrite each other’s data.'
       : 'The second server cannot start.'
-  const { update, rollback, localVolumes, hostPaths } = summarizeSpec(after)
-  const isLocal = [...localVolumes, ...hostPaths].includes(source) && !isShared(after, target)
+  const { update, rollback, ...data } = summarizeSpec(after)
+  const isLocal = localData(data).includes(source)
   if ((isLocal && maxTasksPerNode(after) === 1) || /\{\{\s*\.Task\.(?:ID|Name)/.test(source)) return null
 
   const nodeCount = findEligibleNodes(name, after, [...facts.state.nodes.values()]).length

@@ -3,9 +3,11 @@ import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { stableStringify, type Json, recordOf } from '../../../shared/util/json.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
+import { classifyMount } from '../../../shared/storage/classifyMount.ts'
+import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { formatList } from '../../core/actions/previewText.ts'
-import { getServiceData, type Mounts } from '../../core/state/records/mountsRecord.ts'
+import { toMountFacts, type Mounts } from '../../core/state/records/mountsRecord.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
 import {
   constraintFor,
@@ -15,12 +17,16 @@ import {
   nodeNames,
   replicaCount,
   summarizeSpec,
-  writableVolumes,
   type DataLocation,
 } from '../services/index.ts'
-import { classifyMount, type MountClass } from '../../../shared/storage/classifyMount.ts'
+import { dataMounts, toLocalData, type LocalData } from './inspectLocalData.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
+
+export interface LocationRisk extends DataRisk {
+  /** True if the change may be harmless. It then causes a warning instead of a refusal. */
+  readonly isUncertain?: boolean
+}
 
 export interface DataChange extends SpecChange {
   /** True if the new placement constraints may allow a pending task to be scheduled. */
@@ -36,74 +42,85 @@ export const changesConstraints = ({ before, after }: SpecChange): boolean =>
 export const changesMounts = ({ before, after }: SpecChange): boolean =>
   stableStringify(mountsOf(before)) !== stableStringify(mountsOf(after))
 
-const withoutTrailingSlash = (path: string): string => path.replace(/(?<=.)\/+$/, '')
-const mountAt = (mounts: Mounts, target: string) =>
-  mounts.find(({ Target }) => withoutTrailingSlash(Target) === withoutTrailingSlash(target))
+export const mountAt = (mounts: Mounts, target: string) =>
+  mounts.find(({ Target }) => cleanPath(Target) === cleanPath(target))
+/** The network share or host path that a mount points to, whatever the name of its volume. */
 const addressOf = (mount: Mounts[number]): string | null =>
-  shareAddress(mount.VolumeOptions?.DriverConfig?.Options ?? {})
+  toLocalData(mount).path ?? shareAddress(mount.VolumeOptions?.DriverConfig?.Options ?? {})
 
-/** Returns a risk for each mount path that would no longer use its current volume after the change. */
-export function findVolumeSwapRisks(
-  { name, before, after, replacedVolumes = [] }: SpecChange,
+const classifyIn = (spec: Json, mount: Mounts[number]) =>
+  classifyMount(toMountFacts(mount), recordOf(spec['Labels']))
+
+/** Returns each mount that holds data and that the change replaces with another source at the same path. */
+export function findSwappedMounts(
+  { before, after, replacedVolumes = [] }: SpecChange,
   { mounts }: DataLocation,
-): DataRisk[] {
+): Array<Record<'used' | 'next', Mounts[number]>> {
   const [current, nextMounts] = [mountsOf(before), mountsOf(after)]
-  return writableVolumes(mounts).flatMap((used) => {
+  return dataMounts(mounts).flatMap((used) => {
     const next = mountAt(nextMounts, used.Target)
-    if (
-      next === undefined ||
+    return next === undefined ||
       replacedVolumes.includes(used.Source) ||
-      isDisposable(after, used.Target) ||
-      getServiceData([used]).written.length === 0 ||
-      [used, mountAt(current, used.Target)].some((each) => each?.Source === next.Source)
-    )
-      return []
-    // Both volumes point to the same network share, so the data is unchanged.
-    if (addressOf(used) !== null && addressOf(used) === addressOf(next)) return []
-    return {
-      service: name,
-      volumes: [used.Source],
-      text: `${name} would mount the volume ${next.Source} instead of ${used.Source} at ${used.Target}.`,
-      detail: `The data in ${used.Source} will not be copied, so the service will start with empty or old data. Keep ${used.Source} mounted, or copy the data first. Use “Migrate” on the Storage page for that.`,
-    }
+      classifyIn(after, used) === 'disposable' ||
+      [used, mountAt(current, used.Target)].some((each) => each?.Source === next.Source) ||
+      (addressOf(used) !== null && addressOf(used) === addressOf(next))
+      ? []
+      : { used, next }
   })
 }
 
-/** Returns the writable local volumes that the service mounts both before and after the change. */
-export function findLocalVolumes(
+export const toSwapRisk = (service: string, used: Mounts[number], next: Mounts[number]): DataRisk => ({
+  service,
+  volumes: [used.Source],
+  text: `${service} would mount ${next.Type === 'volume' ? 'the volume ' : ''}${next.Source} instead of ${used.Source} at ${used.Target}.`,
+  detail: `The data in ${used.Source} will not be copied, so the service will start with empty or old data. Keep ${used.Source} mounted, or copy the data first.${used.Type === 'volume' ? ' Use “Migrate” on the Storage page for that.' : ''}`,
+})
+
+/** Returns the writable mounts that are local according to the spec, and that the change keeps. */
+export function findLocalMounts(
   { before, after, replacedVolumes = [] }: SpecChange,
   { mounts }: DataLocation,
-): string[] {
-  const remainingVolumes = new Set(writableVolumes(mountsOf(after)).map(({ Source }) => Source))
-  const used = writableVolumes(mounts.length > 0 ? mounts : mountsOf(before))
-  return [...new Set(getServiceData(used, after['Labels']).localVolumes)].filter(
-    (volume) => remainingVolumes.has(volume) && !replacedVolumes.includes(volume),
+): Mounts {
+  const remaining = new Set(dataMounts(mountsOf(after)).map(({ Source }) => Source))
+  const local = dataMounts(mounts.length > 0 ? mounts : mountsOf(before)).filter(
+    (mount) =>
+      classifyIn(after, mount) === 'local' &&
+      remaining.has(mount.Source) &&
+      !replacedVolumes.includes(mount.Source),
   )
+  return [...new Map(local.map((mount) => [mount.Source, mount])).values()]
 }
 
+const LABEL_ADVICE =
+  'If the data is disposable or the same on every node, list its mount path in the service label swarmdeck.data.disposable or swarmdeck.data.shared.'
+
 /**
- * Returns a risk if the change could move the service away from its local volumes. Otherwise returns null.
+ * Returns a risk if the change could move the service away from its local data. Otherwise returns null.
  * @param nodes the nodes as they will be after the change
  */
 export function findNodeMoveRisk(
   change: DataChange,
   location: DataLocation,
-  volumes: readonly string[],
+  data: readonly LocalData[],
   nodes: Nodes,
-): DataRisk | null {
+): LocationRisk | null {
   const { name, after } = change
-  if (volumes.length === 0 || location.nodes.length === 0 || (replicaCount(after) ?? 0) === 0) return null
+  if (data.length === 0 || location.nodes.length === 0 || (replicaCount(after) ?? 0) === 0) return null
   const { constraints } = summarizeSpec(after)
   const all = [...nodes.values()]
   const eligible = findEligibleNodes(name, after, all).map(({ id }) => id)
-  const risk = (text: string, detail: string): DataRisk => ({
+  const hasOnlyPaths = data.every(({ path }) => path !== null)
+  const dataDoubt = data.every((each) => each.doubt !== undefined) ? data[0]?.doubt : undefined
+  const risk = (text: string, detail: string, doubt = dataDoubt): LocationRisk => ({
     service: name,
-    volumes: [...volumes],
+    volumes: data.map(({ source }) => source),
     text,
     detail,
+    ...(doubt !== undefined && { detail: `${doubt} ${LABEL_ADVICE}`, isUncertain: true }),
   })
-  const describeData = (ids: readonly string[]): string =>
-    `its ${volumes.length === 1 ? 'volume' : 'volumes'} ${formatList(volumes)} on ${nodeNames(ids, nodes)}`
+  const names = formatList(data.map(({ source, path }) => path ?? source))
+  const kind = data.some(({ path }) => path !== null) ? 'data in' : data.length === 1 ? 'volume' : 'volumes'
+  const describeData = (ids: readonly string[]): string => `its ${kind} ${names} on ${nodeNames(ids, nodes)}`
 
   const unusableNodes = location.nodes.flatMap((id) => {
     const reason = getUnusableReason(nodes.get(id), change, eligible, location.nodes.length)
@@ -116,17 +133,22 @@ export function findNodeMoveRisk(
     : eligible
   const [first] = unusableNodes
   if (first !== undefined && targets.some((id) => !unusableNodes.some((each) => each.id === id))) {
+    const runsEverywhere = hasOnlyPaths && targets.every((id) => location.nodes.includes(id))
+    const doubt = runsEverywhere ? 'The new task will use the folder of another replica.' : dataDoubt
     return risk(
-      `${name} would start on another node and lose access to ${describeData(unusableNodes.map(({ id }) => id))}.`,
-      `${first.reason}. A local volume does not move with a task, so the service will start with empty or old data. To take the data along, use “Move to another node” first. If the data is disposable or the same on every node, list its mount path in the service label swarmdeck.data.disposable or swarmdeck.data.shared.`,
+      `${name} would start on another node and ${doubt === undefined ? 'lose' : 'may lose'} access to ${describeData(unusableNodes.map(({ id }) => id))}.`,
+      `${first.reason}. A ${hasOnlyPaths ? 'host folder' : 'local volume'} does not move with a task, so the service will start with empty or old data. To take the data along, use “Move to another node” first. ${LABEL_ADVICE}`,
+      doubt,
     )
   }
   if (!startsTasks(change) || first !== undefined) return null
   if (location.isAmbiguous === true) {
-    return risk(
-      `${name} may start with old data.`,
-      `${nodeNames(location.nodes, nodes)} each have a copy of ${formatList(volumes)}, and Swarmdeck cannot tell which copy is current. First add a placement constraint for the node that has the current data.`,
-    )
+    const text = `${name} may start with old data.`
+    const detail = `${nodeNames(location.nodes, nodes)} each have a copy of ${names}, and Swarmdeck cannot tell which copy is current. First add a placement constraint for the node that has the current data.`
+    // Docker does not create a host folder, so administrators create it on every node in advance.
+    return hasOnlyPaths && dataDoubt === undefined
+      ? { ...risk(text, detail), isUncertain: true }
+      : risk(text, detail)
   }
   if (change.mayMove !== true || eligible.every((id) => location.nodes.includes(id))) return null
   const text = `${name} may move to another node and lose access to ${describeData(location.nodes)}.`
@@ -161,9 +183,6 @@ function getUnusableReason(
     : null
 }
 
-/** Classifies the mount path by the service's labels alone. */
-const classifyTarget = (spec: Json, target: string): MountClass =>
-  classifyMount({ type: 'volume', source: 'any', target }, recordOf(spec['Labels']))
+/** Whether the service's labels mark the mount path as disposable. */
 export const isDisposable = (spec: Json, target: string): boolean =>
-  classifyTarget(spec, target) === 'disposable'
-export const isShared = (spec: Json, target: string): boolean => classifyTarget(spec, target) === 'shared'
+  classifyMount({ type: 'volume', source: 'any', target }, recordOf(spec['Labels'])) === 'disposable'

@@ -114,6 +114,24 @@ const hazards: readonly Hazard[] = [
     error: { code: 'data.atRisk', message: /would start on another node/ },
   },
   {
+    name: 'a node without the host folder',
+    stack: 'folder',
+    service: { image: 'nginx:1.27', volumes: ['/srv/docs:/data'] },
+    harmful: { deploy: { placement: { constraints: ['node.hostname==demo-node3'] } } },
+    changes: [{ field: 'constraints', to: ['node.hostname==demo-node3'] }],
+    error: { code: 'data.atRisk', message: /lose access to its data in \/srv\/docs on demo-node2/ },
+  },
+  {
+    name: 'another host folder at the same path',
+    stack: 'swapped',
+    service: { image: 'nginx:1.27', volumes: ['/srv/docs:/data'] },
+    harmful: { volumes: ['/srv/other:/data'] },
+    changes: [
+      { field: 'mounts', to: [{ type: 'bind', source: '/srv/other', target: '/data', readOnly: false }] },
+    ],
+    error: { code: 'data.atRisk', message: /would mount \/srv\/other instead of \/srv\/docs/ },
+  },
+  {
     name: 'start-first on a database folder',
     stack: 'overlap',
     service: { ...postgres, deploy: { update_config: { order: 'start-first', monitor: '100ms' } } },
@@ -377,6 +395,40 @@ it.each<[string, ActionInput, boolean, RegExp]>([
   expect([ended.state, formatOperation(ended)]).toEqual(['failed', expect.stringMatching(message)])
   expect(await readSpec(service)).toBe(before)
   expect(await readService(service)).toMatchObject({ running: 1 })
+})
+
+describe('an unpinned service with a host folder', () => {
+  const previewAll = async (stack: string, volume: string) => {
+    const app = { image: 'nginx:1.27', volumes: [volume], deploy: { update_config: { monitor: '100ms' } } }
+    await runToSuccess(demo, await deployOf(stack, JSON.stringify({ services: { app } })))
+    const service = `${stack}_app`
+    const [task] = await clientOf(demo).services.tasks({ connectionId: demo.connectionId, service })
+    const actions: ActionInput[] = [
+      { kind: 'service.restart', service },
+      { kind: 'node.drain', node: task?.nodeId ?? '' },
+      { kind: 'node.availability', node: task?.nodeId ?? '', availability: 'drain' },
+      { kind: 'cluster.rebalance', services: [service] },
+    ]
+    const previews = await Promise.all(actions.map((action) => demo.preview(action)))
+    return previews.map(({ consequences, dataRisks = [] }) =>
+      [...dataRisks, ...consequences]
+        .map(({ text }) => text)
+        .filter((text) => text.includes(service) && text.includes('its data')),
+    )
+  }
+
+  it('restarts on its node, and is not drained or rebalanced away', async () => {
+    const risk = [expect.stringMatching(/ and lose access to its data in \/srv\/up on demo-node/)]
+    const pin = [expect.stringMatching(/will start on demo-node\d, where its data is stored/)]
+    expect(await previewAll('disk', '/srv/up:/data')).toEqual([pin, risk, risk, risk])
+  })
+
+  it.each([
+    ['on NFS', 'nfs', '/mnt/nfs/up:/data'],
+    ['read-only', 'readonly', '/srv/up:/data:ro'],
+  ])('moves freely if the folder is %s', async (_, stack, volume) => {
+    expect(await previewAll(stack, volume)).toEqual([[], [], [], []])
+  })
 })
 
 describe('harmless changes', () => {

@@ -5,7 +5,7 @@ import { lookUpImage } from '../../core/images/resolveImage.ts'
 import { retryDuringElection } from '../../core/state/leaderElection.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { readMountedTasks, type MountedTask } from '../services/index.ts'
-import { assessData, mayAffectData } from './assessDataLocation.ts'
+import { assessData, createAssessmentDeps, mayAffectData } from './assessDataLocation.ts'
 import { assessNodeChange } from './assessNodeChange.ts'
 import type { Facts, PreflightContext, Problem } from './check.ts'
 import { CHECKS } from './checks.ts'
@@ -79,7 +79,8 @@ async function locateData(
   const current = await retryDuringElection(() => listNodes(engine, signal), signal)
   const nodes = new Map(current.map((each) => [each.id, each]))
   if (node !== undefined) return assessNodeChange(node, managesData, nodes, context)
-  return { services, nodes, assessments: await assessData(changes, { ...context, nodes }, signal) }
+  const deps = createAssessmentDeps(changes, nodes, context)
+  return { services, nodes, assessments: await assessData(changes, deps, signal) }
 }
 
 function createTaskReader({ engine, signal }: PreflightContext): Facts['readRunningTasks'] {

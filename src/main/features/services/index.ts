@@ -14,7 +14,6 @@ export {
   mountsOf,
   nodeNames,
   replicaCount,
-  writableVolumes,
 } from './serviceData.ts'
 export {
   proposeRestart,

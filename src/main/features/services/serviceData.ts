@@ -11,8 +11,6 @@ type Nodes = ReadonlyMap<string, SwarmNode>
 
 export const mountsOf = (spec: Json): Mounts =>
   mountsRecord.parse(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))
-export const writableVolumes = (mounts: Mounts): Mounts =>
-  mounts.filter(({ Type, ReadOnly }) => Type === 'volume' && !ReadOnly)
 
 /** Null for global services and jobs. */
 export const replicaCount = (spec: Json): number | null =>

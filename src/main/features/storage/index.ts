@@ -1,6 +1,7 @@
 // Volumes and network shares.
 import type { GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
+import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
 import { volumesHandlers } from './handlers.ts'
 import { checkShareMounts } from '../../core/state/health/shareMounts.ts'
 import { createShareProfileStore } from './shareProfiles.ts'
@@ -110,7 +111,12 @@ export function createStorageFeature(
       ),
     check: async (id, nodeId, signal) =>
       checkShareMounts(await nodeConnections.hostUnlessRefused(id, nodeId, signal), signal),
-    publish: (id, shares) => clusters.setShares(id, shares),
+    inspect: async (id, nodeId, paths, signal) =>
+      inspectHostPaths(await nodeConnections.hostUnlessRefused(id, nodeId, signal), paths, signal),
+    publish: (id, shares, hostPaths) => {
+      clusters.setShares(id, shares)
+      clusters.setDataFacts(id, { hostPaths })
+    },
     log: deps.log,
   })
   // Check results are kept only in memory, so each process that shows cluster health runs its own checks.

@@ -3,6 +3,7 @@ import type { MountedShare } from '../../../shared/model/networkShare.ts'
 import { evaluateRules } from '../alerts/evaluateRules.ts'
 import { defaultAlertRules } from '../alerts/defaultRules.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { DataFacts } from '../../core/state/health/dataFacts.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import {
   sampleManager,
@@ -37,14 +38,25 @@ function swarm(size: number, localVolumes = ['app'], taskPrefix = 't'): ClusterS
 }
 
 function watching(state: ClusterState, check: () => NodeShare[]) {
-  const context = { state, check, checked: [] as string[], published: [] as readonly MountedShare[] }
+  const context = {
+    state,
+    check,
+    checked: [] as string[],
+    inspected: [] as string[],
+    published: [] as readonly MountedShare[],
+    hostPaths: new Map() as DataFacts['hostPaths'],
+  }
   const watch = new ShareHealthMonitor({
     clusters: () => new Map([['c', context.state]]),
     check: async (_, nodeId) => {
       context.checked.push(nodeId)
       return context.check()
     },
-    publish: (_, shares) => (context.published = shares),
+    inspect: async (_, nodeId, paths) => {
+      context.inspected.push(`${nodeId} ${paths.join()}`)
+      return new Map(paths.map((realPath) => [realPath, { kind: 'folder', realPath, fileSystem: 'nfs4' }]))
+    },
+    publish: (_, published, hostPaths) => void Object.assign(context, { published, hostPaths }),
     log: () => {},
   })
   const rounds = async (count: number) => {
@@ -67,6 +79,25 @@ describe('ShareHealthMonitor', () => {
     context.state = swarm(1, ['app'], 'new')
     await context.rounds(3)
     expect(context.checked).toEqual(['n0', 'n0'])
+    expect(context.inspected).toEqual([])
+  })
+
+  it('reads a host path once, and remembers it while its node is down', async () => {
+    const withPaths = (hostPaths: string[], state: 'ready' | 'down') =>
+      sampleState({
+        nodes: [sampleNode({ id: 'n0', state })],
+        services: [sampleService({ data: { written: hostPaths, hostPaths, localVolumes: [] } })],
+        tasks: state === 'ready' ? [sampleTask({ nodeId: 'n0' })] : [],
+      })
+    const context = watching(withPaths(['/srv/up'], 'ready'), () => [share()])
+    await context.rounds(3)
+    context.state = withPaths(['/srv/up'], 'down')
+    await context.rounds(3)
+    expect(context.inspected).toEqual(['n0 /srv/up'])
+    expect(context.hostPaths.get('n0')?.get('/srv/up')?.fileSystem).toBe('nfs4')
+    context.state = withPaths([], 'down')
+    await context.rounds(1)
+    expect(context.hostPaths.get('n0')?.size).toBe(0)
   })
 
   it('checks a limited number of nodes at a time, and eventually checks every node', async () => {

@@ -1,25 +1,39 @@
 // Checks mounted network shares in the background, so that a hung or full share is reported even if no
-// Swarmdeck page is open.
+// Swarmdeck page is open. Also reads the file system of each host path that a task writes to.
 import type { MountedShare } from '../../../shared/model/networkShare.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
+import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Log } from '../../core/deps.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import { listLocalSources, type DataFacts } from '../../core/state/health/dataFacts.ts'
 import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from '../../core/state/health/shareMounts.ts'
+
+type HostPaths = ReadonlyMap<string, HostPathInfo>
 
 export interface ShareHealthMonitorDeps {
   /** The open clusters by connection ID, excluding demo clusters. */
   readonly clusters: () => ReadonlyMap<string, ClusterState>
   readonly check: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<NodeShare[]>
-  readonly publish: (connectionId: string, shares: readonly MountedShare[]) => void
+  readonly inspect: (
+    connectionId: string,
+    nodeId: string,
+    paths: readonly string[],
+    signal: AbortSignal,
+  ) => Promise<HostPaths>
+  readonly publish: (
+    connectionId: string,
+    shares: readonly MountedShare[],
+    hostPaths: DataFacts['hostPaths'],
+  ) => void
   readonly log: Log
 }
 
 interface NodeRecord {
   /**
-   * The IDs of the tasks that mounted volumes on this node at the last check. A node without network shares
-   * is checked again only when these IDs change.
+   * The IDs of the tasks that mounted data on this node at the last check, and their host paths. A node without
+   * network shares is checked again only when these change.
    */
   readonly tasks: string
   readonly shares: readonly NodeShare[]
@@ -41,6 +55,8 @@ export class ShareHealthMonitor {
   readonly #deps: ShareHealthMonitorDeps
   /** The last result for each node, by connection ID and then by node ID. */
   #records = new Map<string, Map<string, NodeRecord>>()
+  /** By connection ID. */
+  #hostPaths = new Map<string, DataFacts['hostPaths']>()
   #round = 0
 
   constructor(deps: ShareHealthMonitorDeps) {
@@ -59,17 +75,31 @@ export class ShareHealthMonitor {
   }
 
   async checkRound(signal: AbortSignal): Promise<void> {
-    const { clusters, check, publish } = this.#deps
+    const { clusters, check, inspect, publish } = this.#deps
     const round = (this.#round += 1)
     const previous = this.#records
     this.#records = new Map()
+    const previousPaths = this.#hostPaths
+    this.#hostPaths = new Map()
     const dueNodes = [...clusters()].flatMap(([connectionId, state]) => {
       const isReady = (nodeId: string): boolean => state.nodes.get(nodeId)?.state === 'ready'
       const records = new Map([...(previous.get(connectionId) ?? [])].filter(([nodeId]) => isReady(nodeId)))
       this.#records.set(connectionId, records)
-      const tasksByNode = tasksWithVolumes(state)
-      return [...new Set([...tasksByNode.keys(), ...records.keys()])]
-        .map((nodeId) => ({ connectionId, nodeId, records, tasks: tasksByNode.get(nodeId) ?? '' }))
+      const { byNode, allPaths } = findTasksWithData(state)
+      const known = retainHostPaths(previousPaths.get(connectionId), state, allPaths)
+      this.#hostPaths.set(connectionId, known)
+      return [...new Set([...byNode.keys(), ...records.keys()])]
+        .map((nodeId) => {
+          const { ids = [], paths = [] } = byNode.get(nodeId) ?? {}
+          return {
+            connectionId,
+            nodeId,
+            records,
+            known,
+            tasks: [...ids, ...paths].sort().join(' '),
+            paths: [...paths],
+          }
+        })
         .filter(({ nodeId, tasks }) => isReady(nodeId) && isDue(records.get(nodeId), tasks, round))
     })
     const lastRound = ({ records, nodeId }: (typeof dueNodes)[number]): number =>
@@ -77,16 +107,18 @@ export class ShareHealthMonitor {
     const nodesToCheck = dueNodes.sort((a, b) => lastRound(a) - lastRound(b)).slice(0, MAX_NODES_PER_ROUND)
     const slots = new Semaphore(CONCURRENT_CHECKS)
     await Promise.all(
-      nodesToCheck.map(async ({ connectionId, nodeId, records, tasks }) => {
+      nodesToCheck.map(async ({ connectionId, nodeId, records, known, tasks, paths }) => {
         const release = await slots.acquire(signal)
         try {
           const deadline = AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)])
-          records.set(nodeId, {
-            tasks,
-            round,
-            shares: await check(connectionId, nodeId, deadline),
-            failures: 0,
-          })
+          const shares = await check(connectionId, nodeId, deadline)
+          const last = records.get(nodeId)
+          if (paths.length > 0 && (last?.tasks !== tasks || last.failures > 0)) {
+            const found = [...(await inspect(connectionId, nodeId, paths, signal))]
+            const readable = found.filter(([, { fileSystem }]) => fileSystem !== null)
+            known.set(nodeId, new Map([...(known.get(nodeId) ?? []), ...readable]))
+          }
+          records.set(nodeId, { tasks, round, shares, failures: 0 })
         } catch {
           // Failing to reach a node does not mean that its shares are broken, so keep the last result for a while.
           // The connection failure is reported elsewhere.
@@ -103,6 +135,7 @@ export class ShareHealthMonitor {
       publish(
         connectionId,
         [...records].flatMap(([nodeId, { shares }]) => shares.map((share) => ({ ...share, nodeId }))),
+        this.#hostPaths.get(connectionId) ?? new Map(),
       )
   }
 }
@@ -113,20 +146,40 @@ function isDue(record: NodeRecord | undefined, tasks: string, round: number): bo
   return record.failures > 0 || record.shares.length > 0 || (tasks !== '' && tasks !== record.tasks)
 }
 
+/** A node's results stay while it is down, because health then needs them most. */
+const retainHostPaths = (
+  previous: DataFacts['hostPaths'] | undefined,
+  { dataFacts, nodes }: ClusterState,
+  used: ReadonlySet<string>,
+) =>
+  new Map<string, HostPaths>(
+    [...(previous ?? dataFacts?.hostPaths ?? [])]
+      .filter(([nodeId]) => nodes.has(nodeId))
+      .map(([nodeId, paths]) => [nodeId, new Map([...paths].filter(([path]) => used.has(path)))]),
+  )
+
 /**
- * Returns the IDs of tasks that mount a named volume, by node ID. Any named volume counts, because a service spec
- * does not show whether an external volume is a network share.
+ * Returns the tasks that mount a named volume or write to a host path, by node ID. Any named volume counts,
+ * because a service spec does not show whether an external volume is a network share.
  */
-function tasksWithVolumes({ services, tasks }: ClusterState): ReadonlyMap<string, string> {
-  const serviceIds = new Set<string>()
-  for (const { id, data } of services.values()) if (volumeNames(data).length > 0) serviceIds.add(id)
-  if (serviceIds.size === 0) return new Map()
-  const byNode = new Map<string, string[]>()
-  for (const { id, serviceId, nodeId, phase } of tasks.values()) {
-    if (nodeId === null || phase !== 'running' || !serviceIds.has(serviceId)) continue
-    const ids = byNode.get(nodeId) ?? []
-    byNode.set(nodeId, ids)
-    ids.push(id)
+function findTasksWithData({ services, tasks }: ClusterState) {
+  const pathsByService = new Map<string, string[]>()
+  for (const service of services.values()) {
+    const data = service.declaredData ?? service.data
+    if (volumeNames(data).length === 0 && data.hostPaths.length === 0) continue
+    pathsByService.set(
+      service.id,
+      listLocalSources(data).flatMap(({ path }) => path ?? []),
+    )
   }
-  return new Map([...byNode].map(([nodeId, ids]) => [nodeId, ids.sort().join(' ')]))
+  const byNode = new Map<string, { ids: string[]; paths: Set<string> }>()
+  for (const { id, serviceId, nodeId, phase } of pathsByService.size === 0 ? [] : tasks.values()) {
+    const paths = pathsByService.get(serviceId)
+    if (nodeId === null || phase !== 'running' || paths === undefined) continue
+    const node = byNode.get(nodeId) ?? { ids: [], paths: new Set() }
+    byNode.set(nodeId, node)
+    node.ids.push(id)
+    for (const path of paths) node.paths.add(path)
+  }
+  return { byNode, allPaths: new Set([...pathsByService.values()].flat()) }
 }

@@ -43,8 +43,8 @@ test('kills the container if the restart condition is on-failure, and refuses if
   expect(() => previewReplacement(never, 'web.1')).toThrow('would not start a new task')
 })
 
-test('warns about data that is local to the node', () => {
-  const data = { written: ['/srv/db'], localVolumes: [], hostPaths: ['/srv/db'] }
+test('warns about a read-only volume, which does not keep the task on its node', () => {
+  const data = { written: [], localVolumes: ['db'], hostPaths: [] }
   const { consequences } = previewReplacement(
     createContext(serviceOf('web', { restart: 'any', data })),
     'web.1',

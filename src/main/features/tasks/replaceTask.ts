@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import { writtenLocalData, type Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
@@ -93,11 +93,10 @@ export function previewReplacement(context: ServiceContext, reference: string): 
   const { service, task, node, grace: graceSeconds, delay: delaySeconds, maxAttempts } = plan
   const otherTasks = liveTasks(context.tasks).filter(({ id, phase }) => id !== task.id && phase === 'running')
   const isGlobal = service.mode.kind === 'global' || service.mode.kind === 'global-job'
-  const { localVolumes, hostPaths, written } = service.data
   const mayMove = !isGlobal && eligibleNodes(context.nodes.values(), service.constraints).length > 1
-  // Swarmdeck's data loss protection keeps a task on its node if the task writes to a local volume.
-  const staysOnNode = localVolumes.some((volume) => written.includes(volume))
-  const nodeLocalData = mayMove && !staysOnNode ? [...localVolumes, ...hostPaths] : []
+  // The preflight keeps a task on its node if the task writes to local data.
+  const staysOnNode = writtenLocalData(service.data).length > 0
+  const nodeLocalData = mayMove && !staysOnNode ? service.data.localVolumes : []
   const startsFirst = summarizeSpec(context.raw.Spec).update.order === 'start-first'
   return {
     title: `Replace ${task.name}?`,

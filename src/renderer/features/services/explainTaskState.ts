@@ -1,6 +1,7 @@
 // Explains why a task is not running, using Docker's own message if there is one.
 import type { Service } from '../../../shared/model/service.ts'
 import { mayStillRun, type Task } from '../../../shared/model/task.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 /** SwarmKit's message for a task that is waiting for its restart delay or for its turn in an update. */
 const readyToStart = 'prepared'
@@ -32,5 +33,7 @@ export function getMissingDataWarning(
   const entry = service?.withoutData.find(({ task }) => task === id)
   if (entry === undefined) return null
   const hostname = nodes.get(entry.node)?.hostname ?? entry.node
+  if (entry.empty && entry.sources?.every(isHostPath))
+    return `Started without its data, which is on ${hostname}`
   return `Started with ${entry.empty ? 'an empty volume' : 'old data'}; the current data is on ${hostname}`
 }

@@ -1,9 +1,10 @@
 // Pure functions that apply a poll result to a snapshot and return the next snapshot.
 import type { Network } from '../../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Service } from '../../../../shared/model/service.ts'
+import { localData, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
 import { clusterTime, countStates, selectRetainedTasks, type ClusterState } from '../clusterState.ts'
+import { noDataFacts, type DataFacts } from '../health/dataFacts.ts'
 import { evaluateService } from '../health/evaluateService.ts'
 import { updateExits, noExits, withRestarts, type Exits } from '../health/restarts.ts'
 import { reuseIfEqual, reuseMapById, reuseList } from './reuseUnchanged.ts'
@@ -22,6 +23,15 @@ export const withNodes = (snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): 
 
 export const withNetworks = (snapshot: FeedSnapshot, networks: readonly Network[]): FeedSnapshot =>
   withState(snapshot, { networks: reuseMapById(snapshot.state.networks, networks) })
+
+/** Reevaluates the services that keep data on a node. */
+export function withDataFacts(snapshot: FeedSnapshot, dataFacts: DataFacts, now: number): FeedSnapshot {
+  if ((snapshot.state.dataFacts ?? noDataFacts) === dataFacts) return snapshot
+  const affected = [...snapshot.state.services.values()].filter(
+    ({ data, declaredData = data }) => localData(declaredData).length > 0,
+  )
+  return withServices(withState(snapshot, { dataFacts }), affected, null, now)
+}
 
 /**
  * Applies polled services to the snapshot.
@@ -153,6 +163,8 @@ function withHealth(snapshot: FeedSnapshot, service: Service, now: number): Serv
   return evaluateService(service, tasks, {
     nodes: snapshot.state.nodes,
     exits,
+    dataFacts: snapshot.state.dataFacts,
+    clockAhead: snapshot.state.info?.clockAhead,
     now: clusterTime(snapshot.state.info, now),
   })
 }

@@ -71,7 +71,7 @@ describe('replicas on a node that is down', () => {
     const data = { written: ['db'], localVolumes: ['db'], hostPaths: [] }
     const of = (tasks: readonly Task[], overrides: Partial<Service> = { data }) =>
       evaluate(overrides, tasks, 200).withoutData
-    expect(of([lost, next])).toEqual([{ task: next.id, node: 'dead', empty: true }])
+    expect(of([lost, next])).toEqual([{ task: next.id, node: 'dead', empty: true, sources: ['db'] }])
     const earlier = task(1, 'shutdown', -100, -50, { nodeId: 'node1' })
     expect(of([earlier, lost, next])).toMatchObject([{ empty: false }])
     expect(of([lost, next], {})).toEqual([])

@@ -2,18 +2,18 @@
 // are not enough: they include tasks on down nodes, and surplus tasks can hide missing replicas.
 import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import { isJob, runsToCompletion, type Service, type WithoutData } from '../../../../shared/model/service.ts'
+import { isJob, runsToCompletion, type Service } from '../../../../shared/model/service.ts'
 import { mayStillRun, type Task } from '../../../../shared/model/task.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findCompletedTasks } from './completedTasks.ts'
+import { findTasksWithoutData, withFileSystems, type DataContext } from './dataFacts.ts'
 import { explainServiceState } from './explainServiceState.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
 import { getSlotKey } from '../taskOrder.ts'
 import { hasEnded } from '../taskPhase.ts'
 
-export interface EvaluationContext {
-  readonly nodes: ReadonlyMap<string, SwarmNode>
+export interface EvaluationContext extends DataContext {
   readonly exits: Exits
   /** The current time on the manager's clock, in milliseconds. */
   readonly now: number
@@ -24,10 +24,11 @@ export interface EvaluationContext {
  * @param tasks the service's full task history
  */
 export function evaluateService(
-  service: Service,
+  reported: Service,
   tasks: readonly Task[],
   context: EvaluationContext,
 ): Service {
+  const service = withFileSystems(reported, tasks, context)
   const { now, exits, nodes } = context
   const counted = isJob(service) ? countJob(service, tasks, now) : countReplicas(service, tasks, context)
   const slots = getCurrentExits(exits, service)
@@ -46,7 +47,7 @@ export function evaluateService(
       ? { ...evaluated, update: { state: 'completed' } }
       : evaluated,
   )
-  const withHealth = { ...evaluated, health, withoutData: findTasksWithoutData(service, tasks) }
+  const withHealth = { ...evaluated, health, withoutData: findTasksWithoutData(service, tasks, context) }
   const reason = explainServiceState(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
   return {
     ...withHealth,
@@ -65,22 +66,6 @@ function countJob(service: Service, tasks: readonly Task[], now: number): Servic
     ? Math.min(service.running, tasks.filter(({ phase }) => phase === 'running').length)
     : service.running
   return { ...service, running, overdue: countOverdueJobTasks({ ...service, running }, tasks, now) }
-}
-
-/** Finds tasks that moved away from the node that holds their local volume. */
-function findTasksWithoutData({ mode, data }: Service, tasks: readonly Task[]): WithoutData[] {
-  if (mode.kind !== 'replicated' || data.localVolumes.length === 0) return []
-  const lost = tasks.filter(mayStillRun)
-  if (lost.length === 0) return []
-  const isBefore = (one: Task, task: Task): boolean => one.createdAt < task.createdAt
-  return tasks
-    .filter(({ phase }) => phase === 'running' || phase === 'starting')
-    .flatMap((task) => {
-      const before = lost.find((each) => each.slot === task.slot && isBefore(each, task))
-      if (before === undefined || before.nodeId === null || task.nodeId === null) return []
-      const empty = !tasks.some((each) => each.nodeId === task.nodeId && isBefore(each, task))
-      return [{ task: task.id, node: before.nodeId, empty }]
-    })
 }
 
 /** Detects a global service with no eligible node, which would otherwise appear to be stopped. */

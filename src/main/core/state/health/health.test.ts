@@ -234,16 +234,17 @@ describe('the health of a cluster', () => {
 })
 
 it.each([
-  ['/var/lib/postgresql', ['dataNotInVolume']],
-  ['/var/lib/postgresql/data', []],
-])('checks that a database volume at %s holds the data', (Target, kinds) => {
-  const ContainerSpec = { Image: 'postgres:15', Mounts: [{ Type: 'volume', Source: 'db', Target }] }
+  ['postgres:15', '/var/lib/postgresql', ['dataNotInVolume']],
+  ['postgres:15', '/var/lib/postgresql/data', []],
+  ['discourse/postgres:15', '/var/lib/postgresql', []],
+])('checks that the volume of %s at %s holds the data', (image, Target, kinds) => {
+  const ContainerSpec = { Image: image, Mounts: [{ Type: 'volume', Source: 'db', Target }] }
   const { database } = normalizeService({
     ID: 'db',
     Version: { Index: 1 },
     Spec: { Name: 'db', TaskTemplate: { ContainerSpec } },
   })
-  const state = sampleState({ nodes: [sampleManager('m1')], services: [sampleService({ database })] })
+  const state = sampleState({ nodes: [sampleManager('m1')], services: [sampleService({ image, database })] })
   expect(clusterHealth(state).reasons.map(({ kind }) => kind)).toEqual(kinds)
 })
 

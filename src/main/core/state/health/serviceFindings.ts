@@ -1,6 +1,8 @@
 // Reports services and jobs that are not running as requested, or whose data is at risk.
-import { isJob, type Service } from '../../../../shared/model/service.ts'
+import { hasKnownLayout } from '../../../../shared/databases/databaseStorage.ts'
+import { isJob, localData, type Service } from '../../../../shared/model/service.ts'
 import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
+import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type Finding } from './finding.ts'
@@ -13,25 +15,41 @@ export const serviceFindings = memoize((services: ClusterState['services'], node
   ]),
 )
 
-/** Reports a service that moved away from the node that holds its local volume. */
+/** Reports a service that runs without its current data. */
 function checkDataLocation(
   { id, name, data, withoutData }: Service,
   nodes: ClusterState['nodes'],
 ): Finding[] {
-  if (withoutData.length === 0) return []
+  const [first] = withoutData
+  if (first === undefined) return []
   const hostnames = [
     ...new Set(withoutData.map(({ node }) => nodes.get(node)?.hostname ?? node.slice(0, 12))),
-  ]
-  const volumes = data.localVolumes.join(', ')
-  const what = withoutData.some(({ empty }) => empty) ? 'an empty volume' : 'old data'
+  ].join(', ')
+  const { sources = localData(data), movedTo } = first
+  const common = { kind: 'dataLeft', link: { kind: 'service', id, name } } as const
+  if (movedTo !== undefined) {
+    const current = movedTo.join(', ')
+    const isRenamed = current !== sources.join(', ')
+    return [
+      finding({
+        ...common,
+        severity: 'critical',
+        text: `${name} is running on old data that a move left behind`,
+        because: `its current data is in ${current} on ${hostnames}`,
+        remedy: `Constrain the service to ${hostnames}${isRenamed ? ` and mount ${current}` : ''}, in its stack file too. Anything written to the old copy stays there.`,
+      }),
+    ]
+  }
+  const what = sources.every(isHostPath)
+    ? `without its data in ${sources.join(', ')}`
+    : `with ${withoutData.some(({ empty }) => empty) ? 'an empty volume' : 'old data'}`
   return [
     finding({
+      ...common,
       severity: 'degraded',
-      kind: 'dataLeft',
-      text: `${name} started on another node with ${what}`,
-      because: `its data is on ${hostnames.join(', ')}`,
-      remedy: `Move the service back to ${hostnames.join(', ')}, or restore ${volumes} from a backup. Any data written since the service moved stays on the new node.`,
-      link: { kind: 'service', id, name },
+      text: `${name} started on another node ${what}`,
+      because: `its data is on ${hostnames}`,
+      remedy: `Move the service back to ${hostnames}, or restore ${sources.join(', ')} from a backup. Any data written since the service moved stays on the new node.`,
     }),
   ]
 }
@@ -39,10 +57,10 @@ function checkDataLocation(
 /**
  * Reports a database that writes its data outside the service's volume. This happens if the volume is mounted
  * on a parent of the image's data directory. Docker then mounts an anonymous volume on the data directory
- * itself, and the data goes there.
+ * itself, and the data goes there. Another vendor's image may not declare that volume.
  */
-function checkDatabaseMount({ id, name, database }: Service): Finding[] {
-  if (!database?.hiddenMount) return []
+function checkDatabaseMount({ id, name, image, database }: Service): Finding[] {
+  if (!database?.hiddenMount || !hasKnownLayout(image)) return []
   return [
     finding({
       severity: 'degraded',

@@ -16,6 +16,7 @@ import { listTasksOf } from './tasksByService.ts'
 
 /** Data that Swarmdeck tracks because Docker's service responses lack it: past exits and the manager's time. */
 export interface FeedHistory {
+  readonly state?: Pick<ClusterState, 'info' | 'dataFacts'>
   /** Returns the service's unexpected task exits, including exits of tasks that Docker has pruned. */
   exits(serviceId: string): Exits
   /** The time on the manager's clock, in milliseconds. */
@@ -63,7 +64,8 @@ export async function getService(
   const tasks = await history.correctTasks(service, reported)
   const context = { before: undefined, history: DEFAULT_TASK_HISTORY, nodes }
   const exits = updateExits(history.exits(id), service, tasks, context)
-  return evaluateService(service, tasks, { nodes, exits, now: history.now() })
+  const data = { dataFacts: history.state?.dataFacts, clockAhead: history.state?.info?.clockAhead }
+  return evaluateService(service, tasks, { ...data, nodes, exits, now: history.now() })
 }
 
 /**

@@ -1,0 +1,201 @@
+// Combines a service's spec and tasks with what Docker does not know about its data: the file systems of its host
+// paths, and the moves and restores that Swarmdeck made.
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import {
+  localData,
+  type Service,
+  type ServiceData,
+  type WithoutData,
+} from '../../../../shared/model/service.ts'
+import { mayStillRun, type Task } from '../../../../shared/model/task.ts'
+import { classifyMount, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
+import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { memoize } from '../../../../shared/util/memoize.ts'
+
+interface Copy {
+  /** A volume name or a host path. */
+  readonly volume: string
+  /** The node's hostname, or its ID if the hostname is not unique. */
+  readonly reference: string
+}
+
+interface DataSource {
+  /** A volume name or a host path. */
+  readonly source: string
+  /** The host path of a bind mount, or of a volume that binds a folder. */
+  readonly path: string | null
+}
+
+/** After a restore from a backup, `source` and `target` can be the same. */
+export interface DataMove {
+  /** ISO time on this computer's clock. */
+  readonly at: string
+  readonly services: readonly string[]
+  readonly source: Copy
+  readonly target: Copy
+  /** The IDs of the nodes that were down at that time. */
+  readonly downNodes?: readonly string[] | undefined
+}
+
+export interface DataFacts {
+  /** By node ID, then by path. Has only paths whose file system is known. */
+  readonly hostPaths: ReadonlyMap<string, ReadonlyMap<string, HostPathInfo>>
+  /** Oldest first. */
+  readonly moves: readonly DataMove[]
+}
+export const noDataFacts: DataFacts = { hostPaths: new Map(), moves: [] }
+
+export interface DataContext {
+  readonly nodes: ReadonlyMap<string, SwarmNode>
+  readonly dataFacts?: DataFacts | undefined
+  /** The number of seconds by which the manager's clock is ahead of this computer's. */
+  readonly clockAhead?: number | undefined
+}
+
+export function listLocalSources(data: ServiceData): DataSource[] {
+  const folders = new Map(Object.entries(data.boundFolders ?? {}))
+  return localData(data).map((source) => ({
+    source,
+    path: isHostPath(source) ? source : (folders.get(source) ?? null),
+  }))
+}
+
+/** Returns null if none of the nodes has reported the path. */
+function isLocalPath(
+  path: string,
+  nodeIds: readonly (string | null)[],
+  { dataFacts }: DataContext,
+): boolean | null {
+  const reports = nodeIds.flatMap((id) => dataFacts?.hostPaths.get(id ?? '')?.get(path) ?? [])
+  if (reports.length === 0) return null
+  return reports.some(
+    (info) => classifyMount({ type: 'bind', source: path, target: '' }, {}, info) === 'local',
+  )
+}
+
+const isActive = ({ phase }: Task): boolean => phase === 'running' || phase === 'starting'
+
+/** Removes the host paths that are not local on the service's nodes from `data`. */
+export function withFileSystems(service: Service, tasks: readonly Task[], context: DataContext): Service {
+  const { declaredData: declared = service.data, ...rest } = service
+  if (declared.hostPaths.length === 0 && declared.boundFolders === undefined && declared === service.data)
+    return service
+  const current = tasks.filter((task) => isActive(task) || mayStillRun(task))
+  const nodeIds = (current.length > 0 ? current : tasks).map(({ nodeId }) => nodeId)
+  const notLocal = listLocalSources(declared).flatMap(({ source, path }) =>
+    path !== null && isLocalPath(path, nodeIds, context) === false ? source : [],
+  )
+  if (notLocal.length === 0) return { ...rest, data: declared }
+  const isLocal = (source: string): boolean => !notLocal.includes(source)
+  const { boundFolders = {}, ...other } = declared
+  const bound = Object.entries(boundFolders).filter(([volume]) => isLocal(volume))
+  const data = {
+    ...other,
+    localVolumes: declared.localVolumes.filter(isLocal),
+    hostPaths: declared.hostPaths.filter(isLocal),
+    ...(bound.length > 0 && { boundFolders: Object.fromEntries(bound) }),
+  }
+  return { ...rest, data, declaredData: declared }
+}
+
+const movesByService = memoize((moves: readonly DataMove[]) =>
+  Map.groupBy(
+    moves.flatMap((move) => move.services.map((service) => ({ ...move, service }))),
+    ({ service }) => service,
+  ),
+)
+const movesOf = (moves: readonly DataMove[], service: string): readonly DataMove[] =>
+  movesByService(moves).get(service) ?? []
+
+const isOn = ({ reference }: Copy, { id, hostname }: SwarmNode): boolean =>
+  reference === id || reference === hostname
+
+/** A volume that binds a folder is recorded under its name or its path. */
+const contains = ({ volume }: Copy, { source, path }: DataSource): boolean =>
+  isWithin(source, volume) || isWithin(path ?? source, volume)
+
+/** If a move left the data on this node behind, returns where the data is now. */
+export function findCurrentCopy(
+  moves: readonly DataMove[],
+  service: string,
+  node: SwarmNode,
+  data: DataSource,
+): Copy | null {
+  const isThisCopy = (copy: Copy): boolean => isOn(copy, node) && contains(copy, data)
+  return movesOf(moves, service).reduce<Copy | null>((current, { source, target }) => {
+    if (isThisCopy(target)) return null
+    const continues = source.volume === current?.volume && source.reference === current.reference
+    return continues || isThisCopy(source) ? target : current
+  }, null)
+}
+
+/** @param tasks the service's full task history */
+export function findTasksWithoutData(
+  service: Service,
+  tasks: readonly Task[],
+  context: DataContext,
+): WithoutData[] {
+  if (service.mode.kind !== 'replicated' || localData(service.data).length === 0) return []
+  const onOldCopies = findTasksOnOldCopies(service, tasks, context)
+  return onOldCopies.length > 0 ? onOldCopies : findRescheduledTasks(service, tasks, context)
+}
+
+/** The service's moves and restores after a time on the manager's clock. */
+const movesSince = (
+  time: string,
+  { name }: Service,
+  { dataFacts = noDataFacts, clockAhead = 0 }: DataContext,
+) => movesOf(dataFacts.moves, name).filter(({ at }) => Date.parse(at) + clockAhead * 1000 > Date.parse(time))
+
+function findTasksOnOldCopies(service: Service, tasks: readonly Task[], context: DataContext): WithoutData[] {
+  // A service that was removed and created again may be meant to start over.
+  const moves = movesSince(service.createdAt, service, context)
+  if (moves.length === 0) return []
+  const { nodes } = context
+  const running = tasks.filter(({ phase }) => phase === 'running')
+  return running.flatMap((task) => {
+    const node = nodes.get(task.nodeId ?? '')
+    const stale = listLocalSources(service.data).flatMap((data) => {
+      const { source } = data
+      const copy = node && findCurrentCopy(moves, service.name, node, data)
+      const dataNode = copy && [...nodes.values()].find((each) => isOn(copy, each))
+      if (!copy || !dataNode) return []
+      const movedTo = contains(copy, data) ? source : copy.volume
+      // Another replica has the current data.
+      const isInUse = movedTo === source && running.some(({ nodeId }) => nodeId === dataNode.id)
+      return isInUse ? [] : { source, movedTo, node: dataNode.id }
+    })
+    const [first] = stale
+    if (first === undefined) return []
+    return {
+      task: task.id,
+      node: first.node,
+      empty: false,
+      sources: stale.map(({ source }) => source),
+      movedTo: stale.map(({ movedTo }) => movedTo),
+    }
+  })
+}
+
+/** Finds tasks that Swarm started on another node, because the node with their data went down. */
+function findRescheduledTasks(service: Service, tasks: readonly Task[], context: DataContext): WithoutData[] {
+  const lost = tasks.filter(mayStillRun)
+  if (lost.length === 0) return []
+  const isBefore = (one: Task, task: Task): boolean => one.createdAt < task.createdAt
+  return tasks.filter(isActive).flatMap((task) => {
+    const before = lost.find((each) => each.slot === task.slot && isBefore(each, task))
+    const node = before?.nodeId ?? null
+    if (before === undefined || node === null || task.nodeId === null) return []
+    const restores = movesSince(before.createdAt, service, context).filter(({ downNodes }) =>
+      downNodes?.includes(node),
+    )
+    const sources = listLocalSources(service.data)
+      .filter((data) => !restores.some(({ target }) => contains(target, data)))
+      // If the folder is local on either node, the new task cannot have the data of the old task.
+      .filter(({ path }) => path === null || isLocalPath(path, [node, task.nodeId], context) === true)
+      .map(({ source }) => source)
+    if (sources.length === 0) return []
+    const empty = !tasks.some((each) => each.nodeId === task.nodeId && isBefore(each, task))
+    return [{ task: task.id, node, empty, sources }]
+  })
+}
